@@ -125,6 +125,16 @@ export interface KeyValue {
   close(): Promise<void>;
 }
 
+/** Copies the whole index to a file of the repository's `Storage`, and back. */
+export interface IndexFiles {
+  /** A new copy pays once the old one lacks this many small commits. */
+  readonly commitsPerCopy: number;
+  /** Returns the file's checksum once it is durable. Null if the disk has no room or fails. */
+  save(path: Path): Promise<number | null>;
+  /** Replaces the index, which must be closed. Returns false unless the file has this checksum. */
+  restore(path: Path, checksum: number): Promise<boolean>;
+}
+
 export type FileKind = 'file' | 'folder' | 'symlink' | 'other';
 
 /** The result of `lstat`. Times are milliseconds with fractions, as precise as a double. */

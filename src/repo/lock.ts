@@ -2,12 +2,13 @@
  * The writer lock, held by one process at a time. The operating system releases it when that
  * process ends. Never hold it while waiting for the network.
  */
+import { utf8 } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
 import type { Path } from '../core/ports.js';
 import { sleep } from '../core/retry.js';
 import type { ReplicaStatePorts } from './replicaState.js';
 
-type Ports = Pick<ReplicaStatePorts, 'storage' | 'clock'>;
+type Ports = Pick<ReplicaStatePorts, 'storage' | 'clock' | 'progress'>;
 
 const LOCK_PATH = 'lock';
 /** The first pause and the longest. Most writers are done within a few milliseconds. */
@@ -22,18 +23,43 @@ const RETRY_SHARE = 1 / 8;
  */
 const PATIENCE_MS = 500;
 
+/** While the holder of the lock rebuilds the index, this file has the number of folded commits. */
+const REBUILD_PATH = 'index/rebuilding';
+/** A rebuild that reports no progress for this long was stopped, as by Ctrl-Z. */
+const REBUILD_STALL_MS = 60_000;
+const REBUILD_POLL_MS = 100;
+
+/** Makes other processes wait for the lock beyond their time-out. Null ends that. */
+export function reportRebuild({ storage }: Ports, commits: number | null): Promise<void> {
+  if (commits === null) return storage.remove(REBUILD_PATH);
+  return storage.replace(REBUILD_PATH, utf8(`${commits}`), false);
+}
+
 /**
- * Waits for the lock and returns the function that releases it. Throws `busy` after `timeoutMs`.
+ * Waits for the lock and returns the function that releases it. Throws `busy` after `timeoutMs`. The
+ * time of a rebuild doesn't count, unless `timeoutMs` is 0.
  */
 export async function waitForLock(
-  { storage, clock }: Ports,
+  { storage, clock, progress }: Ports,
   timeoutMs: number,
   path: Path = LOCK_PATH,
 ): Promise<() => void> {
-  const start = clock.monotonicMs();
+  let start = clock.monotonicMs();
+  let rebuild = { commits: '', sinceMs: start };
   for (;;) {
     const release = await storage.lock(path);
     if (release !== null) return release;
+    const report = path === LOCK_PATH && timeoutMs > 0 ? storage.readSync(REBUILD_PATH) : null;
+    if (report !== null) {
+      const [commits, nowMs] = [Buffer.from(report).toString(), clock.monotonicMs()];
+      if (commits !== rebuild.commits) rebuild = { commits, sinceMs: nowMs };
+      if (nowMs - rebuild.sinceMs < REBUILD_STALL_MS) {
+        await progress?.step('waiting while another wn process is indexing', Number(commits));
+        await sleep(clock, REBUILD_POLL_MS);
+        start = clock.monotonicMs();
+        continue;
+      }
+    }
     const waitedMs = clock.monotonicMs() - start;
     const shareMs = waitedMs > PATIENCE_MS ? 0 : Math.floor(waitedMs * RETRY_SHARE);
     const pauseMs = Math.min(Math.max(shareMs, RETRY_MS_MIN), RETRY_MS_MAX);

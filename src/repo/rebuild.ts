@@ -1,6 +1,6 @@
 /**
  * Builds the index from the logs. Rebuilds all of it if it is missing or invalid. After a killed
- * process, adds only the commits that it had written but not indexed.
+ * process, or for a restored copy of the index, adds only the commits that it lacks.
  */
 import { orNull } from '../core/errors.js';
 import { decodePayload } from '../core/model/frame.js';
@@ -21,18 +21,19 @@ interface LogCursor {
   next: CommitWithDiskPosition;
 }
 
-/** Folds every commit on disk in causal order. Reads each log once. */
+/** Folds all commits and entries on disk that the index lacks, in causal order. */
 export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   replica.damage = null;
   await installStagedSegments(replica.ports.storage);
   replica.store.forgetRead();
   await replica.blobs.indexPacks();
+  replica.wanted.forgetArrived();
   await indexFormerTexts(replica.ports.storage, replica.tables, replica.purges.scope.nodes);
   await replica.intake.entryWait.resume();
   const lanes = await openCursors(replica, await replica.store.logs());
   const genesis = lanes.find(({ next }) => next.commit.id === replica.ws)?.next.commit;
   // The strong log comes first. Otherwise every commit that depends on it would stay pending.
-  await foldLedger(replica, genesis ?? null);
+  await foldLedger(replica, genesis ?? replica.genesis);
   await foldCursors(replica, lanes);
   await replica.settle();
 }

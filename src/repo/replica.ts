@@ -19,18 +19,22 @@ import {
   type CopyIdentity,
 } from './config/configFiles.js';
 import type { Chunk } from './history/transfer.js';
-import { isIndexFromThisBoot, writeBootId } from './index/boot.js';
+import { isIndexFromThisBoot, removeBootId, writeBootId } from './index/boot.js';
 import { encodeSeq, PRESENCE_MARKER } from './index/records.js';
 import {
+  forbidResuming,
   INDEX_VERSION,
+  isResumable,
   key,
   INDEX_VERSION_REBUILDING,
   TABLE_NAMES,
   Tables,
   storedIndexVersion,
 } from './index/tables.js';
+import { basisOf, fitsRepository, removeIndexCopies, restoreIndexCopy } from './indexCopy.js';
+import { IndexCopySchedule } from './indexCopySchedule.js';
 import { CommitIntake } from './intake.js';
-import { withWriterLock, InProcessSharedLock } from './lock.js';
+import { reportRebuild, withWriterLock, InProcessSharedLock } from './lock.js';
 import type { FileAppend } from './log/append.js';
 import type { PurgeLedgerPort } from './purge/state.js';
 import {
@@ -75,6 +79,7 @@ export interface ReplicaPorts extends ReplicaStatePorts {
 export class Replica extends ReplicaState {
   readonly intake: CommitIntake;
   readonly author: CommitAuthor;
+  readonly indexCopy = new IndexCopySchedule(this);
   /**
    * The open ledger, which is opaque to this layer. The application sets it at first use, so that
    * most commands never load the consensus code.
@@ -104,7 +109,10 @@ export class Replica extends ReplicaState {
     this.lock = new InProcessSharedLock(ports);
     this.intake = new CommitIntake(
       this,
-      (log) => this.author.noteFolded(log),
+      (log) => {
+        this.author.noteFolded(log);
+        this.indexCopy.noteCommit();
+      },
       () => this.author.log,
     );
     this.author = new CommitAuthor(this, this.intake, place, joining);
@@ -116,7 +124,10 @@ export class Replica extends ReplicaState {
     const indexed = (): Promise<Replica | null> => Replica.openIndexed(ports);
     // While we waited for the lock, another process may have built the index and may still use it.
     const openOrBuild = async (): Promise<Replica> =>
-      (await indexed()) ?? Replica.build(ports, false);
+      (await indexed()) ??
+      (await Replica.resume(ports)) ??
+      (await Replica.restore(ports)) ??
+      Replica.build(ports, false);
     const replica = (await indexed()) ?? (await withWriterLock(ports, lockTimeoutMs, openOrBuild));
     const isUsable = storedIndexVersion(replica.tables) === INDEX_VERSION;
     if (isUsable && !replica.tables.has(key.meta('partial'))) return replica;
@@ -162,43 +173,101 @@ export class Replica extends ReplicaState {
     return withWriterLock(ports, lockTimeoutMs, () => Replica.build(ports, tolerant));
   }
 
+  /** Goes on with a build that was interrupted since the last boot. */
+  private static async resume(ports: ReplicaPorts): Promise<Replica | null> {
+    return (await isIndexFromThisBoot(ports)) ? Replica.complete(ports) : null;
+  }
+
+  /** Begins with the synced copy of the index. */
+  private static async restore(ports: ReplicaPorts): Promise<Replica | null> {
+    await removeBootId(ports);
+    if (!(await restoreIndexCopy(ports))) return null;
+    return Replica.complete(ports, ({ tables, indexCopy }) => {
+      for (const [at] of [...tables.prefix(key.untilReboot(''))]) tables.remove(at);
+      indexCopy.noteRestored();
+    });
+  }
+
+  /** Folds what the index's file lacks. Null if that file is no sound start. */
+  private static async complete(
+    ports: ReplicaPorts,
+    prepare?: (replica: Replica) => void,
+  ): Promise<Replica | null> {
+    const tables = new Tables(await ports.openIndex(false));
+    const completed = await tables.orClose(async () => {
+      if (storedIndexVersion(tables) !== INDEX_VERSION && !isResumable(tables)) return null;
+      const replica = await Replica.on(ports, tables);
+      if (!(await fitsRepository(replica))) return null;
+      prepare?.(replica);
+      await replica.buildRest();
+      return replica.damage === null ? replica : null;
+    });
+    if (completed === null) await tables.close();
+    return completed;
+  }
+
   private static async build(ports: ReplicaPorts, tolerant: boolean): Promise<Replica> {
     const tables = new Tables(await ports.openIndex(true));
     return tables.orClose(async () => {
+      await removeIndexCopies(ports.storage);
       const replica = await Replica.on(ports, tables);
-      await rebuildIndexFromLogs(replica);
-      const { damage } = replica;
-      if (damage !== null && !tolerant) throw damage;
-      if (damage !== null) return replica;
-      tables.put(key.meta('version'), encodeSeq(INDEX_VERSION));
-      await replica.flush(null);
-      await writeBootId(ports);
+      await replica.buildRest();
+      if (replica.damage !== null && !tolerant) throw replica.damage;
       return replica;
     });
   }
 
+  /** Other processes don't use an index without a version, but may go on with it after a kill. */
+  private async buildRest(): Promise<void> {
+    this.tables.remove(key.meta('version'));
+    this.tables.put(key.meta('resumable'), encodeSeq(INDEX_VERSION));
+    this.tables.flush();
+    await writeBootId(this.ports);
+    await this.foldRest();
+  }
+
+  /** Completes the index, unless a log has `damage`. */
+  private async foldRest(): Promise<void> {
+    const { tables, ports } = this;
+    await reportRebuild(ports, this.history.commitCount());
+    await rebuildIndexFromLogs(this);
+    await reportRebuild(ports, null);
+    tables.remove(key.meta('resumable'));
+    if (this.damage !== null) return forbidResuming(tables);
+    tables.put(key.meta('version'), encodeSeq(INDEX_VERSION));
+    await this.flush(null);
+    await this.indexCopy.saveIfDue();
+  }
+
   /**
    * Rebuilds the index in place, under the lock, after `change` has replaced the strong log. If this
-   * is interrupted, the next process with the lock starts again. Throws `damage`.
+   * is interrupted, the next process with the lock goes on. Throws `damage`.
    */
   async renew(change?: () => Promise<void>): Promise<void> {
-    const { tables } = this;
+    const { tables, ports } = this;
+    forbidResuming(tables);
     tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
+    await reportRebuild(ports, 0);
+    await removeIndexCopies(ports.storage);
     await change?.();
-    const before = [...tables.prefix(key.table('node'))].map(([at]) => at);
+    const before = [...tables.prefix(key.table('node'))].map(([at]) => at.slice(2));
     for (const table of TABLE_NAMES) {
       for (const [at] of [...tables.prefix(key.table(table))]) tables.remove(at);
     }
+    // Some of these worknodes may no longer exist, and then their files must be removed.
+    for (const node of before) tables.put(key.dirty(node), PRESENCE_MARKER);
     tables.put(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
+    tables.put(key.meta('resumable'), encodeSeq(INDEX_VERSION));
     tables.put(key.meta('renewed'), fromHex(this.generation));
     this.refresh();
-    await rebuildIndexFromLogs(this);
+    await this.foldRest();
     if (this.damage !== null) throw this.damage;
-    // Marks worknodes that no longer exist as changed, so that their files are removed.
-    for (const at of before)
-      if (!tables.has(at)) tables.put(key.dirty(at.slice(2)), PRESENCE_MARKER);
-    tables.put(key.meta('version'), encodeSeq(INDEX_VERSION));
-    await this.flush(null);
+  }
+
+  private async resumeRenewal(): Promise<void> {
+    if (!isResumable(this.tables) || !(await fitsRepository(this))) return this.renew();
+    await this.foldRest();
+    if (this.damage !== null) throw this.damage;
   }
 
   /** Like `renew`, for a `change` that rewrites the logs. Nothing of the old index stays on disk. */
@@ -233,9 +302,12 @@ export class Replica extends ReplicaState {
     const before = await readConfig(this.ports.storage);
     this.settings = applyTrustedConfigChange(before, this.ports, change);
     await writeConfig(this.ports.storage, this.settings);
+    if (basisOf(before, this.purges) !== basisOf(this.settings, this.purges))
+      this.indexCopy.noteOutdated();
   }
 
   async close(): Promise<void> {
+    if (this.indexCopy.isDue && !this.lock.isHeld) await this.indexCopy.saveAtEnd();
     this.lock.release();
     await this.tables.close();
   }
@@ -251,7 +323,9 @@ export class Replica extends ReplicaState {
   async transact<T>(work: () => Promise<T>, timeoutMs = LOCK_TIMEOUT_MS): Promise<T> {
     const isFirst = await this.hold(timeoutMs);
     try {
-      return await work();
+      const result = await work();
+      if (isFirst && this.indexCopy.isDueAfterPause) await this.indexCopy.saveIfDue();
+      return result;
     } catch (error) {
       if (isFirst) this.abandon();
       throw error;
@@ -296,7 +370,7 @@ export class Replica extends ReplicaState {
     await this.followNewIndex();
     if (!this.readOthersWrites()) this.readSettings();
     this.isPartial = tables.has(key.meta('partial'));
-    if (storedIndexVersion(tables) === INDEX_VERSION_REBUILDING) await this.renew();
+    if (storedIndexVersion(tables) === INDEX_VERSION_REBUILDING) await this.resumeRenewal();
     const writing = tables.get(key.meta('writing'));
     if (writing !== undefined) {
       await indexCommitsAfterCrash(this, writing);
@@ -440,11 +514,14 @@ export class Replica extends ReplicaState {
     this.isPartial = true;
     this.writeIndex();
     const folded = this.history.commitCount() - this.view.waiting().pending;
+    if (isResumable(this.tables)) await reportRebuild(this.ports, folded);
+    if (this.indexCopy.isDueAfterPause) await this.indexCopy.saveIfDue();
     await this.progress.step('indexing', folded);
   }
 
   private writeIndex(): void {
     this.fold.save();
+    this.indexCopy.noteWrite();
     this.fold.unwrittenBytes = 0;
     this.history.save();
     this.generation = toHex(this.ports.rng.bytes(8));

@@ -5,7 +5,7 @@
 import { checkCommit, type Commit } from '../core/model/commit.js';
 import type { WnError } from '../core/errors.js';
 import { rootNode, type DeviceId, type NodeId } from '../core/model/ids.js';
-import type { Clock, Deflate, KeyValue, Rng, Storage } from '../core/ports.js';
+import type { Clock, Deflate, IndexFiles, KeyValue, Rng, Storage } from '../core/ports.js';
 import type { DiamondTypes } from '../crdt/text/diamond.js';
 import { PurgeOrders } from './history/purgeOrders.js';
 import { Authority } from './rights/authority.js';
@@ -35,6 +35,8 @@ export interface ReplicaStatePorts extends CopyLocation {
   readonly diamondTypes: () => DiamondTypes;
   /** Opens the index. `wipe` starts with an empty one. */
   readonly openIndex: (wipe: boolean) => Promise<KeyValue>;
+  /** Absent where no copy of the index is kept. */
+  readonly indexFiles?: IndexFiles | undefined;
   /** Absent where this copy writes no logs of its own. */
   readonly written?: LogHighWaterMarks;
   /** True for an anchor's copy, which shows nothing and only passes commits on. */

@@ -130,6 +130,11 @@ export class StrongHistory {
     return change;
   }
 
+  lastChange(): StrongChange | undefined {
+    const [last] = this.tables.prefix(key.table('strongChange'), { reverse: true });
+    return last && this.change(seqOfKey(last[0]));
+  }
+
   commit(index: number): StrongCommit {
     const { effects, ...rest } = this.change(index);
     return { ...rest, at: stampOf(rest), writes: effects.filter(isWriteEffect) };

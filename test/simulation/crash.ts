@@ -41,6 +41,7 @@ export async function runCrashes(seed: number, steps: number, story: string[]): 
   const ledger = new Ledger();
   const people = world.devices.map((device): Person => {
     const user = new User(device, ledger);
+    device.commitsPerIndexCopy = 3;
     return { device, user, acknowledged: new Set(), olderIndex: null };
   });
   for (const person of people) acknowledge(person);

@@ -5,9 +5,11 @@
  */
 import { createRequire } from 'node:module';
 import { deflateRawSync } from 'node:zlib';
+import { crc32c } from '../../src/core/encoding/crc32c.js';
+import { decodeCanonical, encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { toHex } from '../../src/core/bytes.js';
 import { signerFromSeed, type Signer } from '../../src/core/model/crypto.js';
-import type { Clock, Deflate, KeyValue } from '../../src/core/ports.js';
+import type { Clock, Deflate, IndexFiles, KeyValue } from '../../src/core/ports.js';
 import type { StrongChange } from '../../src/core/model/strong.js';
 import type { DiamondTypes } from '../../src/crdt/text/diamond.js';
 import { nodeDeflate } from '../../src/node/deflate.js';
@@ -26,6 +28,7 @@ import { clashesOf, type ShownClash } from './clashes.js';
 import { Fuse } from './fuse.js';
 
 const LOCK_TIMEOUT_MS = 0;
+const ALL_KEYS = { from: Uint8Array.of(0), to: new Uint8Array(8).fill(255) };
 
 /** Compresses synchronously, because a thread pool doesn't follow virtual time. */
 const DEFLATE: Deflate = {
@@ -55,6 +58,8 @@ export class Device {
   readonly disk: SimDisk;
   readonly files: SimFiles;
   placeMark: string;
+  /** Lower it to get a synced copy of the index. */
+  commitsPerIndexCopy = Infinity;
   private index = new SimKeyValue();
   private readonly rng: SimRng;
   private boots = 1;
@@ -111,10 +116,32 @@ export class Device {
         if (wipe) this.index.wipe();
         return Promise.resolve(this.fused(this.index));
       },
+      indexFiles: this.indexFiles(),
       bootId: `boot ${this.boots}`,
       placeMark: this.placeMark,
       chunks: chunkBoundaries,
       strong: (after) => Promise.resolve(this.strongAfter(after)),
+    };
+  }
+
+  private indexFiles(): IndexFiles {
+    const { storage, fuse } = this;
+    return {
+      commitsPerCopy: this.commitsPerIndexCopy,
+      save: async (path) => {
+        const bytes = encodeCanonical([...this.index.range(ALL_KEYS)]);
+        await storage.remove(path);
+        await storage.append(path, bytes);
+        return crc32c(bytes);
+      },
+      restore: async (path, checksum) => {
+        const bytes = await storage.read(path);
+        if (bytes === null || crc32c(bytes) !== checksum) return false;
+        this.index.wipe();
+        fuse.burn();
+        this.index.write(decodeCanonical(bytes, Infinity) as [Uint8Array, Uint8Array][]);
+        return true;
+      },
     };
   }
 
@@ -136,7 +163,7 @@ export class Device {
   /** Returns the same repository with a separate index, for comparison. */
   spare(): ReplicaPorts {
     const index = new SimKeyValue();
-    return { ...this.ports, openIndex: () => Promise.resolve(index) };
+    return { ...this.ports, indexFiles: undefined, openIndex: () => Promise.resolve(index) };
   }
 
   /** Returns the conflicts that the user may know of, even while no process runs. */
@@ -187,8 +214,7 @@ export class Device {
   /** Returns a copy of the index, as in a backup. */
   async copyIndex(): Promise<SimKeyValue> {
     const copy = new SimKeyValue();
-    const all = { from: Uint8Array.of(0), to: new Uint8Array(8).fill(255) };
-    copy.write(this.index.range(all));
+    copy.write(this.index.range(ALL_KEYS));
     return copy;
   }
 

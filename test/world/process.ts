@@ -29,6 +29,8 @@ export class Kernel {
   readonly signalHandlers = new Map<number, (signal: string | number) => void>();
   /** See `standIns/copyIdentity.ts`. */
   readonly marks: string[] = [];
+  /** The number of reboots, by machine. */
+  readonly reboots = new Map<string, number>();
   #nextPid = FIRST_PID;
 
   newPid(): number {

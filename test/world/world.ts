@@ -135,6 +135,16 @@ export class SimMachine extends Machine {
     return JSON.parse(this.read('.wn/config')).remotes;
   }
 
+  /** Ends all processes. The next command finds another boot id, and so distrusts the index. */
+  async reboot(): Promise<void> {
+    const { commands, processes, kernel } = this.world;
+    for (const command of commands)
+      if (command.machine === this && command.isRunning) await command.kill();
+    for (const process of processes) if (process.machine === this.name) await process.end();
+    this.#observer = null;
+    kernel.reboots.set(this.name, (kernel.reboots.get(this.name) ?? 0) + 1);
+  }
+
   emptyFolder(): void {
     removeFolder(this.folder);
     mkdirSync(this.folder);

@@ -79,7 +79,8 @@ export async function openGuest(
   const storage = guestStorage(ports.storage, id);
   const { placeMark, isOthers } = ports;
   const own = { ...ports, storage, placeMark, ...(isOthers !== undefined && { isOthers }) };
-  const replica = await Replica.open(own, context.lockTimeoutMs);
+  // The copy of the index depends on the host's settings, so only the host makes it.
+  const replica = await Replica.open({ ...own, indexFiles: undefined }, context.lockTimeoutMs);
   const key = await deviceKeyIn(context, keyFolder(location, id));
   const signer = (): ReturnType<Repository['signer']> => Promise.resolve(signerFromSeed(key.seed));
   const dir = openWorkDir(location.root, { savedRoot: location.data });

@@ -29,7 +29,13 @@ export async function openForReading(ports: ReplicaPorts, why: WnError): Promise
     remove: ignore,
   };
   const openIndex = openPrivateKeyValue;
-  const replica = await Replica.open({ ...ports, storage, openIndex, bootId: 'for reading' });
+  const replica = await Replica.open({
+    ...ports,
+    storage,
+    openIndex,
+    indexFiles: undefined,
+    bootId: 'for reading',
+  });
   isOpen = true;
   return replica;
 }

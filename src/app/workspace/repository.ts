@@ -23,7 +23,8 @@ import {
 } from '../../node/home.js';
 import { outerIgnoreRules } from '../../node/workDir/outerRules.js';
 import { isNoLocksError } from '../../node/disk/lock.js';
-import { openKeyValue, wipeKeyValue } from '../../node/disk/keyValue.js';
+import { restoreIndexFile, saveIndexFile } from '../../node/disk/indexFiles.js';
+import { COMMITS_PER_INDEX_COPY, openKeyValue, wipeKeyValue } from '../../node/disk/keyValue.js';
 import { bootId, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
 import { checkPrivateFolder, mayBelongToOtherUser } from '../../node/disk/trustedRoot.js';
 import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
@@ -314,6 +315,11 @@ export function createDiskPorts(
     openIndex: (wipe) => {
       if (wipe) wipeKeyValue(index);
       return openKeyValue(index);
+    },
+    indexFiles: {
+      commitsPerCopy: COMMITS_PER_INDEX_COPY,
+      save: (path) => saveIndexFile(index, join(data, path)),
+      restore: async (path, checksum) => restoreIndexFile(index, join(data, path), checksum),
     },
     bootId: bootId(data),
     ...(home !== undefined && {

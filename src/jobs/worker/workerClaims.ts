@@ -133,7 +133,7 @@ function lockOf(number: number): string {
 }
 
 function keyOf(number: number): Key {
-  return key.meta(`worker ${number}`);
+  return key.untilReboot(`worker ${number}`);
 }
 
 function write({ ports, tables }: Replica, number: number, claims: readonly WorkerClaim[]): void {

@@ -1,8 +1,8 @@
 /**
  * The disposable index on LMDB: memory-mapped, with transactions across processes and readers that
  * never wait. Nothing is synced. After a power cut without a clean close, the caller removes the
- * files (`wipeKeyValue`) and rebuilds them. The writable map stays off, since it would kill the
- * process on a full disk (SIGBUS).
+ * files (`wipeKeyValue`) and restores or rebuilds them. The writable map stays off, since it would
+ * kill the process on a full disk (SIGBUS).
  */
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
@@ -19,8 +19,10 @@ import { refuseNetworkDrive, BlockingFileLock } from './lock.js';
 import { withOpenFile } from './readFile.js';
 import { SYSTEM } from '../system/current.js';
 
-const FILE_NAME = 'index.mdb';
-const FILE_NAMES = [FILE_NAME, `${FILE_NAME}-lock`];
+/** Folding this many commits after a reboot takes about as long as starting a command twice. */
+export const COMMITS_PER_INDEX_COPY = 500;
+export const MAP_FILE_NAME = 'index.mdb';
+const FILE_NAMES = [MAP_FILE_NAME, `${MAP_FILE_NAME}-lock`];
 /**
  * After so many writes, frees the snapshots of processes that were killed. The file would grow with
  * each write otherwise, since LMDB keeps all pages that a snapshot may need.
@@ -47,7 +49,7 @@ type Pair = readonly [key: Uint8Array, value: Uint8Array];
  * map, and LMDB's lock. Don't open the map while its last user is closing it.
  */
 export async function openKeyValue(dir: string): Promise<KeyValue> {
-  const file = `${dir}/${FILE_NAME}`;
+  const file = `${dir}/${MAP_FILE_NAME}`;
   const readOnly = prepare(dir, file);
   // On a network drive, machines would cache different pages, and build on each other's.
   refuseNetworkDrive(dir);
@@ -311,7 +313,7 @@ class LmdbKeyValue implements KeyValue {
 
 function statOfMap(dir: string): fs.BigIntStats | undefined {
   const options = { bigint: true, throwIfNoEntry: false } as const;
-  return withFileErrors('index', () => fs.statSync(`${dir}/${FILE_NAME}`, options));
+  return withFileErrors('index', () => fs.statSync(`${dir}/${MAP_FILE_NAME}`, options));
 }
 
 const MDB_BAD_TXN = -30782;

@@ -13,6 +13,7 @@ import type { Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
 import {
   findPackedChunk,
+  indexedPacks,
   indexPackedChunks,
   PACKS_FOLDER,
   readPackRange,
@@ -124,11 +125,19 @@ export class Blobs {
     indexPackedChunks(this.tables, packed);
   }
 
-  /** Adds all packs to a rebuilt index. */
+  /** Adds the packs that the index lacks. */
   async indexPacks(): Promise<void> {
+    const indexed = indexedPacks(this.tables);
     for (const file of await this.storage.list(PACKS_FOLDER)) {
-      indexPackedChunks(this.tables, readPackTable(this.storage, file) ?? []);
+      if (!indexed.has(file))
+        indexPackedChunks(this.tables, readPackTable(this.storage, file) ?? []);
     }
+  }
+
+  /** False if the index refers to a pack that is gone. */
+  async hasIndexedPacks(): Promise<boolean> {
+    const files = new Set(await this.storage.list(PACKS_FOLDER));
+    return [...indexedPacks(this.tables)].every((file) => files.has(file));
   }
 
   /**

@@ -92,6 +92,14 @@ export function indexPackedChunks(tables: Tables, packed: readonly PackedChunk[]
   }
 }
 
+/** The files of the packs that the index refers to. */
+export function indexedPacks(tables: Tables): ReadonlySet<string> {
+  const files = new Set<string>();
+  for (const [, value] of tables.prefix(key.table('packed')))
+    files.add(`${PACKS_FOLDER}/${toHex(value.subarray(0, NAME_BYTES))}`);
+  return files;
+}
+
 export function findPackedChunk(tables: Tables, hash: string): PackedChunk | null {
   const value = tables.get(key.packed(hash));
   if (value === undefined) return null;

@@ -147,6 +147,12 @@ export class MissingChunkTracker {
     return this.tables.has(key.blob(hash));
   }
 
+  /** Call this for an index from an earlier time, which may want chunks that have arrived since. */
+  forgetArrived(): void {
+    for (const [at] of [...this.tables.prefix(key.table('blob'))])
+      if (this.blobs.holds(at.slice(2))) this.arrived(at.slice(2));
+  }
+
   /** Call this after a chunk was stored. */
   arrived(hash: string): void {
     for (const request of this.requests) request.arrived?.(hash);

@@ -20,3 +20,8 @@ export async function isIndexFromThisBoot({ storage, bootId }: Boot): Promise<bo
 export function writeBootId({ storage, bootId }: Boot): Promise<void> {
   return storage.replace(PATH, utf8(bootId));
 }
+
+/** Keeps other processes from opening the index while its file is replaced. */
+export function removeBootId({ storage }: Boot): Promise<void> {
+  return storage.remove(PATH);
+}

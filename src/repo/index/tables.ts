@@ -12,7 +12,7 @@ import { hlcToHex } from '../../core/model/hlc.js';
 import type { CapId, LogId, NodeId } from '../../core/model/ids.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
-import { decodeSeq, type LogNumber } from './records.js';
+import { decodeSeq, encodeSeq, type LogNumber } from './records.js';
 
 export type Key = string;
 
@@ -83,6 +83,8 @@ const SEQ_BYTES = 6;
 
 export const key = {
   meta: (name: string): Key => TABLE.meta + toHex(utf8(name)),
+  /** A note about running processes. A restored copy of the index drops these. */
+  untilReboot: (name: string): Key => TABLE.meta + toHex(utf8(`boot/${name}`)),
   log: (log: LogId): Key => TABLE.log + log,
   /** A block of commits, by its first seq. */
   commits: (log: LogNumber, seq: number): Key => TABLE.commit + uint(log, 4) + uint(seq, SEQ_BYTES),
@@ -520,4 +522,14 @@ export const INDEX_VERSION_REBUILDING = 0;
 export function storedIndexVersion(tables: Tables): number | null {
   const version = tables.get(key.meta('version'));
   return version === undefined ? null : decodeSeq(version);
+}
+
+/** True if the index has the first part of a rebuild, and this program can fold the rest. */
+export function isResumable(tables: Tables): boolean {
+  const version = tables.get(key.meta('resumable'));
+  return version !== undefined && decodeSeq(version) === INDEX_VERSION;
+}
+
+export function forbidResuming(tables: Tables): void {
+  tables.mark(key.meta('resumable'), encodeSeq(INDEX_VERSION_REBUILDING));
 }

@@ -33,5 +33,6 @@ export async function dropChunks(
     for (const { hash } of table) if (hashes.has(hash)) tables.remove(key.packed(hash));
     await replica.flush(null);
     await storage.remove(file);
+    replica.indexCopy.noteOutdated();
   }
 }

@@ -13,3 +13,8 @@ export function placeMark(root: string): string {
   if (!marks.includes(mark)) marks.push(mark);
   return `${marks.indexOf(mark)}`.padStart(mark.length, '0');
 }
+
+export function bootId(): string {
+  const { kernel, machine } = currentProcess();
+  return `boot ${kernel.reboots.get(machine) ?? 0}`;
+}

@@ -5,6 +5,9 @@ import { currentProcess } from '../process.js';
 
 export * from '../../../src/node/disk/keyValue.js';
 
+/** So few that the short histories of tests get copies of the index. */
+export const COMMITS_PER_INDEX_COPY = 12;
+
 export async function openKeyValue(folder: string): Promise<KeyValue> {
   const owner = currentProcess();
   const index = await openReal(folder);

@@ -1,0 +1,102 @@
+/**
+ * A synced copy of the index, so that the first command after a reboot folds only the newest commits.
+ *
+ *   index/copy-<generation>   the index's file
+ *   index/copy                names that file, with its checksum and what the index depended on
+ *
+ * The label is replaced last, so a power cut leaves the old copy or the new one.
+ */
+import { toHex } from '../core/bytes.js';
+import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
+import { record, text, uint } from '../core/encoding/codec.js';
+import { orNull, WnError } from '../core/errors.js';
+import type { Storage } from '../core/ports.js';
+import { readConfig, type Config } from './config/configFiles.js';
+import { PurgeOrders } from './history/purgeOrders.js';
+import { INDEX_VERSION, key } from './index/tables.js';
+import type { ReplicaState, ReplicaStatePorts } from './replicaState.js';
+
+const LABEL_PATH = 'index/copy';
+const LABEL = record('label', {
+  file: text('file'),
+  checksum: uint('checksum'),
+  basis: text('basis'),
+});
+
+/** Needs the writer lock. The old copy stays if the disk refuses a new one. */
+export async function saveIndexCopy({
+  ports,
+  tables,
+  config,
+  purges,
+}: ReplicaState): Promise<void> {
+  const { storage, indexFiles } = ports;
+  const file = `${LABEL_PATH}-${toHex(tables.get(key.meta('generation')) ?? new Uint8Array())}`;
+  const basis = basisOf(config, purges);
+  const checksum = (await indexFiles?.save(file)) ?? null;
+  if (checksum === null) return storage.remove(file);
+  await storage.replace(LABEL_PATH, encodeCanonical(LABEL.encode({ file, checksum, basis })));
+  await removeIndexCopies(storage, [LABEL_PATH, file]);
+}
+
+/** Puts the copy in the index's place, if it is intact. The caller checks it with `fitsRepository`. */
+export async function restoreIndexCopy({
+  storage,
+  indexFiles,
+}: ReplicaStatePorts): Promise<boolean> {
+  const bytes = await storage.read(LABEL_PATH);
+  const label = bytes && orNull(() => LABEL.decode(decodeCanonical(bytes)));
+  if (label === null || indexFiles === undefined) return false;
+  if (!(await storage.list('index')).includes(label.file)) return false;
+  if (label.basis !== basisOf(await readConfig(storage), new PurgeOrders(storage))) return false;
+  return indexFiles.restore(label.file, label.checksum);
+}
+
+/** Durable once resolved. */
+export async function removeIndexCopies(
+  storage: Storage,
+  kept: readonly string[] = [],
+): Promise<void> {
+  for (const file of await storage.list('index'))
+    if (file.startsWith(LABEL_PATH) && !kept.includes(file)) await storage.remove(file);
+}
+
+/** What an index depends on, apart from logs, ledger and chunks. */
+export function basisOf(config: Config, purges: PurgeOrders): string {
+  const { workspace, device, oldVersionsUpToMs, omittedFolders } = config;
+  return JSON.stringify([
+    INDEX_VERSION,
+    workspace,
+    device,
+    purges.all.length,
+    oldVersionsUpToMs,
+    omittedFolders,
+  ]);
+}
+
+/** Checks that the repository still has all that an index from an earlier time has folded. */
+export async function fitsRepository(replica: ReplicaState): Promise<boolean> {
+  const { history, blobs } = replica;
+  try {
+    // Throws unless the commit with this id is at this position. The id covers all earlier commits.
+    for (const log of history.allLogs()) {
+      const { seq } = log.stored;
+      if (seq >= log.firstSeq) history.commitOnce({ log: history.logIdOf(log), seq });
+    }
+    return (await fitsLedger(replica)) && (await blobs.hasIndexedPacks());
+  } catch (error) {
+    if (error instanceof WnError) return false;
+    throw error;
+  }
+}
+
+async function fitsLedger({ strong, genesis, ports }: ReplicaState): Promise<boolean> {
+  if (strong.index === 0) return true;
+  if (genesis === null) return false;
+  const last = strong.history.lastChange();
+  const { index, changes } = await ports.strong((last?.index ?? 1) - 1, genesis);
+  const stored = changes.findLast((change) => change.index <= strong.index);
+  return (
+    index >= strong.index && stored?.index === last?.index && stored?.request === last?.request
+  );
+}
