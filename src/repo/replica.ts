@@ -79,7 +79,7 @@ export interface ReplicaPorts extends ReplicaStatePorts {
 export class Replica extends ReplicaState {
   readonly intake: CommitIntake;
   readonly author: CommitAuthor;
-  readonly indexCopy = new IndexCopySchedule(this);
+  readonly indexCopy: IndexCopySchedule;
   /**
    * The open ledger, which is opaque to this layer. The application sets it at first use, so that
    * most commands never load the consensus code.
@@ -107,6 +107,7 @@ export class Replica extends ReplicaState {
   ) {
     super(ports, settings, tables);
     this.lock = new InProcessSharedLock(ports);
+    this.indexCopy = new IndexCopySchedule(this);
     this.intake = new CommitIntake(
       this,
       (log) => {

@@ -291,10 +291,11 @@ export async function foldReadyPendingCommits(replica: Replica): Promise<boolean
   }
 }
 
-/** Verifies, judges, stores and folds received runs. Durable once resolved. */
+/** Verifies, judges, stores and folds received runs. Durable once resolved. `expected` are the sender's heads. */
 export function ingestRuns(
   replica: Replica,
   received: readonly CommitRun[],
+  expected: readonly AdvertisedLogHead[] = [],
 ): Promise<IngestResult> {
   return replica.transact(async () => {
     const { history } = replica;
@@ -302,8 +303,11 @@ export function ingestRuns(
     const bytes = runs
       .flatMap(({ payloads }) => payloads)
       .reduce((sum, { length }) => sum + length, 0);
-    if (bytes > SYNC_RUN_BYTES_TARGET)
-      await replica.progress.step('receiving', history.commitCount());
+    const isLong = bytes > SYNC_RUN_BYTES_TARGET;
+    const held = isLong ? history.commitCount() : 0;
+    const total =
+      isLong && expected.length > 0 ? held + countMissing(history, expected) : undefined;
+    if (isLong) await replica.progress.step('receiving', held, total);
     const completed = await completeCommits(replica, (at) => commitInRuns(history, runs, at));
     const counts = { added: orders + completed, pending: 0, forks: 0 };
     let quota = new PendingCommitQuota(history);
@@ -350,6 +354,14 @@ async function storeRun(
   if (commits.length > 0 && run.dev === replica.device)
     await replica.author.leaveLogIfAmong([logId(run.dev, run.epoch)]);
   return (await takeRun(replica, commits, counts, quota)) ?? fault;
+}
+
+/** Too high for an unknown log that continues another one, until its first commit is here. */
+function countMissing(history: History, heads: readonly AdvertisedLogHead[]): number {
+  let count = 0;
+  for (const [log, seq] of frontierOfLogHeads(heads))
+    count += Math.max(0, seq - (history.log(log)?.stored.seq ?? -1));
+  return count;
 }
 
 /** Pending commits are read from their logs, so they are written first. */

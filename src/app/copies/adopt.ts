@@ -54,6 +54,7 @@ import {
   recordDeviceHome,
   createDiskPorts,
   repositoryFromReplica,
+  withRepositoryAt,
   type Repository,
 } from '../workspace/repository.js';
 import { checkSomethingArrived, missingContentNotes } from '../results/refusedCommits.js';
@@ -61,7 +62,8 @@ import { oldVersionsNotes } from '../results/oldVersions.js';
 import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { pullFromAnySource, type CopySource } from './firstPull.js';
+import { pullFromAnySource, type CopySource, type FirstPull } from './firstPull.js';
+import { isJoinUnfinished, noteJoinBegun, noteJoinFinished } from './unfinishedJoin.js';
 import { needsTakeOver, syncWithSources, takeOverCopy } from './takeOver.js';
 
 export interface JoinOrCloneOptions {
@@ -92,7 +94,8 @@ export async function joinWorkspace(
   const { ws, name } = ticket;
   const folder = safeFolderName(name);
   const copy = await findExistingCopy(context, ticket, dir, folder);
-  if (copy !== null && !(await needsTakeOver(context, copy)))
+  const isOwn = copy !== null && !(await needsTakeOver(context, copy));
+  if (isOwn && !(await isJoinUnfinished(createDiskPorts(context, copy).storage, ticket)))
     return renewMembership(context, copy, ticket, runnerName);
   const [address, ...others] = via === undefined ? ticket.addresses : [via];
   if (address === undefined) {
@@ -112,6 +115,7 @@ export async function joinWorkspace(
       const served = { ...remote, ...(isSsh && checkServeCommand(serveCommand, remote.url)) };
       sources.push(await sourceOfTicket(context, served, ticket));
     }
+    if (isOwn) return await resumeJoin(context, copy, ticket, sources);
     if (copy !== null) return await joinWithCopy(context, copy, ticket, sources, runnerName);
     const hasStorage = sources.some(({ memory }) => memory !== undefined);
     const key = await deviceKey(context, null);
@@ -127,6 +131,26 @@ export async function joinWorkspace(
   } finally {
     for (const { openedStorage } of sources) await openedStorage?.closeUnlessTaken();
   }
+}
+
+/** Fetches what a join that was stopped has left. */
+function resumeJoin(
+  context: Context,
+  copy: RepositoryLocation,
+  ticket: Ticket,
+  sources: readonly CopySource[],
+): Promise<JoinResult> {
+  return withRepositoryAt(context, copy, async (repository) => {
+    const { replica } = repository;
+    for (const { remote, memory } of sources)
+      if (memory !== undefined) await saveStorageState(replica.ports.storage, remote.name, memory);
+    const pulled = await pullFromAnySource(context, repository, sources).catch((error: unknown) => {
+      throw withResumeHint(error, copy.root);
+    });
+    checkSomethingArrived(replica, pulled.refusedCommits);
+    const device = replica.author.joining?.deviceName ?? '';
+    return finishCopy(context, repository, pulled, { ticket, device });
+  });
 }
 
 /** Joins in a folder that was another device's copy. */
@@ -354,44 +378,23 @@ export async function createCopyFrom(
       oldVersionsUpToMs: context.clock.wallMs(),
     }));
     if (hasFiles) await beginReconcilingFiles(ports.storage, joining.deviceName);
+    if (ticket !== undefined) await noteJoinBegun(ports.storage, ticket);
     const replica = await createEmptyReplica(ports, withOrigin, joining);
     const repository = repositoryFromReplica(context, location, replica);
     try {
-      const { remote, received, takenIn, unwritten, incomplete, refusedCommits } =
-        await pullFromAnySource(
-          context,
-          repository,
-          sources ?? [{ remote: origin, opened: openedFor('pull') }],
-        );
-      checkSomethingArrived(replica, refusedCommits);
+      const pulled = await pullFromAnySource(
+        context,
+        repository,
+        sources ?? [{ remote: origin, opened: openedFor('pull') }],
+      );
+      checkSomethingArrived(replica, pulled.refusedCommits);
       await confirm?.();
       arrived = true;
-      const unread = ticket ? await followMoves(context, repository, ticket) : [];
-      // Introduces the new device to the other members. If this fails, the next sync does it.
-      if (needsIntroductionCommit(replica) && !isSilentRunner(replica))
-        await exchangeWithRemotes(context, repository, [remote], 'sync', {
-          opened: openedFor('sync'),
-        });
-      await currentRemotes(replica);
-      const { workspace, name } = config;
-      const notes = [
-        ...(isOpenToAll(location.data) ? [NO_PERMISSIONS_WARNING] : []),
-        ...unread,
-        ...missingContentNotes(replica, incomplete),
-        ...(await oldVersionsNotes(replica, remote.name)),
-        ...futureCommitWarnings(replica, commitsWaitingForTime(replica).early),
-      ];
-      return {
-        workspace: showId(workspace),
-        name,
-        path: root,
-        commits: received,
+      return await finishCopy(context, repository, pulled, {
+        ticket,
         device: joining.deviceName,
-        ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
-        ...(unwritten.length > 0 && { unwritten }),
-        ...(refusedCommits && { refusedCommits }),
-        ...(notes.length > 0 && { note: notes.join('; ') }),
-      };
+        openedFor,
+      });
     } catch (error) {
       arrived ||= confirm === undefined && replica.authority.genesis() !== null;
       throw error;
@@ -403,6 +406,51 @@ export async function createCopyFrom(
     location.discard();
     throw error;
   }
+}
+
+/** The steps after the first pull. Each may be repeated. */
+async function finishCopy(
+  context: Context,
+  repository: Repository,
+  { remote, received, takenIn, unwritten, incomplete, refusedCommits }: FirstPull,
+  {
+    ticket,
+    device,
+    openedFor,
+  }: {
+    readonly ticket: Ticket | undefined;
+    readonly device: string;
+    readonly openedFor?: (mode: 'sync') => OpenedConnection | null;
+  },
+): Promise<JoinResult> {
+  const { replica, location } = repository;
+  const unread = ticket ? await followMoves(context, repository, ticket) : [];
+  // Introduces the new device to the other members. If this fails, the next sync does it.
+  if (needsIntroductionCommit(replica) && !isSilentRunner(replica))
+    await exchangeWithRemotes(context, repository, [remote], 'sync', {
+      opened: openedFor?.('sync') ?? null,
+    });
+  await currentRemotes(replica);
+  await noteJoinFinished(replica.ports.storage);
+  const { workspace, name } = replica.config;
+  const notes = [
+    ...(isOpenToAll(location.data) ? [NO_PERMISSIONS_WARNING] : []),
+    ...unread,
+    ...missingContentNotes(replica, incomplete),
+    ...(await oldVersionsNotes(replica, remote.name)),
+    ...futureCommitWarnings(replica, commitsWaitingForTime(replica).early),
+  ];
+  return {
+    workspace: showId(workspace),
+    name,
+    path: location.root,
+    commits: received,
+    device,
+    ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
+    ...(unwritten.length > 0 && { unwritten }),
+    ...(refusedCommits && { refusedCommits }),
+    ...(notes.length > 0 && { note: notes.join('; ') }),
+  };
 }
 
 /** Keeps partly received data, since a large workspace takes long to fetch. */

@@ -290,6 +290,7 @@ export class SyncSession {
     const { store, wantsBlobs } = this.config;
     const blobsWanted = wantsBlobs && store.blobsWanted(1).length > 0;
     incoming.satisfied = !peer.receiving || (allHeld && !blobsWanted);
+    if (!incoming.satisfied) store.expect?.(vectorEntries(theirs));
     const rightly =
       this.assumed !== null && forks.length === 0 && vectorCovers(theirs, this.assumed);
     if (peer.sending && !rightly) this.out.add(packRuns(store.since(vectorEntries(theirs))));

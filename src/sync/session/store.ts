@@ -103,6 +103,8 @@ export interface SyncStore extends SyncStoreQueries {
    * full disk.
    */
   ingest(runs: readonly CommitRun[]): Promise<IngestResult>;
+  /** Tells the store the peer's heads, so that it can show how much is left to receive. */
+  expect?(theirs: readonly AdvertisedLogHead[]): void;
   /**
    * Stores chunks that match their hash; durable when resolved. Returns the number of chunks that
    * don't.
