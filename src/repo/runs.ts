@@ -315,6 +315,7 @@ export function ingestRuns(
     let moved = movedLogs(history);
     for (const run of runs) {
       if (isSuperseded(history, run, moved)) continue;
+      if (isLong) replica.progress.show('receiving', held + counts.added + counts.pending, total);
       // Entries come after all commits, so refusing commits here would keep the entries out, too.
       if (replica.intake.entryWait.isOn && !quota.hasRoom(run.dev, run.payloads)) {
         replica.intake.entryWait.giveUp();

@@ -50,6 +50,7 @@ const CHUNKS_PER_STEP = 64;
 
 export class ReplicaStore implements SyncStore, BundleSource {
   private chunksReceived = 0;
+  private expected: readonly AdvertisedLogHead[] = [];
   private strongExchange: StrongLogStore | undefined;
 
   constructor(
@@ -136,7 +137,11 @@ export class ReplicaStore implements SyncStore, BundleSource {
   }
 
   ingest(runs: readonly CommitRun[]): Promise<IngestResult> {
-    return ingestRuns(this.replica, runs);
+    return ingestRuns(this.replica, runs, this.expected);
+  }
+
+  expect(theirs: readonly AdvertisedLogHead[]): void {
+    this.expected = theirs;
   }
 
   blobsWanted(limit: number): readonly string[] {

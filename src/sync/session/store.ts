@@ -83,6 +83,8 @@ export interface SyncStoreQueries {
    * the log's end covers the whole log.
    */
   since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun>;
+  /** Tells the store the peer's heads, so that it can show how much is left to receive. */
+  expect?(theirs: readonly AdvertisedLogHead[]): void;
   /**
    * Returns up to `limit` hashes (hex, 32 bytes) of chunks that current content refers to and that
    * are missing.
@@ -103,8 +105,6 @@ export interface SyncStore extends SyncStoreQueries {
    * full disk.
    */
   ingest(runs: readonly CommitRun[]): Promise<IngestResult>;
-  /** Tells the store the peer's heads, so that it can show how much is left to receive. */
-  expect?(theirs: readonly AdvertisedLogHead[]): void;
   /**
    * Stores chunks that match their hash; durable when resolved. Returns the number of chunks that
    * don't.
