@@ -396,7 +396,9 @@ export async function createCopyFrom(
         openedFor,
       });
     } catch (error) {
-      arrived ||= confirm === undefined && replica.authority.genesis() !== null;
+      // What has arrived stays for a second try, unless it has filled the disk.
+      const isFull = error instanceof WnError && error.code === 'disk_full';
+      arrived ||= !isFull && confirm === undefined && replica.authority.genesis() !== null;
       throw error;
     } finally {
       await repository.close();

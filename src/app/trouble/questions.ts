@@ -109,8 +109,8 @@ function aboutSave(title: string, subject: StaleSaveNote): OpenQuestion {
       {
         text: 'Your save lacked changes of another device. Your editor may have shown an old version, so wn applied them again.',
       },
-      ...quoting('wn put this back:', subject.added),
-      ...quoting('wn took this out:', subject.removed),
+      ...quoting('This text is back:', subject.added),
+      ...quoting('This text is gone:', subject.removed),
     ],
     choices: { other: 'Keep my save, without those changes', keep: 'Leave the file as it is now' },
   };

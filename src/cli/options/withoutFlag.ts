@@ -6,6 +6,6 @@ export const withoutFlag = {
     helpValue: 'FOLDER',
     multiple: true,
     description:
-      'Leave this folder out of the copy, to save space. Repeat the flag for more. To get them back: wn config receive.without --unset',
+      'Leave this folder out of the copy, to save space. wn config receive.without --unset brings it back.',
   }),
 };
