@@ -18,6 +18,10 @@ module.exports = class Tally extends reporters.Dot {
       spentMs.set(file, (spentMs.get(file) ?? 0) + duration);
     // `test/support/skip.ts` puts the reason into the title.
     runner.on(EVENT_TEST_PENDING, (test) => skipped.push(test.fullTitle()));
+    // A tier takes minutes, and mocha reports its failures only at the end.
+    runner.on(Runner.constants.EVENT_TEST_FAIL, (test, error) =>
+      console.log(`\nFAILED ${relative('', test.file ?? '')}: ${test.title}\n${error.message}`),
+    );
     runner.on(EVENT_TEST_END, count);
     runner.on(EVENT_HOOK_END, count);
     runner.once(EVENT_RUN_END, () => {

@@ -5,6 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
+import { newSshKey } from '../support/sshKey.js';
 import { greetRelay } from '../../src/app/remotes/connect/dialRelay.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { sshAndRemoteCommands } from '../../src/app/remotes/connect/sshCall.js';
@@ -46,7 +47,7 @@ describe('a port that takes connections and says nothing', () => {
 
   it('is given up by the ssh of our own; a host that answers may take long to let us in', async () => {
     const HOME = tempFolder();
-    const { private: privateKey, public: publicKey } = ssh2.utils.generateKeyPairSync('ed25519');
+    const { private: privateKey, public: publicKey } = newSshKey();
     const sshd = new ssh2.Server({ hostKeys: [privateKey] }, (client) => {
       client.on('authentication', (login) =>
         setTimeout(() => login.accept(), 3 * PATIENCE.connectMs),

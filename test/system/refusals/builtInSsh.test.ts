@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import ssh2, { type Server } from 'ssh2';
+import { newSshKey } from '../../support/sshKey.js';
 import { ROOT } from '../../support/program.js';
 import { skip } from '../../support/skip.js';
 import { expectFollowed } from '../../commands/followHints.js';
@@ -16,8 +17,6 @@ const SFTP_SERVER = ['openssh', 'ssh']
   .flatMap((name) => [`/usr/lib/${name}/sftp-server`, `/usr/libexec/${name}/sftp-server`])
   .concat('/usr/libexec/sftp-server')
   .find((file) => fs.existsSync(file));
-
-const newKey = () => ssh2.utils.generateKeyPairSync('ed25519');
 
 interface Host {
   readonly server: Server;
@@ -68,7 +67,7 @@ describe('a hint on a host', function () {
   afterEach(() => dispose());
 
   it('leads in without an ssh program', async () => {
-    const [own, user] = [newKey(), newKey()];
+    const [own, user] = [newSshKey(), newSshKey()];
     const host = await sshHost(own.private, user.public, desk.home);
     const [known, key] = ['known_hosts', 'id_ed25519'].map((name) => join(desk.root, '.ssh', name));
     const writeKey = (): void => fs.writeFileSync(key!, user.private, { mode: 0o600 });
@@ -91,7 +90,7 @@ describe('a hint on a host', function () {
         () => fs.rmSync(key!),
         ['sync far', 'unreachable', /or put it into ~\/\.ssh\/id_ed25519/, writeKey],
         () => {
-          const [, other = ''] = newKey().public.split(' ');
+          const [, other = ''] = newSshKey().public.split(' ');
           fs.writeFileSync(known!, `[127.0.0.1]:${host.port} ssh-ed25519 ${other}\n`);
         },
         [
