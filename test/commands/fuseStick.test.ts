@@ -90,8 +90,8 @@ describe('a copy on a stick with a FUSE driver', function () {
     const why = 'the file system takes no such name';
     assert.deepEqual(unwritten, [
       { path: 'how?', why },
-      { path: 'link', why: 'the disk keeps no links' },
       { path: 'how?/so.md', why },
+      { path: 'link', why: 'the disk keeps no links' },
       { path: 'why?.md', why },
     ]);
     desk.write('z.md', 'later\n');

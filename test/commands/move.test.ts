@@ -47,7 +47,7 @@ describe('wn mv', function () {
     }
   });
 
-  it('and wn rm leave what is ignored, and no folder that a commit makes again', async () => {
+  it('and wn rm keep what is ignored, and leave no folder that a commit makes again', async () => {
     const files = { '.wnignore': 'cache\n', 'site/a.md': 'a\n', 'gone/b/c.md': 'c\n' };
     const { desk, lap, dispose } = await workspaceOfTwo(files);
     try {
@@ -59,7 +59,7 @@ describe('wn mv', function () {
       await desk.ok('commit');
       await lap.ok('sync');
       assert.deepEqual(readdirSync(lap.folder).sort(), ['.wn', '.wnignore', 'd.md', 'web']);
-      assert.deepEqual([desk.read('site/cache'), desk.read('gone/b/cache')], ['mine', 'mine']);
+      assert.deepEqual([desk.read('web/cache'), desk.read('gone/b/cache')], ['mine', 'mine']);
       desk.write('site/new.md', 'new\n');
       await desk.ok('commit');
       assert.equal((await desk.ok('status')).clean, true);

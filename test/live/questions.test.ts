@@ -148,10 +148,7 @@ describe('guards and their answers', () => {
     });
 
     it('is listed, and a tick keeps it along with later edits', async () => {
-      assert.match(
-        lap.read(FILE),
-        /put this back:\s+status: done[^]*took this out:\s+status: todo/,
-      );
+      assert.match(lap.read(FILE), /text is back:\s+status: done[^]*text is gone:\s+status: todo/);
       assert.deepEqual((await lap.ok('status')).staleSaves, ['task.md']);
       assert.equal(lap.notifications.length, 1);
       desk.write('task.md', `${desk.read('task.md')}Try a new bulb.\n`);

@@ -138,7 +138,7 @@ class Typing {
     const entries = this.devices.flatMap((device) =>
       read(device, 'WN-CONFLICTS.md').split('\n## '),
     );
-    return entries.filter((entry) => !entry.includes('wn put this back')).join('');
+    return entries.filter((entry) => !entry.includes('This text is back')).join('');
   }
 
   /** Compares the lowest values, which don't depend on when the garbage was last collected. */

@@ -89,6 +89,7 @@ describe('wn purge', function () {
       assert.match((await ben.ok('sync')).note, /purged 2 files that you had changed/);
       assert.match((await ben.ok('purge', '--status')).left[0], /came late/);
       for (const one of [ann, ben]) await one.ok('sync');
+      await world.advance(1_000);
       assert.deepEqual(secretsIn(world), []);
       assert.match(ann.read('other.md'), /From Ben/);
       assert.equal(ann.read('purged/new.md'), 'Ben’s own.\n');
