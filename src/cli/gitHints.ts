@@ -4,7 +4,6 @@
  */
 
 const WORDS: Readonly<Record<string, string>> = {
-  blame: 'wn log PATH shows who changed it; wn show PATH the last who did',
   cat: 'wn show PATH',
   'cherry-pick': 'every commit is part of every copy: wn sync',
   ci: 'wn commit',
@@ -34,9 +33,6 @@ const FLAGS: Readonly<Record<string, string>> = {
   'diff --cached': 'there is no staging area: wn diff shows what is not committed',
   'diff --staged': 'there is no staging area: wn diff shows what is not committed',
   'diff --name-only': 'wn status lists changed files; wn diff --json has them as data',
-  'log --oneline': 'wn log prints one line for a commit already',
-  'log -n': 'wn log --limit N',
-  'log -p': 'wn show COMMIT shows what it changed',
   'pull --rebase': 'wn merges without rewriting history: wn pull',
   'push -u': 'wn push NAME; remotes need no tracking',
   'push --force': 'history is never rewritten, so nothing has to be forced: wn push',

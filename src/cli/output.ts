@@ -15,7 +15,7 @@ export class StyledText {
 
 export type OutputCell = string | number | StyledText;
 
-const STYLES = ['bold', 'dim', 'red', 'green', 'yellow', 'cyan'] as const;
+const STYLES = ['bold', 'dim', 'red', 'green', 'yellow', 'cyan', 'inverse'] as const;
 type StyleName = (typeof STYLES)[number];
 
 export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>>;
@@ -28,6 +28,11 @@ function styled(cell: unknown, paint?: Paint): StyledText {
   }
   const text = escapeTerminal(String(cell));
   return new StyledText(paint === undefined ? text : paint(text), [...text].length);
+}
+
+/** Escapes a line of a file, which keeps its tabs. */
+export function lineOfFile(text: string): StyledText {
+  return new StyledText(escapeTerminalMultiline(text), text.length);
 }
 
 function styleOf(paints: Readonly<Partial<Record<StyleName, Paint>>>): Style {
@@ -88,6 +93,13 @@ export class TextOutput {
   /** Adds content without escaping: generated scripts, and bytes that the user asked for. */
   raw(content: string | Uint8Array): void {
     this.#chunks.push(content);
+  }
+
+  /** Returns the content so far, and starts again with none. */
+  take(): string | Uint8Array {
+    const content = this.content();
+    this.#chunks.length = 0;
+    return content;
   }
 
   content(): string | Uint8Array {

@@ -6,18 +6,24 @@ import { spawn } from '../node/system/childProcess.js';
 /** The defaults that Git sets, too. These pagers need them to show colours. */
 const PAGER_DEFAULTS = { LESS: 'FRX', LV: '-c' };
 
-/** Writes to stdout directly if there is no terminal or the pager can't start. */
+type Chunk = string | Uint8Array;
+
+/**
+ * Writes to stdout directly if there is no terminal or the pager can't start. Takes the chunks of a
+ * stream only as fast as the user reads them.
+ */
 export async function showInPager(
   context: CommandContext,
-  content: string | Uint8Array,
+  content: Chunk | AsyncIterable<Chunk>,
 ): Promise<void> {
+  const chunks = typeof content === 'string' || content instanceof Uint8Array ? [content] : content;
   const [program, ...args] = SYSTEM.programs.splitCommand(
     context.env['WN_PAGER'] ?? context.env['PAGER'] ?? 'less -FRX',
   );
-  if (!context.stdout.isTty || !context.interactive || program === undefined || program === 'cat') {
-    return context.stdout.write(content);
-  }
-  if (!(await runPager(program, args, context, content))) await context.stdout.write(content);
+  const isPaged =
+    context.stdout.isTty && context.interactive && program !== undefined && program !== 'cat';
+  if (isPaged && (await runPager(program, args, context, chunks))) return;
+  for await (const chunk of chunks) await context.stdout.write(chunk);
 }
 
 /** Returns false if the pager couldn't be started. */
@@ -25,25 +31,30 @@ async function runPager(
   program: string,
   args: readonly string[],
   context: CommandContext,
-  content: string | Uint8Array,
+  chunks: Iterable<Chunk> | AsyncIterable<Chunk>,
 ): Promise<boolean> {
   const child = spawn(program, args, {
     stdio: ['pipe', 'inherit', 'inherit'],
     cwd: context.cwd,
     env: { ...PAGER_DEFAULTS, ...context.env },
   });
+  const closed = new Promise((resolve) => child.once('error', resolve).once('close', resolve));
+  if (child.pid === undefined) return false;
   // While the pager runs, Ctrl-C belongs to it, as in Git. There it ends a search, not the program.
   const listeners = process.listeners('SIGINT');
   process.removeAllListeners('SIGINT').on('SIGINT', () => undefined);
-  const closed = new Promise<boolean>((resolve) => {
-    child.once('error', () => resolve(false));
-    child.once('close', () => resolve(true));
-    // The user may close the pager (`q`) before it has read everything, which is no error.
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(content);
-  });
-  return closed.finally(() => {
+  // The user may close the pager (`q`) before it has read everything, which is no error.
+  child.stdin.on('error', () => undefined);
+  try {
+    for await (const chunk of chunks) {
+      const error = await new Promise((resolve) => child.stdin.write(chunk, resolve));
+      if (error != null) break;
+    }
+    return true;
+  } finally {
+    child.stdin.end();
+    await closed;
     process.removeAllListeners('SIGINT');
     for (const listener of listeners) process.on('SIGINT', listener);
-  });
+  }
 }

@@ -1,37 +1,29 @@
 /** Lists commits, newest first. */
-import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
-import { autosavesText } from '../app/results/autosaves.js';
-import { commitSummary, depsOf, type CommitSummary } from '../app/results/commit.js';
-import { countWithNoun } from '../app/results/counted.js';
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { countChangedLines } from '../app/results/changes.js';
+import { depsOf } from '../app/results/commit.js';
+import { CommitLog, type CommitLogOptions } from '../app/results/commitLog.js';
+import { fileDiffResult } from '../app/results/fileDiff.js';
+import type { Page } from '../app/results/paging.js';
+import { resolveRevision, type Revision } from '../app/results/revision.js';
+import type { TimelineCommit } from '../app/results/timeline.js';
+import { loadLastSync } from '../app/sync/lastSync.js';
+import type { Repository } from '../app/workspace/repository.js';
+import { changeFlags, renderFileChange, renderLineCounts } from '../cli/render/changes.js';
 import { drawGraphRows, type GraphRow } from '../cli/render/graph.js';
-import type { OutputCell } from '../cli/output.js';
-import { opText, type OpResult } from '../app/results/operations.js';
-import { type Page } from '../app/results/paging.js';
-import { resolveRevision } from '../app/results/revision.js';
-import { strongCommitSummary, type StrongCommitSummary } from '../app/results/strongCommit.js';
-import { timeline, type TimelineCommit } from '../app/results/timeline.js';
+import { logItemOf, logLineCells, type LogItem } from '../cli/render/logLine.js';
+import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
+import { streamText } from '../cli/streamText.js';
 import { showId } from '../core/model/ids.js';
 import { STRONG_LOG_ID } from '../repo/fold/strong.js';
 import type { Replica } from '../repo/replica.js';
-import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
-
-/**
- * With `--graph`, `deps` are heads of other logs that the author had received since the previous
- * commit.
- */
-type LogItem = (CommitSummary | StrongCommitSummary) & {
-  readonly deps?: readonly string[];
-  /** Only for the text: the run of autosaves that this line stands for. */
-  readonly run?: { readonly commits: number; readonly text: string };
-};
 
 interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
 }
 
 export default class Log extends WnCommand<typeof Log, LogResult> {
-  static override readonly summary = 'List commits, newest first';
+  static override readonly summary = 'List commits, with their changes (-p) or by text (-S)';
   static override readonly purpose = 'files';
   static override readonly description =
     'With a path, wn lists only commits that changed this path or something below it. You can ' +
@@ -40,6 +32,11 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
     'wn up commits each save. One line stands for a run of such autosaves from one device. Five ' +
     'minutes without a save end a run, and so does any other commit of that device. With --each, ' +
     '--graph or --json, wn lists every commit.\n\n' +
+    'With -p, wn shows what each line of the list changed, as its author saw it. In a file or a ' +
+    'pipe, the changes of text files are patches for git apply.\n\n' +
+    '-S finds when a text came or went: it lists each commit, even a single autosave, that changed ' +
+    'how often the text occurs in a file. A search prints as it finds, and is much faster with a ' +
+    'path. Its total in --json counts only the commits of the page.\n\n' +
     'For a strong commit, the list also has its position in the strong log (index) and the values ' +
     'that it wrote.';
   static override readonly args = {
@@ -50,64 +47,147 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       helpValue: 'REV',
       description: 'Only commits after this revision: "2h ago", a commit, …',
     }),
+    until: Flags.string({ helpValue: 'REV', description: 'Only commits up to this revision.' }),
+    'last-sync': Flags.boolean({
+      description: 'Only commits from the last wn sync or wn pull here that brought any.',
+    }),
+    search: Flags.string({
+      char: 'S',
+      helpValue: 'TEXT',
+      description: 'Only commits that added or removed this text.',
+    }),
+    grep: Flags.string({
+      helpValue: 'PATTERN',
+      description: 'Only commits whose message matches this regular expression.',
+    }),
+    'ignore-case': Flags.boolean({ char: 'i', description: 'Ignore case in -S and --grep.' }),
     author: Flags.string({
       helpValue: 'DEVICE',
       description: 'Only commits of this device: its name, or its did:key.',
     }),
     ...pageFlags,
+    limit: { ...pageFlags.limit, char: 'n' as const, aliases: ['max-count'] },
+    patch: Flags.boolean({ char: 'p', description: 'Show the changed lines and fields.' }),
+    ...changeFlags,
+    oneline: Flags.boolean({
+      description: 'Only the first line of a message, even with -p or --stat.',
+    }),
     each: Flags.boolean({ description: 'List each autosave, and each part of a large change.' }),
-    graph: Flags.boolean({ description: 'Draw which commits each device had seen.' }),
+    graph: Flags.boolean({
+      exclusive: ['patch', 'stat', 'search', 'grep'],
+      description: 'Draw which commits each device had seen.',
+    }),
   };
   static override readonly examples = [
-    'wn log --limit 10',
+    'wn log -n 10',
+    'wn log -p party.md',
+    'wn log -p --last-sync',
+    'wn log -S "brings lamps"',
     'wn log docs/ --since "2d ago"',
     'wn log --author laptop',
   ];
   static override readonly result =
-    '{items: [{commit, device, deviceName, seq, hlc, time, msg, ops, level, valid, index?, wrote?}], total, next}';
+    '{items: [{commit, device, deviceName, seq, hlc, time, msg, ops, level, valid, index?, wrote?, summary?, matches?: [{path, change}], files?: as in wn diff, stat?: [{path, change, from?, added, removed, fields, binary?}]}], total, next}';
   static override readonly paged = true;
 
-  protected async execute(): Promise<LogResult> {
+  protected async execute(): Promise<LogResult | void> {
+    const { context, flags, isSearch } = this;
     const repository = await this.repository();
     const { replica } = repository;
-    const { since, author, limit, after, each, graph } = this.flags;
+    const isSlow = flags.patch || flags.stat || isSearch;
+    if (isSlow || this.args.path !== undefined) await repository.flush();
+    const options = await this.options(repository);
+    if (!isSlow || context.json || context.inBatch)
+      return replica.progress.interruptible(() => this.page(replica, options));
+    // A pager would hide the progress of a search, and take its Ctrl-C.
+    const label = isSearch ? 'searching' : null;
+    return streamText(context, replica, label, (out) => this.renderInSteps(replica, options, out));
+  }
+
+  private get isSearch(): boolean {
+    return (this.flags.search ?? this.flags.grep) !== undefined;
+  }
+
+  private async options(repository: Repository): Promise<CommitLogOptions> {
+    const { replica } = repository;
+    const { author, limit, after, each, graph, search, grep, ...flags } = this.flags;
     const { path } = this.args;
-    if (path !== undefined) await repository.flush();
-    const nowMs = this.context.clock.wallMs();
-    const options = {
+    if (search === '')
+      throw new WnError('usage', '-S needs a text', { hint: 'for example: wn log -S lamps' });
+    const revision = async (text: string | undefined): Promise<Revision | undefined> =>
+      text === undefined ? undefined : resolveRevision(replica, text, this.context.clock.wallMs());
+    return {
       path: path === undefined ? undefined : repository.path(path),
-      since: since === undefined ? undefined : await resolveRevision(replica, since, nowMs),
+      since: await revision(flags.since),
+      until: await revision(flags.until),
+      within: flags['last-sync'] ? await loadLastSync(replica) : undefined,
+      message: grep === undefined ? undefined : parsePattern(grep, flags['ignore-case']),
+      text: search,
+      ignoresCase: flags['ignore-case'],
       author,
       limit,
       after,
-      foldsRuns: !each && !graph && !this.context.json,
+      // A text may come and go within one run.
+      foldsRuns: !each && !graph && !this.context.json && search === undefined,
     };
-    const page = await replica.progress.interruptible(() => timeline(replica, options));
-    const items = page.items.map((listed): LogItem => {
-      if ('at' in listed) return strongCommitSummary(replica, listed);
-      const line = commitSummary(replica, listed);
-      const { autosaves } = listed;
-      if (autosaves !== undefined) {
-        const text = autosavesText(replica, autosaves);
-        return { ...line, run: { commits: autosaves.commits, text } };
+  }
+
+  private page(replica: Replica, options: CommitLogOptions): LogResult {
+    const { patch, stat, graph } = this.flags;
+    const log = new CommitLog(replica, options);
+    const [items, rows]: [LogItem[], GraphRow[]] = [[], []];
+    for (const entry of log.entries()) {
+      if (entry === null) continue;
+      const { commit } = entry;
+      items.push({
+        ...logItemOf(replica, entry),
+        ...(graph && !('at' in commit) && { deps: depsOf(replica, commit).map(showId) }),
+        ...(stat && { stat: countChangedLines(log.changesOf(entry)) }),
+        ...(patch && {
+          files: Array.from(log.changesOf(entry), ({ diff }) => fileDiffResult(diff)),
+        }),
+      });
+      if (graph && !this.context.json) rows.push(graphRow(replica, commit));
+    }
+    const total = this.isSearch ? items.length : log.total;
+    return { items, next: log.next, total, ...(rows.length > 0 && { graph: drawGraphRows(rows) }) };
+  }
+
+  private *renderInSteps(
+    replica: Replica,
+    options: CommitLogOptions,
+    out: TextOutput,
+  ): Generator<void> {
+    const { patch, stat, oneline, exact } = this.flags;
+    const isLong = (patch || stat) && !oneline;
+    const log = new CommitLog(replica, options);
+    let isEmpty = true;
+    for (const entry of log.entries()) {
+      if (entry !== null) {
+        const item = logItemOf(replica, entry);
+        if (isLong && !isEmpty) out.line();
+        isEmpty = false;
+        out.table([logLineCells(item, out.style)]);
+        const body = isLong ? item.msg?.split('\n').slice(1) : [];
+        for (const line of body ?? []) if (line.trim() !== '') out.line`    ${line.trimEnd()}`;
+        if (stat) renderLineCounts(countChangedLines(log.changesOf(entry)), out);
+        for (const change of patch ? log.changesOf(entry) : []) {
+          renderFileChange(change, { isTty: this.context.stdout.isTty, exact }, out);
+          yield;
+        }
       }
-      return graph ? { ...line, deps: depsOf(replica, listed).map(showId) } : line;
-    });
-    const columns = graph
-      ? drawGraphRows(page.items.map((listed) => graphRow(replica, listed)))
-      : undefined;
-    return { ...page, items, ...(columns && !this.context.json && { graph: columns }) };
+      yield;
+    }
+    if (isEmpty) out.line('no commits');
+    if (log.next !== null)
+      out.line(out.style.dim(`older commits: --after ${log.next}, or -n 0 for all`));
   }
 
   protected render({ items, total, next, graph }: LogResult, out: TextOutput): void {
-    const { style } = out;
     out.table(
-      items.map((item, index): OutputCell[] => [
+      items.map((item, index) => [
         ...(graph === undefined ? [] : [graph[index] ?? '']),
-        style.yellow(item.commit.slice(0, 10)),
-        style.dim(shortTime(item.time)),
-        style.cyan(deviceNameOrShortKey(item.device, item.deviceName)),
-        item.valid ? messageLine(item) : style.red(`${messageLine(item)} (void)`),
+        ...logLineCells(item, out.style),
       ]),
     );
     if (items.length === 0) out.line('no commits');
@@ -116,29 +196,14 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
   }
 }
 
-function messageLine(item: LogItem): string {
-  const { msg, ops, run } = item;
-  if (run !== undefined) return run.text;
-  const first = msg?.split('\n', 1)[0] ?? '';
-  if (item.level === 'strong') return strongText(item, first);
-  if (first !== '') return first;
-  const { part } = item;
-  const count = countWithNoun(ops, 'operation');
-  return part === true ? `(${count}, a part of the next)` : `(${count})`;
-}
-
-function strongText({ index, wrote, ops }: StrongCommitSummary, message: string): string {
-  const [write] = wrote;
-  // A write under a token releases its field in the same entry. That is no second change.
-  const releases = wrote.filter((one) => one.op === 'release' && wrote.some(isWriteTo(one)));
-  const others = ops - releases.length - 1;
-  const more = others > 0 ? `, and ${others} more` : '';
-  const what = write === undefined ? '' : `${write.path ?? ''} ${opText(write)}${more}`;
-  return `${message === '' ? what : message} (strong ${index})`;
-}
-
-function isWriteTo({ path, field }: OpResult): (other: OpResult) => boolean {
-  return (other) => other.op === 'field' && other.path === path && other['field'] === field;
+function parsePattern(pattern: string, ignoresCase: boolean): RegExp {
+  try {
+    return new RegExp(pattern, ignoresCase ? 'mi' : 'm');
+  } catch {
+    throw new WnError('usage', `not a regular expression: ${pattern}`, {
+      hint: 'to find a sign such as ( or +, put a backslash before it',
+    });
+  }
 }
 
 /** A commit's row in `--graph`. Each log has a column, and so has the strong log. */

@@ -1,13 +1,9 @@
 /** Shows a file, a folder or a commit. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
-import { commitDetails, type CommitDetails } from '../app/results/commit.js';
 import { countWithNoun } from '../app/results/counted.js';
-import { opText } from '../app/results/operations.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { quarantinedDiff, type QuarantinedDiff } from '../app/rights/quarantine.js';
 import { resolveRevision, findStrongCommitById } from '../app/results/revision.js';
-import { strongCommitDetails, type StrongCommitDetails } from '../app/results/strongCommit.js';
 import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
@@ -21,21 +17,21 @@ import { renderNode, type RenderedFile } from '../tree/text/renderFile.js';
 import type { Schema } from '../tree/fields/schema.js';
 import { taskNamedOrNull } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
-import { renderFileDiff } from '../cli/render/fileDiff.js';
+import { changeFlags, renderCommit } from '../cli/render/changes.js';
+import { shownCommit, type ShownCommit } from '../app/results/shownCommit.js';
+import type { TimelineCommit } from '../app/results/timeline.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import type { BlobRef } from '../repo/blobs/blobs.js';
 
-/** A commit in quarantine also shows what it changed in files. */
-type QuarantinedCommitResult = CommitDetails & Partial<QuarantinedDiff>;
-type ShowResult = WorknodeResult | QuarantinedCommitResult | StrongCommitDetails;
+type ShowResult = WorknodeResult | ShownCommit;
 
 export default class Show extends WnCommand<typeof Show, ShowResult> {
   static override readonly summary = 'Show a file, a folder or a commit';
   static override readonly purpose = 'files';
   static override readonly description =
     'For a file, wn shows its fields, its text, who changed it last, and why a task isn’t ready. For a folder, it shows ' +
-    'the fields of its README.md. For a commit, it shows the operations; for one in quarantine, ' +
-    'also its changes to files.\n\n' +
+    'the fields of its README.md. For a commit, it shows the changed lines and fields, like wn log -p. ' +
+    'An autosave includes the earlier saves of its run, except with --each or --json.\n\n' +
     'If WHAT is no path, wn takes it for the beginning of an id, or for a revision such as @~1.';
   static override readonly args = {
     what: Args.string({
@@ -48,6 +44,8 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
       description:
         'Print the exact bytes of the file and nothing else. Pulls an old version of a large file if it isn’t here.',
     }),
+    ...changeFlags,
+    each: Flags.boolean({ description: 'Only this autosave, or this part of a large change.' }),
     strong: Flags.boolean({
       exclusive: ['at'],
       description: 'Fetch the latest strong commits from the consensus group first.',
@@ -72,7 +70,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     'wn show @~1 --json',
   ];
   static override readonly result =
-    '{id, path, type, declared, fields, body, by, byName, hlc, time, created, notReady?: [text], abandoned?} or {commit, device, deviceName, seq, hlc, time, msg, ops: [{op, path, …}], level, valid, files?: as in wn diff, adopted?}';
+    '{id, path, type, declared, fields, body, by, byName, hlc, time, created, notReady?: [text], abandoned?} or {commit, device, deviceName, seq, hlc, time, msg, ops: [{op, path, …}], level, valid, files?: as in wn diff, stat?: as in wn log, adopted?}';
   static override readonly paged = true;
 
   protected async execute(): Promise<ShowResult | undefined> {
@@ -91,7 +89,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     const commit = what === undefined ? null : await this.commitNamed(repository, what);
     if (commit !== null) return this.showCommit(repository, commit);
     const strong = what === undefined ? null : findStrongCommitById(replica, what);
-    if (strong !== null) return strongCommitDetails(replica, strong);
+    if (strong !== null) return this.showCommit(repository, strong);
     const hidden = what === undefined ? null : await this.otherNode(repository, what);
     if (hidden !== null) return worknodeResult(replica, folded, hidden, schema);
     throw new WnError('not_found', `nothing at ${what ?? ''}, and no id here begins with it`, {
@@ -107,15 +105,12 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     return taskNamedOrNull(repository, word)?.node ?? null;
   }
 
-  private async showCommit(
-    repository: Repository,
-    commit: CommitRef,
-  ): Promise<QuarantinedCommitResult> {
-    const { replica } = repository;
-    const shown = commitDetails(replica, commit);
-    if (shown.valid) return shown;
+  private async showCommit(repository: Repository, commit: TimelineCommit): Promise<ShownCommit> {
     await repository.flush();
-    return { ...shown, ...quarantinedDiff(replica, commit) };
+    const { replica } = repository;
+    const { each, stat } = this.flags;
+    const options = { isForText: !this.context.json && !this.context.inBatch, each, stat };
+    return replica.progress.interruptible(() => shownCommit(replica, commit, options));
   }
 
   /** Writes in chunks, because the file can be of any size. */
@@ -178,7 +173,8 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
   }
 
   protected render(result: ShowResult, out: TextOutput): void {
-    if ('commit' in result) renderCommit(result, out);
+    if ('commit' in result)
+      renderCommit(result, { isTty: this.context.stdout.isTty, exact: this.flags.exact }, out);
     else renderWorknode(result, out);
   }
 }
@@ -229,24 +225,4 @@ function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
   } else if (shown.size !== undefined) {
     out.line`${countWithNoun(shown.size, 'byte')}${shown.missing === true ? ', not all of them here: wn pull --old-versions' : ''}, ${shown.hash ?? ''}`;
   }
-}
-
-function renderCommit(shown: QuarantinedCommitResult | StrongCommitDetails, out: TextOutput): void {
-  const { style } = out;
-  out.line`${style.yellow(shown.commit)}${shown.valid ? '' : style.red('  void')}`;
-  out.line`${deviceNameOrShortKey(shown.device, shown.deviceName)}, ${shown.time}`;
-  if (shown.level === 'strong') out.line`strong, entry ${shown.index}`;
-  if (shown.msg !== null) {
-    out.line();
-    for (const line of shown.msg.trimEnd().split('\n')) out.line`    ${line}`;
-  }
-  out.line();
-  out.table(shown.ops.map((op) => [op.path ?? '', opText(op)]));
-  if (!('files' in shown) || shown.files === undefined) return;
-  out.line();
-  for (const file of shown.files) renderFileDiff(file, out);
-  out.line();
-  const name = shown.commit.slice(0, 10);
-  if (shown.adopted === true) out.line('void because of a revoked right, but adopted since');
-  else out.line`void because of a revoked right; to bring it back: wn quarantine adopt ${name}`;
 }

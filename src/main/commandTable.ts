@@ -11,6 +11,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   audit: () => import('../commands/audit.js'),
   backup: () => import('../commands/backup.js'),
   batch: () => import('../commands/batch.js'),
+  blame: () => import('../commands/blame.js'),
   board: () => import('../commands/board.js'),
   branch: () => import('../commands/branch.js'),
   bundle: () => import('../commands/bundle.js'),

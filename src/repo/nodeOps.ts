@@ -46,6 +46,10 @@ export function liveOpsOnNode(source: Source, node: NodeId, order?: Order): Iter
 /** Like `liveOpsOnNode`, oldest first. Much faster for a text with a long history. */
 export function liveOpsExceptText(source: Source, node: NodeId): Iterable<NodeOp> {
   const touches = opRefsOfNode(source.tables, node).filter(({ isText }) => !isText);
+  return liveOpsAmong(source, touches);
+}
+
+export function liveOpsAmong(source: Source, touches: readonly NodeOpRef[]): Iterable<NodeOp> {
   return opsAt(
     source,
     touches.flatMap((touch) => liveLocation(source.history, touch)),

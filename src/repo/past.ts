@@ -54,7 +54,8 @@ export function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<St
   );
 }
 
-function strongIndexAt({ strong, tables, history }: ReplicaState, moment: Moment): number {
+/** The last entry of the strong log that a moment includes. */
+export function strongIndexAt({ strong, tables, history }: ReplicaState, moment: Moment): number {
   let index = moment.strong?.index ?? strong.history.indexAtTime(moment.time);
   for (const [log, seq] of index < strong.index ? moment.frontier : []) {
     index = Math.max(index, strongIndexSeenAt(tables, history, { log, seq }));

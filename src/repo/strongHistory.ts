@@ -179,6 +179,12 @@ export class StrongHistory {
     return next !== undefined && seqOfKey(next[0]) <= upTo;
   }
 
+  /** The indexes of the strong commits after an entry. */
+  *commitIndexesAfter(after: number): Iterable<number> {
+    for (const [at] of this.tables.from(key.table('strongChange'), key.strongChange(after + 1)))
+      if (this.change(seqOfKey(at)).effects.some(isWriteEffect)) yield seqOfKey(at);
+  }
+
   /** The worknodes of the entries after `after`, and up to `upTo`. May repeat some. */
   *nodesBetween(after: number, upTo: number): Iterable<NodeId> {
     for (const [at] of this.tables.from(key.table('strongChange'), key.strongChange(after + 1))) {

@@ -19,6 +19,7 @@ import { declarationsFrom, strongIndexSeenAt } from '../../repo/fold/seen.js';
 import { nodesEverBelow } from '../../repo/index/places.js';
 import { key } from '../../repo/index/tables.js';
 import { opRefsOfNode } from '../../repo/index/touches.js';
+import { strongIndexAt, type Moment } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
@@ -27,11 +28,20 @@ import { listedAutosaves, type FoldedCommit } from './autosaves.js';
 import { decodeCursor, encodeCursor, type Page } from './paging.js';
 import type { Revision } from './revision.js';
 
+/** Ordinary commits by their first and last seq, and strong commits by index. */
+export interface CommitRanges {
+  readonly logs: readonly { readonly log: LogId; readonly first: number; readonly last: number }[];
+  readonly strong: readonly number[];
+}
+
 export interface TimelineOptions {
   /** Only commits that touched this path or something below it. */
   readonly path?: string | undefined;
   /** Only commits after this revision. */
   readonly since?: Pick<Revision, 'frontier' | 'time'> | undefined;
+  /** Only commits that this revision includes. */
+  readonly until?: Moment | undefined;
+  readonly within?: CommitRanges | undefined;
   /** Only commits of this device: its name or the beginning of its `did:key`. */
   readonly author?: string | undefined;
   /** 0 for no limit. */
@@ -59,6 +69,8 @@ interface Scope {
   /** The logs of the wanted authors. */
   readonly now: Frontier;
   readonly isBy: (device: DeviceId) => boolean;
+  readonly hasStrong: (commit: StrongCommitRef) => boolean;
+  /** Undefined for the whole history. */
   readonly since: TimelineOptions['since'];
   readonly foldsRuns: boolean;
 }
@@ -74,20 +86,53 @@ interface Candidate {
  * author or path, `usage` for a bad cursor.
  */
 export function timeline(replica: Replica, options: TimelineOptions): Page<TimelineCommit> {
-  const { history } = replica;
-  const { path, limit, since, foldsRuns = false } = options;
-  const isBy = authorFilter(replica, options.author);
-  const now = new Map(
-    [...frontierNow(history)].filter(([log]) => isBy(history.log(log)?.dev ?? '')),
-  );
+  const { commits, total } = openTimeline(replica, options);
+  return { ...takePage(replica.history, commits, options.limit), total };
+}
+
+export interface Timeline {
+  /** Read lazily. */
+  readonly commits: Iterable<TimelineCommit>;
+  readonly total: number;
+  /** The worknodes of the path. Null without a path. */
+  readonly nodes: readonly NodeId[] | null;
+}
+
+/** Like `timeline`, without an end of the page. */
+export function openTimeline(replica: Replica, options: Omit<TimelineOptions, 'limit'>): Timeline {
+  const scope = scopeOf(replica, options);
   const after = options.after === undefined ? null : decodeCursor(options.after, isStamp);
-  const scope = { now, isBy, since, foldsRuns };
-  const selection =
-    path === undefined
-      ? selectAll(replica, scope)
-      : selectOn(replica, scope, nodesAt(replica, path));
-  const commits = newestFirst(replica, scope, selection, after);
-  return { ...takePage(history, commits, limit), total: selection.total };
+  const nodes = options.path === undefined ? null : nodesAt(replica, options.path);
+  const selection = nodes === null ? selectAll(replica, scope) : selectOn(replica, scope, nodes);
+  return { commits: newestFirst(replica, scope, selection, after), total: selection.total, nodes };
+}
+
+function scopeOf(replica: Replica, options: Omit<TimelineOptions, 'limit'>): Scope {
+  const { history } = replica;
+  const { since, until, within, foldsRuns = false } = options;
+  const isBy = authorFilter(replica, options.author);
+  const [now, start] = [new Map<LogId, number>(), new Map(since?.frontier)];
+  for (const [log, seq] of until?.frontier ?? frontierNow(history)) {
+    const range = within ? within.logs.find((one) => one.log === log) : { first: 0, last: seq };
+    if (range === undefined || !isBy(history.log(log)?.dev ?? '')) continue;
+    now.set(log, Math.min(seq, range.last));
+    start.set(log, Math.max(start.get(log) ?? -1, range.first - 1));
+  }
+  const lastIndex = until === undefined ? Infinity : strongIndexAt(replica, until);
+  const indexes = within && new Set(within.strong);
+  // Spares reading the strong commits before the oldest one that is wanted.
+  const oldest = within?.strong
+    .filter((index) => index <= replica.strong.index)
+    .map((index) => replica.strong.history.commit(index).hlc - 1n)
+    .reduce((a, b) => (a < b ? a : b), 2n ** 64n);
+  return {
+    now,
+    isBy,
+    hasStrong: ({ author, index }) =>
+      isBy(author) && index <= lastIndex && indexes?.has(index) !== false,
+    since: (since ?? until ?? within) && { frontier: start, time: since?.time ?? oldest ?? -1n },
+    foldsRuns,
+  };
 }
 
 function selectAll(replica: Replica, scope: Scope): Selection {
@@ -95,17 +140,18 @@ function selectAll(replica: Replica, scope: Scope): Selection {
   const since: Frontier = scope.since?.frontier ?? new Map<LogId, number>();
   return {
     total: countCommitsBeyond(history, scope.now, since) + strongMinusMessages(replica, scope),
-    floor: (log, seq) => (includes(since, { log, seq }) ? -1 : seq),
+    floor: (log, seq) =>
+      includes(since, { log, seq }) ? -1 : Math.min(seq, scope.now.get(log) ?? -1),
     *strongBefore(before) {
       if (!strong.history.authors().some(scope.isBy)) return;
       for (const ref of strong.history.commits({ since: scope.since?.time, before }))
-        if (scope.isBy(ref.author)) yield ref;
+        if (scope.hasStrong(ref)) yield ref;
     },
   };
 }
 
 /** The number of strong commits, less that of the ordinary commits that only hold their messages. */
-function strongMinusMessages(replica: Replica, { now, isBy, since }: Scope): number {
+function strongMinusMessages(replica: Replica, { now, isBy, hasStrong, since }: Scope): number {
   const { history: strong } = replica.strong;
   if (since === undefined) {
     const counts = strong
@@ -114,13 +160,11 @@ function strongMinusMessages(replica: Replica, { now, isBy, since }: Scope): num
       .map((author) => strong.countsOf(author));
     return counts.reduce((sum, { commits, messages }) => sum + commits - messages, 0);
   }
-  let count = [...strong.commits({ since: since.time })].filter(({ author }) =>
-    isBy(author),
-  ).length;
-  for (const log of now.keys()) {
+  let count = [...strong.commits({ since: since.time })].filter(hasStrong).length;
+  for (const [log, last] of now) {
     const from = { log, seq: (since.frontier.get(log) ?? -1) + 1 };
     for (const { seq, index } of declarationsFrom(replica.tables, replica.history, from))
-      if (isMessageOf(replica, { log, seq }, index)) count -= 1;
+      if (seq <= last && isMessageOf(replica, { log, seq }, index)) count -= 1;
   }
   return count;
 }
@@ -131,14 +175,14 @@ function isMessageOf({ strong }: Replica, { log, seq }: CommitRef, index: number
 }
 
 function selectOn(replica: Replica, scope: Scope, nodes: readonly NodeId[]): Selection {
-  const { now, isBy, since, foldsRuns } = scope;
+  const { now, hasStrong, since, foldsRuns } = scope;
   const commits = touching(replica, nodes, now, since?.frontier ?? new Map<LogId, number>());
   const byLog = groupBy(commits, ({ log }) => log);
   for (const refs of byLog.values()) refs.sort((a, b) => a.seq - b.seq);
   const strong = nodes
     .filter((node) => replica.view.record(node).strong !== null)
     .flatMap((node) => [...replica.strong.history.commits({ node, since: since?.time })])
-    .filter(({ author }) => isBy(author))
+    .filter(hasStrong)
     .sort((a, b) => (a.at > b.at ? -1 : 1))
     .filter(({ at }, place, all) => at !== all[place - 1]?.at);
   return {
@@ -217,11 +261,15 @@ function takePage(history: History, commits: Iterable<TimelineCommit>, limit: nu
   for (const commit of commits) {
     const last = items.at(-1);
     if (limit > 0 && items.length === limit && last !== undefined) {
-      return { items, next: encodeCursor('at' in last ? last.at : stampOf(history, last)) };
+      return { items, next: cursorAfter(history, last) };
     }
     items.push(commit);
   }
   return { items, next: null };
+}
+
+export function cursorAfter(history: History, commit: TimelineCommit): string {
+  return encodeCursor('at' in commit ? commit.at : stampOf(history, commit));
 }
 
 function stampOf(history: History, ref: CommitRef): Stamp {

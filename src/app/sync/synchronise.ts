@@ -55,6 +55,7 @@ import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { refusedCommitsText, type WithRefusedCommits } from '../results/refusedCommits.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
+import { heldCommits, noteLastSync, receivedFiles, type ReceivedFiles } from './lastSync.js';
 
 export interface RemoteResult extends Pick<
   RemoteOutcome,
@@ -92,6 +93,8 @@ export interface SyncResult extends FileUpdateTotals, WithRefusedCommits {
   readonly claimed?: readonly ClaimedFile[];
   /** Present if this sync completes an interrupted join of a folder with files. */
   readonly folder?: AdoptedFilesResult;
+  /** Only for a terminal: the files that the received commits changed. */
+  readonly changed?: ReceivedFiles;
   readonly note?: string;
 }
 
@@ -148,6 +151,7 @@ async function exchangeAndReport(
 ): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
   const { repository, remotes, lan, waits } = start;
   const { mode, retryMs = 0, tolerateMs = 0, backOffAfterRefusedLogin = false } = options;
+  const held = heldCommits(repository.replica);
   const keptBefore = newestKeepingCommit(repository.replica);
   const purgesBefore = repository.replica.purges.all.length;
   const first = await exchangeWithRemotes(context, repository, remotes, mode, {
@@ -169,6 +173,8 @@ async function exchangeAndReport(
     ? first
     : await exchangeAgain(context, repository, { ...options, mode: secondMode }, first);
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
+  const received = await noteLastSync(repository.replica, held);
+  const isWatched = context.stdout.isTty && !context.json && !context.quiet;
   const overridden = await takeUnreportedOverrides(context, repository);
   // The exchange may have brought claims that this copy didn't know when it committed.
   const claimed = claimedAndChangedSince(repository.replica, start.sentSeq);
@@ -181,6 +187,7 @@ async function exchangeAndReport(
     ...rest,
     ...unsyncedOfBoth(start, rest),
     refused,
+    ...(isWatched && { changed: receivedFiles(repository.replica, received) }),
     ...(late.length > 0 && { late }),
     ...(blocked.length > 0 && { blocked }),
     ...(overridden.length > 0 && { overridden }),

@@ -1,13 +1,13 @@
 /** Shows the differences in one file as a unified diff. */
-import type { Hunk } from '../../crdt/diff/diff.js';
+import { splitAtChangedWords } from '../../crdt/diff/changedWords.js';
+import { hunkHeader, type Hunk } from '../../crdt/diff/diff.js';
 import type { AttributeChange } from '../../tree/history/compare.js';
-import { StyledText, type TextOutput } from '../output.js';
-import { escapeTerminalMultiline } from '../../core/text/escapeTerminal.js';
+import { lineOfFile, PLAIN_STYLE, StyledText, type TextOutput } from '../output.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { FileDiffResult } from '../../app/results/fileDiff.js';
 
-/** Programs that apply patches ignore the lines above the hunks. */
-export function renderFileDiff(file: FileDiffResult, out: TextOutput): void {
+/** Programs that apply patches ignore these lines. */
+export function renderFileHeading(file: FileDiffResult, out: TextOutput): void {
   const { style } = out;
   out.line`${style.bold(`${file.change} ${file.from === undefined ? '' : `${file.from} -> `}${file.path}`)}`;
   for (const { field, from, to } of file.fields) {
@@ -18,29 +18,33 @@ export function renderFileDiff(file: FileDiffResult, out: TextOutput): void {
     const { from, to } = file.binary;
     out.line`binary: ${from === null ? 'none' : countWithNoun(from.size, 'byte')} -> ${to === null ? 'none' : countWithNoun(to.size, 'byte')}`;
   }
+}
+
+export function renderFileDiff(file: FileDiffResult, out: TextOutput): void {
+  const { style } = out;
+  renderFileHeading(file, out);
   if (file.hunks.length === 0) return;
   out.line`${style.bold(file.change === 'added' ? '--- /dev/null' : `--- a/${file.from ?? file.path}`)}`;
   out.line`${style.bold(file.change === 'deleted' ? '+++ /dev/null' : `+++ b/${file.path}`)}`;
   for (const hunk of file.hunks) renderHunk(hunk, out);
 }
 
-function renderHunk(
-  { oldStart, oldLines, newStart, newLines, lines }: Hunk,
-  out: TextOutput,
-): void {
+function renderHunk(hunk: Hunk, out: TextOutput): void {
   const { style } = out;
-  out.line`${style.cyan(`@@ -${rangeText(oldStart, oldLines)} +${rangeText(newStart, newLines)} @@`)}`;
-  for (const line of lines) {
-    // Escaped here, because a diff keeps its tabs.
-    const safe = new StyledText(escapeTerminalMultiline(line), line.length);
-    if (line.startsWith('+')) out.line`${style.green(safe)}`;
-    else if (line.startsWith('-')) out.line`${style.red(safe)}`;
-    else out.line`${safe}`;
+  out.line`${style.cyan(hunkHeader(hunk))}`;
+  if (style === PLAIN_STYLE) return out.block(hunk.lines.join('\n'));
+  for (const [at, parts] of splitAtChangedWords(hunk.lines).entries()) {
+    const line = hunk.lines[at]!;
+    const marked = parts
+      .map(lineOfFile)
+      .map((part, n) => (n % 2 === 1 ? style.inverse(part) : part));
+    const whole = new StyledText(
+      line.charAt(0) + marked.map(({ text }) => text).join(''),
+      line.length,
+    );
+    if (line.startsWith('+')) out.line(style.green(whole));
+    else out.line(line.startsWith('-') ? style.red(whole) : whole);
   }
-}
-
-function rangeText(start: number, count: number): string {
-  return count === 1 ? String(start) : `${start},${count}`;
 }
 
 function valueText(value: unknown): string {

@@ -12,6 +12,7 @@ import {
   renderUnwrittenPaths,
 } from './committed.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
+import type { ReceivedFiles } from '../../app/sync/lastSync.js';
 import type { SyncResult } from '../../app/sync/synchronise.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
@@ -39,6 +40,7 @@ export function renderSync(result: SyncResult, out: TextOutput): void {
     else
       out.line`${style.yellow(name)}: ${why}; last synced ${timeAgoText(toleratedMs)}, so this is no failure`;
   }
+  if (result.changed !== undefined) renderReceivedFiles(result.changed, out);
   for (const path of result.merged) out.line`${path} merged with what you are editing`;
   renderWaiting(result, out);
   renderUnwrittenPaths(result.unwritten, out);
@@ -51,6 +53,12 @@ export function renderSync(result: SyncResult, out: TextOutput): void {
   if (result.remotes.some((remote) => remote.ok)) {
     out.line`${countWithNoun(result.applied, 'file')} written, ${countWithNoun(result.conflicts, 'conflict')}`;
   }
+}
+
+function renderReceivedFiles({ files, hasMore }: ReceivedFiles, out: TextOutput): void {
+  for (const { path, isDeleted } of files) out.line`  ${path}${isDeleted ? ' (deleted)' : ''}`;
+  if (hasMore) out.line('  and more');
+  if (files.length > 0) out.line(out.style.dim('to see the changes: wn log -p --last-sync'));
 }
 
 export function renderFollowReport(what: FollowReport, out: TextOutput): void {

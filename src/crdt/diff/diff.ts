@@ -57,6 +57,13 @@ export function unifiedDiffHunks(before: string, after: string): Hunk[] {
   return groups.map((edits) => hunkOf(before, after, diff, edits));
 }
 
+/** Such as `@@ -3,2 +3 @@`. */
+export function hunkHeader({ oldStart, oldLines, newStart, newLines }: Hunk): string {
+  const range = (start: number, count: number): string =>
+    count === 1 ? String(start) : `${start},${count}`;
+  return `@@ -${range(oldStart, oldLines)} +${range(newStart, newLines)} @@`;
+}
+
 /** Builds a hunk from neighbouring edits and the lines around them. */
 function hunkOf(
   before: string,

@@ -47,7 +47,7 @@ export interface TextDocumentOptions {
    * Loads the package `diamond-types-node` for the first merge from the whole history. Without this
    * option our own walker merges, with the same result.
    */
-  readonly diamondTypes?: () => DiamondTypes;
+  readonly diamondTypes?: (() => DiamondTypes) | undefined;
   /** The file name, which determines the merge units. */
   readonly name?: string;
 }

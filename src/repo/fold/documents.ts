@@ -63,7 +63,7 @@ export class TextDocumentStore {
     private readonly tables: Tables,
     private readonly history: History,
     private readonly groups: OpGroupCache,
-    private readonly diamondTypes: () => DiamondTypes,
+    private readonly diamondTypes: (() => DiamondTypes) | undefined,
     private readonly recordOf: (node: NodeId) => Pick<NodeRecord, 'created' | 'document'>,
   ) {
     this.checkpoints = new TextCheckpointTable(tables);

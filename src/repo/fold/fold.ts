@@ -497,7 +497,7 @@ export class Fold {
   }
 
   /** A worknode is visible by itself if a live op touched it and no delete hides it. */
-  private isVisibleByItself(node: NodeRecord): boolean {
+  protected isVisibleByItself(node: NodeRecord): boolean {
     if (node.strong !== null) {
       if (node.strong.deleted || node.created === null) return false;
       if (isCreatedOrOwnedByStrongLog(node.strong)) return true;
@@ -566,7 +566,7 @@ function nodeOf({ node }: StrongEffect): NodeId {
 }
 
 /** A worknode's state from the strong log alone, before any ordinary op. */
-function initialState(strong: StrongNode): NodeRecord {
+export function initialState(strong: StrongNode): NodeRecord {
   const { created: made } = strong;
   const created =
     made === null ? null : { at: made.at, parent: made.parent, name: made.name, type: made.type };
@@ -577,7 +577,12 @@ function initialState(strong: StrongNode): NodeRecord {
 }
 
 /** Ignores an argument that the field type can't decode. */
-function fieldsWith(fields: NodeFieldStates, op: FieldOp, own: LogId, at: Stamp): NodeFieldStates {
+export function fieldsWith(
+  fields: NodeFieldStates,
+  op: FieldOp,
+  own: LogId,
+  at: Stamp,
+): NodeFieldStates {
   if (isModifiedTimesOp(op)) return fields;
   try {
     return applyFieldOp(fields, op.path, op.type, op.arg, own, at) ?? fields;

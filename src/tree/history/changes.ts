@@ -28,7 +28,7 @@ export function compareViews(
 ): readonly FileDiff[] {
   const diffs: FileDiff[] = [];
   for (const node of touched) {
-    const diff = compareSides(sideIn(before, node), sideIn(after, node), under);
+    const diff = compareSides(comparedFileIn(before, node), comparedFileIn(after, node), under);
     if (diff !== null) diffs.push(diff);
   }
   return sorted(diffs);
@@ -66,10 +66,10 @@ export async function compareViewWithDisk(
     'comparing',
     [...new Set([...touched, ...onDisk.keys()])],
     async (node) => {
-      const was = sideIn(before, node);
+      const was = comparedFileIn(before, node);
       const path = onDisk.has(node) ? onDisk.get(node) : state.pathOf(node);
       const now = path == null ? null : await read(path, was);
-      const is = path === null && !onDisk.has(node) ? sideIn(work.replica, node) : now;
+      const is = path === null && !onDisk.has(node) ? comparedFileIn(work.replica, node) : now;
       diffs.push(compareSides(was, is, under));
     },
   );
@@ -96,7 +96,7 @@ function sorted(diffs: readonly FileDiff[]): readonly FileDiff[] {
 }
 
 /** A worknode as a view shows it. Null if it is hidden, or if another worknode represents it. */
-function sideIn(folded: FoldedState, node: NodeId): ComparedFile | null {
+export function comparedFileIn(folded: FoldedState, node: NodeId): ComparedFile | null {
   const { view } = folded;
   const entry = view.entryOf(node);
   if (entry === null || entry.node !== node) return null;

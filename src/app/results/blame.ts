@@ -1,0 +1,95 @@
+/** Who last changed each line and field of a file, for `wn blame` and the board. */
+import { WnError } from '../../core/errors.js';
+import { stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { STRONG_LOG_ID } from '../../repo/fold/strong.js';
+import { commitsOfChange } from '../../repo/history/change.js';
+import { commitOfStamp } from '../../repo/history/frontier.js';
+import type { Moment } from '../../repo/past.js';
+import type { Replica } from '../../repo/replica.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { toJson } from '../../tree/fields/field.js';
+import { readWithHandles } from '../../tree/fields/handles.js';
+import { fieldsWithDatesResolved } from '../../tree/fields/latestDate.js';
+import { readFields } from '../../tree/text/readFields.js';
+import { blameLines, type BlamedLine } from '../../tree/versions/blame.js';
+import { textIn, Versions, type AnyCommit } from '../../tree/versions/versions.js';
+import { commitSummary, type CommitSummary } from './commit.js';
+import { strongCommitSummary } from './strongCommit.js';
+
+export type Credit = Pick<CommitSummary, 'commit' | 'device' | 'deviceName' | 'hlc' | 'time'> & {
+  /** The first line of the commit's message. */
+  readonly subject: string | null;
+};
+
+export interface BlameResult {
+  readonly path: string;
+  /** `line` counts from 1. */
+  readonly lines: readonly (Credit & { readonly line: number; readonly text: string })[];
+  readonly fields: readonly (Credit & { readonly field: string; readonly value: unknown })[];
+}
+
+/** Throws `invalid` unless the file is text. All commits made here must be flushed first. */
+export function blame(replica: Replica, { node, path }: ViewEntry, moment: Moment): BlameResult {
+  const versions = new Versions(replica);
+  const state = versions.stateAt(moment);
+  const text = textIn(state, node);
+  if (text === null) {
+    throw new WnError('invalid', `${path} isn’t a text file, so it has no lines`, {
+      hint: `to see who changed it: wn log ${pathAsShellArgument(path)}`,
+    });
+  }
+  const credits = new Map<AnyCommit, Credit>();
+  const creditOf = (commit: AnyCommit): Credit => {
+    if (!credits.has(commit)) credits.set(commit, readCredit(replica, commit));
+    return credits.get(commit)!;
+  };
+  const lines = blameLines(versions, node, moment);
+  const written = fieldsWithDatesResolved(state, node);
+  const fields = [...readFields(state, node, path)].flatMap(([field, value]) => {
+    const at = written.get(field)?.at;
+    const commit =
+      at === undefined
+        ? newestOf(versions, linesOfField(text, lines, field))
+        : commitAt(versions, node, moment, at);
+    return commit == null ? [] : [{ field, value: toJson(value), ...creditOf(commit) }];
+  });
+  return {
+    path,
+    lines: lines.map((one, at) => ({ line: at + 1, text: one.text, ...creditOf(one.commit) })),
+    fields,
+  };
+}
+
+/** Of a change in several parts, names the last, which has the message and is in `wn log`. */
+function readCredit(replica: Replica, ref: AnyCommit): Credit {
+  const { history, strong } = replica;
+  const { commit, device, deviceName, hlc, time, msg } =
+    'index' in ref
+      ? strongCommitSummary(replica, strong.history.commit(ref.index))
+      : commitSummary(
+          replica,
+          commitsOfChange(history, ref).findLast((part) => history.record(part) !== null) ?? ref,
+        );
+  return { commit, device, deviceName, hlc, time, subject: msg?.split('\n', 1)[0] ?? null };
+}
+
+function commitAt(versions: Versions, node: NodeId, moment: Moment, at: Stamp): AnyCommit | null {
+  if (stampLog(at) !== STRONG_LOG_ID) return commitOfStamp(versions.replica.history, at);
+  const writes = versions.of(node).strongWritesAt(moment);
+  return writes.findLast(({ hlc }) => hlc === stampTime(at)) ?? null;
+}
+
+/** For a list or mapping that is stored as text, and so has no write of its own. */
+function linesOfField(text: string, lines: readonly BlamedLine[], field: string): BlamedLine[] {
+  const { text: quoted, matter } = readWithHandles(text);
+  const entry = matter.ok ? matter.entries.find(({ key }) => key === field) : undefined;
+  const lineAt = (offset: number): number => quoted.slice(0, offset).split('\n').length - 1;
+  return entry === undefined ? [] : lines.slice(...entry.lineRange.map(lineAt));
+}
+
+function newestOf(versions: Versions, lines: readonly BlamedLine[]): AnyCommit | undefined {
+  const timeOf = ({ commit }: BlamedLine): bigint => versions.after(commit).time;
+  return lines.toSorted((a, b) => Number(timeOf(b) - timeOf(a)))[0]?.commit;
+}

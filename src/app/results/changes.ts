@@ -1,0 +1,107 @@
+/** What a line of the history changed: in a few words, and as the differences of files. */
+import { groupBy } from '../../core/collections.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { commitsOfChange } from '../../repo/history/change.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import type { Replica } from '../../repo/replica.js';
+import { commitsOfRun } from '../../tree/history/autosaveRuns.js';
+import { changesIn, stretchesOf, type FileChange } from '../../tree/versions/commitDiffs.js';
+import type { Versions } from '../../tree/versions/versions.js';
+import { opResults, opText, type OpResult } from './operations.js';
+import type { TimelineCommit } from './timeline.js';
+
+export interface ChangeScope {
+  /** Null for all files. */
+  readonly only: ReadonlySet<NodeId> | null;
+  /** True if a commit also stands for the earlier parts of its change. */
+  readonly withParts: boolean;
+}
+
+/** Nothing for a void commit. */
+export function* changesOf(
+  versions: Versions,
+  listed: TimelineCommit,
+  { only, withParts }: ChangeScope,
+): Generator<FileChange> {
+  if ('at' in listed) {
+    const nodes = [...new Set(listed.writes.map(({ node }) => node))];
+    const stretches = nodes
+      .filter((node) => only?.has(node) !== false)
+      .map((node) => ({ node, first: listed, last: listed }));
+    return yield* changesIn(versions, stretches);
+  }
+  const { log, seq, autosaves } = listed;
+  const [firstPart] = withParts ? commitsOfChange(versions.replica.history, listed) : [];
+  const commits = commitsOfRun({
+    log,
+    first: autosaves?.first ?? firstPart?.seq ?? seq,
+    last: seq,
+  });
+  yield* changesIn(versions, stretchesOf(versions, commits, only));
+}
+
+export interface ChangedLineCounts {
+  readonly path: string;
+  readonly change: FileChange['diff']['change'];
+  readonly from?: string;
+  /** Numbers of lines. */
+  readonly added: number;
+  readonly removed: number;
+  /** The names of the changed fields. */
+  readonly fields: readonly string[];
+  readonly binary?: true;
+}
+
+/** One item for each file, even if it has several diffs. */
+export function countChangedLines(changes: Iterable<FileChange>): readonly ChangedLineCounts[] {
+  const stats = new Map<NodeId, ChangedLineCounts>();
+  for (const { node, diff } of changes) {
+    const { path, change, from, hunks, fields, binary } = diff;
+    const earlier = stats.get(node);
+    const count = (sign: string): number =>
+      hunks.flatMap(({ lines }) => lines.filter((line) => line.startsWith(sign))).length;
+    stats.set(node, {
+      ...earlier,
+      path,
+      change: change === 'modified' ? (earlier?.change ?? change) : change,
+      ...(from !== undefined && { from }),
+      added: (earlier?.added ?? 0) + count('+'),
+      removed: (earlier?.removed ?? 0) + count('-'),
+      fields: [...new Set([...(earlier?.fields ?? []), ...fields.map(({ field }) => field)])],
+      ...(binary && { binary: true }),
+    });
+  }
+  return [...stats.values()];
+}
+
+const FILES_NAMED_MAX = 3;
+const VERBS: Partial<Record<OpResult['op'], string>> = {
+  create: 'added',
+  delete: 'deleted',
+  revive: 'brought back',
+  place: 'moved',
+};
+
+/** Stands in for a missing message, such as `added a.md, changed status of b.md`. */
+export function touchedText(replica: Replica, ref: CommitRef): string {
+  const { history } = replica;
+  const ops = opResults(replica, history.commit(ref));
+  const all = [...groupBy(ops, (op) => op['id']).values()].filter(([op]) => op?.path !== undefined);
+  if (all.length === 0)
+    return [...new Set(ops.map(opText))].join(', ') || 'content that isn’t here';
+  const files = all.filter(([op]) => op?.['type'] !== 'folder');
+  const touched = files.length > 0 ? files : all;
+  const named = touched.slice(0, FILES_NAMED_MAX).map(fileText).join(', ');
+  // Counting would read the earlier parts, which may be a whole import.
+  if (history.record({ log: ref.log, seq: ref.seq - 1 })?.part === true) return `${named} and more`;
+  const more = touched.length - FILES_NAMED_MAX;
+  return more > 0 ? `${named} and ${more} more` : named;
+}
+
+function fileText(ops: readonly OpResult[]): string {
+  const main = ops.find(({ op }) => op in VERBS);
+  if (main !== undefined) return `${VERBS[main.op]} ${main.path}`;
+  const fields = [...new Set(ops.map((op) => op['field']))];
+  const isOnlyFields = fields.every((name) => typeof name === 'string' && !name.startsWith('wn:'));
+  return `changed ${isOnlyFields ? `${fields.join(' and ')} of ` : ''}${ops[0]?.path}`;
+}

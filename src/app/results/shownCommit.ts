@@ -1,0 +1,49 @@
+/** A commit with its changes to files, for `wn show`. */
+import type { Replica } from '../../repo/replica.js';
+import type { FileChange } from '../../tree/versions/commitDiffs.js';
+import { Versions } from '../../tree/versions/versions.js';
+import { quarantinedDiff, type QuarantinedDiff } from '../rights/quarantine.js';
+import { autosavesText, listedAutosaves } from './autosaves.js';
+import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
+import { commitDetails, type CommitDetails } from './commit.js';
+import { fileDiffResult } from './fileDiff.js';
+import { strongCommitDetails, type StrongCommitDetails } from './strongCommit.js';
+import type { TimelineCommit } from './timeline.js';
+
+export type ShownCommit = (CommitDetails | StrongCommitDetails) &
+  Partial<QuarantinedDiff> & {
+    readonly stat?: readonly ChangedLineCounts[];
+    /** Only for the text, in the place of `files`. */
+    readonly changes?: readonly FileChange[];
+    /** Only for the text: describes the autosaves that are shown together. */
+    readonly run?: string;
+  };
+
+export interface ShownCommitOptions {
+  readonly isForText: boolean;
+  /** Leave out the earlier saves of a run and the earlier parts of a change, as `--json` does. */
+  readonly each: boolean;
+  /** Count the lines instead of showing them. */
+  readonly stat: boolean;
+}
+
+/** All commits made here must be flushed first. */
+export function shownCommit(
+  replica: Replica,
+  commit: TimelineCommit,
+  { isForText, each, stat }: ShownCommitOptions,
+): ShownCommit {
+  const isStrong = 'at' in commit;
+  const details = isStrong ? strongCommitDetails(replica, commit) : commitDetails(replica, commit);
+  if (!isStrong && !details.valid) return { ...details, ...quarantinedDiff(replica, commit) };
+  const withParts = isForText && !each;
+  const autosaves =
+    withParts && !isStrong ? listedAutosaves(replica, commit, (seq) => seq <= commit.seq) : null;
+  const isRun = autosaves !== null && autosaves.saves > 1;
+  const shown = isRun ? { ...details, run: autosavesText(replica, autosaves) } : details;
+  const listed = isRun ? { ...commit, autosaves } : commit;
+  const changes = changesOf(new Versions(replica), listed, { only: null, withParts });
+  if (stat) return { ...shown, stat: countChangedLines(changes) };
+  if (isForText) return { ...shown, changes: [...changes] };
+  return { ...shown, files: Array.from(changes, ({ diff }) => fileDiffResult(diff)) };
+}

@@ -1,0 +1,64 @@
+/** Writes the change of a file as a patch for `git apply`, with renames, modes and line ends. */
+import { bufferOf } from '../../core/bytes.js';
+import { escapeTerminalMultiline } from '../../core/text/escapeTerminal.js';
+import { encodeText } from '../../core/text/textForm.js';
+import { hunkHeader, unifiedDiffHunks } from '../../crdt/diff/diff.js';
+import type { ComparedFile } from '../../tree/history/compare.js';
+import type { FileChange } from '../../tree/versions/commitDiffs.js';
+import type { TextOutput } from '../output.js';
+
+/**
+ * Everything but the invisible characters of ordinary texts, which a patch needs: CR, form feed,
+ * byte order mark, direction marks and Unicode's line ends.
+ */
+const ESCAPABLE = /[^\r\f\ufeff\u061c\u200e\u200f\u2028\u2029]+/g;
+
+/** A pipe often ends at a terminal, so other control characters are escaped unless `isExact`. */
+export function renderGitPatch(change: FileChange, isExact: boolean, out: TextOutput): void {
+  if (change.diff.binary !== undefined) return;
+  const patch = patchLines(change).join('\n');
+  const shown = isExact ? patch : patch.replace(ESCAPABLE, escapeTerminalMultiline);
+  if (shown !== patch) out.line('control characters are escaped; to apply this patch, add --exact');
+  if (shown !== '') out.raw(`${shown}\n`);
+}
+
+function patchLines({ diff, before, after }: FileChange): readonly string[] {
+  const [from, to] = [diff.from ?? diff.path, diff.path];
+  const [a, b] = [quoted(`a/${from}`), quoted(`b/${to}`)];
+  const hunks = unifiedDiffHunks(textOnDisk(before), textOnDisk(after));
+  // The tab ends a name with spaces.
+  const nameOf = (side: ComparedFile | null, name: string): string =>
+    side === null ? '/dev/null' : name + (name.includes(' ') ? '\t' : '');
+  const lines = [
+    ...modeLines(before && modeOf(before), after && modeOf(after)),
+    ...(from === to ? [] : [`rename from ${quoted(from)}`, `rename to ${quoted(to)}`]),
+    ...(hunks.length === 0 ? [] : [`--- ${nameOf(before, a)}`, `+++ ${nameOf(after, b)}`]),
+    ...hunks.flatMap((hunk) => [hunkHeader(hunk), ...hunk.lines]),
+  ];
+  return lines.length === 0 ? [] : [`diff --git ${a} ${b}`, ...lines];
+}
+
+function textOnDisk(side: ComparedFile | null): string {
+  const file = side?.file;
+  return file?.text == null ? '' : bufferOf(encodeText(file.text, file.form)).toString('utf8');
+}
+
+function modeOf({ type, executable }: ComparedFile): string {
+  if (type === 'symlink') return '120000';
+  return executable ? '100755' : '100644';
+}
+
+function modeLines(before: string | null, after: string | null): readonly string[] {
+  if (before === after) return [];
+  if (before === null) return [`new file mode ${after}`];
+  if (after === null) return [`deleted file mode ${before}`];
+  return [`old mode ${before}`, `new mode ${after}`];
+}
+
+/** Quotes a name as Git does: with octal escapes for the bytes of special characters. */
+function quoted(name: string): string {
+  const escaped = name.replace(/["\\\p{Cc}\p{Cf}]/gu, (character) =>
+    [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),
+  );
+  return escaped === name ? name : `"${escaped}"`;
+}

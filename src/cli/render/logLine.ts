@@ -1,0 +1,83 @@
+/** A commit's line in `wn log`. */
+import { deviceNameOrShortKey, shortTime } from '../../app/results/authorship.js';
+import { autosavesText } from '../../app/results/autosaves.js';
+import { touchedText, type ChangedLineCounts } from '../../app/results/changes.js';
+import { commitSummary, type CommitSummary } from '../../app/results/commit.js';
+import type { CommitLogEntry } from '../../app/results/commitLog.js';
+import type { FileDiffResult } from '../../app/results/fileDiff.js';
+import { opText, type OpResult } from '../../app/results/operations.js';
+import { strongCommitSummary, type StrongCommitSummary } from '../../app/results/strongCommit.js';
+import type { Replica } from '../../repo/replica.js';
+import type { TextMatch } from '../../tree/versions/textSearch.js';
+import type { OutputCell, Style } from '../output.js';
+
+export type LogItem = (CommitSummary | StrongCommitSummary) & {
+  /** With `--graph`: heads of other logs that the author had received since the previous commit. */
+  readonly deps?: readonly string[];
+  /** Only for the text: the run of autosaves that this line stands for. */
+  readonly run?: { readonly commits: number; readonly text: string };
+  /** For an ordinary commit without a message: what it touched. */
+  readonly summary?: string;
+  readonly matches?: readonly Omit<TextMatch, 'node'>[];
+  readonly files?: readonly FileDiffResult[];
+  readonly stat?: readonly ChangedLineCounts[];
+};
+
+const MATCHES_NAMED_MAX = 3;
+
+export function logItemOf(replica: Replica, { commit, matches }: CommitLogEntry): LogItem {
+  const found = matches && { matches: matches.map(({ path, change }) => ({ path, change })) };
+  if ('at' in commit) return { ...strongCommitSummary(replica, commit), ...found };
+  const item = { ...commitSummary(replica, commit), ...found };
+  const { autosaves } = commit;
+  if (autosaves !== undefined)
+    return {
+      ...item,
+      run: { commits: autosaves.commits, text: autosavesText(replica, autosaves) },
+    };
+  return subjectOf(item) === '' ? { ...item, summary: touchedText(replica, commit) } : item;
+}
+
+export function logLineCells(item: LogItem, style: Style): readonly OutputCell[] {
+  const text = messageLine(item) + matchesText(item);
+  return [
+    style.yellow(item.commit.slice(0, 10)),
+    style.dim(shortTime(item.time)),
+    style.cyan(deviceNameOrShortKey(item.device, item.deviceName)),
+    item.valid ? text : style.red(`${text} (void)`),
+  ];
+}
+
+function subjectOf({ msg }: LogItem): string {
+  return msg?.split('\n', 1)[0] ?? '';
+}
+
+function messageLine(item: LogItem): string {
+  if (item.level === 'strong') return strongText(item, subjectOf(item));
+  const { run, summary, part } = item;
+  if (summary === undefined) return run?.text ?? subjectOf(item);
+  return part === true ? `(${summary}, a part of the next)` : `(${summary})`;
+}
+
+function matchesText({ matches }: LogItem): string {
+  if (matches === undefined) return '';
+  const named = matches
+    .slice(0, MATCHES_NAMED_MAX)
+    .map(({ path, change }) => `${change === 'added' ? 'added to' : 'removed from'} ${path}`);
+  const more = matches.length - named.length;
+  return `  [${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}]`;
+}
+
+function strongText({ index, wrote, ops }: StrongCommitSummary, message: string): string {
+  const [write] = wrote;
+  // A write under a token releases its field in the same entry. That is no second change.
+  const releases = wrote.filter((one) => one.op === 'release' && wrote.some(isWriteTo(one)));
+  const others = ops - releases.length - 1;
+  const more = others > 0 ? `, and ${others} more` : '';
+  const what = write === undefined ? '' : `${write.path ?? ''} ${opText(write)}${more}`;
+  return `${message === '' ? what : message} (strong ${index})`;
+}
+
+function isWriteTo({ path, field }: OpResult): (other: OpResult) => boolean {
+  return (other) => other.op === 'field' && other.path === path && other['field'] === field;
+}

@@ -1,0 +1,92 @@
+/** Shows who last changed each line of a file. */
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { blame, type BlameResult, type Credit } from '../app/results/blame.js';
+import { resolveRevision } from '../app/results/revision.js';
+import { lineOfFile, type OutputCell } from '../cli/output.js';
+import { pathAsShellArgument } from '../core/text/shellQuote.js';
+import { stateAtMoment } from '../repo/past.js';
+
+export default class Blame extends WnCommand<typeof Blame, BlameResult> {
+  static override readonly summary = 'Show who wrote each line of a file, and when';
+  static override readonly purpose = 'files';
+  static override readonly description =
+    'For each committed line, including the fields in the front matter, wn shows the commit that ' +
+    'changed it last, with its time and device. wn show COMMIT shows that change. To find a line ' +
+    'that is gone, use wn log -S TEXT.\n\n' +
+    'Renames, merges and changes of line ends take no credit. If a merge has joined the edits of ' +
+    'two devices in one line, wn names the later edit.';
+  static override readonly args = {
+    file: Args.string({ required: true, description: 'A text file.' }),
+  };
+  static override readonly flags = {
+    at: Flags.string({
+      helpValue: 'REV',
+      description: 'Take the file as it was at this revision.',
+    }),
+    lines: Flags.string({
+      char: 'L',
+      helpValue: 'FIRST,LAST',
+      description: 'Only these lines, such as 10,20 or 10,+3. Without LAST, up to the end.',
+    }),
+    fields: Flags.boolean({ description: 'Show the fields instead of the lines.' }),
+  };
+  static override readonly examples = [
+    'wn blame party.md',
+    'wn blame party.md -L 10,20 --at "2d ago"',
+    'wn blame tasks/7.md --fields',
+  ];
+  static override readonly result =
+    '{path, lines: [{line, text, commit, device, deviceName, hlc, time, subject}], fields: [{field, value, commit, …}]}';
+  static override readonly paged = true;
+
+  protected async execute(): Promise<BlameResult> {
+    const { at } = this.flags;
+    const [first, last] = parseLineRange(this.flags.lines ?? '1');
+    const repository = await this.repository();
+    await repository.flush();
+    const { replica, work } = repository;
+    const path = repository.path(this.args.file);
+    const moment = await resolveRevision(replica, at ?? '@', this.context.clock.wallMs());
+    const { view } = at === undefined ? replica : await stateAtMoment(replica, moment);
+    // A file that was renamed since can go by either name.
+    const today = replica.view.entry(path);
+    const entry = view.entry(path) ?? (today && view.entryOf(today.node));
+    if (entry === null) {
+      const when = at === undefined ? '' : ` at ${at}`;
+      throw new WnError('not_found', `no committed file ${this.args.file}${when}`, {
+        hint: `commit a new file first; for an old one, take a commit for --at from: wn log ${pathAsShellArgument(this.args.file)}`,
+      });
+    }
+    const result = await replica.progress.interruptible(() => blame(replica, entry, moment));
+    if (at === undefined && !this.context.json && (await work.status([path])).changes.length > 0)
+      await this.notice(`${path} has uncommitted changes, which aren’t shown here: wn diff`);
+    return { ...result, lines: result.lines.slice(first - 1, last) };
+  }
+
+  protected render({ lines, fields }: BlameResult, out: TextOutput): void {
+    const { style } = out;
+    const cellsOf = ({ commit, time, device, deviceName }: Credit): OutputCell[] => [
+      style.yellow(commit.slice(0, 10)),
+      style.dim(shortTime(time)),
+      style.cyan(deviceNameOrShortKey(device, deviceName)),
+    ];
+    const digits = String(lines.at(-1)?.line).length;
+    const numberOf = (line: number): OutputCell => style.dim(String(line).padStart(digits));
+    out.table(
+      this.flags.fields
+        ? fields.map((one) => [...cellsOf(one), `${one.field}: ${JSON.stringify(one.value)}`])
+        : lines.map((one) => [...cellsOf(one), numberOf(one.line), lineOfFile(one.text)]),
+    );
+  }
+}
+
+function parseLineRange(text: string): readonly [first: number, last: number] {
+  const [, start, plus, end] = /^(\d+)(?:,(?:(\+?)(\d+))?)?$/.exec(text) ?? [];
+  const first = Number(start);
+  const last = Number(end ?? Infinity) + (plus === '+' ? first - 1 : 0);
+  if (first >= 1 && last >= first) return [first, last];
+  throw new WnError('usage', `not a range of lines: ${text}`, {
+    hint: 'write the first and the last line, counted from 1: -L 10,20',
+  });
+}

@@ -1,0 +1,212 @@
+/**
+ * Finds the commit that last changed each line of a file. It follows the lines backwards through the
+ * versions that their authors saw. At a merge, each line goes on to the side that has it.
+ */
+import { lowerBound, RecentCache } from '../../core/collections.js';
+import type { Hlc } from '../../core/model/hlc.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
+import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
+import type { DiffEdit } from '../../crdt/diff/myers.js';
+import { includes } from '../../repo/history/frontier.js';
+import { commitKey, type CommitRef } from '../../repo/history/history.js';
+import type { Moment } from '../../repo/past.js';
+import { autosaveRunOf, isInRun, type AutosaveRun } from '../history/autosaveRuns.js';
+import { textIn, type AnyCommit, type Versions } from './versions.js';
+
+export interface BlamedLine {
+  readonly text: string;
+  readonly commit: AnyCommit;
+}
+
+/** A line without a commit yet: its number in the blamed text, and in the version at hand. */
+interface OpenLine {
+  readonly line: number;
+  readonly at: number;
+}
+
+/** A commit whose version has these lines. */
+interface Suspect {
+  readonly commit: AnyCommit;
+  readonly time: Hlc;
+  readonly lines: readonly OpenLine[];
+}
+
+const TEXTS_CACHED_MIN = 8;
+
+export function blameLines(versions: Versions, node: NodeId, at: Moment): readonly BlamedLine[] {
+  return new LineTracer(versions, node).trace(at);
+}
+
+class LineTracer {
+  private readonly credits: AnyCommit[] = [];
+  private readonly suspects = new Map<string, Suspect>();
+  private readonly texts = new RecentCache<string, string>(TEXTS_CACHED_MIN);
+  /** The run that was last looked up in each log. */
+  private readonly runs = new Map<LogId, AutosaveRun | null>();
+
+  constructor(
+    private readonly versions: Versions,
+    private readonly node: NodeId,
+  ) {}
+
+  trace(moment: Moment): readonly BlamedLine[] {
+    const text = this.textAt(moment);
+    const lines = text.split('\n').slice(0, -1);
+    const open = lines.map((_, line) => ({ line, at: line }));
+    this.passOn(moment, text, open);
+    while (this.suspects.size > 0) {
+      const newest = [...this.suspects.values()].reduce((a, b) => (b.time > a.time ? b : a));
+      this.suspects.delete(keyOf(newest.commit));
+      const commits = 'index' in newest.commit ? [newest.commit] : this.savesUpTo(newest.commit);
+      const before = this.versions.before(commits[0]!);
+      const older = this.textAt(before);
+      const left = newest.lines.filter(({ line }) => this.credits[line] === undefined);
+      this.passOn(before, older, this.creditChanges(commits, older, left));
+    }
+    return lines.map((line, at) => ({ text: line, commit: this.credits[at]! }));
+  }
+
+  /**
+   * Credits the lines that adjacent commits changed, and returns the others as lines of `before`. It
+   * bisects a run of autosaves, because most saves have the last word on no line.
+   */
+  private creditChanges(
+    commits: readonly AnyCommit[],
+    before: string,
+    lines: readonly OpenLine[],
+  ): readonly OpenLine[] {
+    if (lines.length === 0) return [];
+    const last = commits.at(-1)!;
+    const { kept, changed } = followLines(before, this.textAfter(last), lines);
+    if (commits.length === 1) for (const { line } of changed) this.credits[line] = last;
+    if (commits.length === 1 || changed.length === 0) return kept;
+    const half = commits.length >> 1;
+    const middle = this.textAfter(commits[half - 1]!);
+    const older = this.creditChanges(commits.slice(half), middle, changed);
+    return [...kept, ...this.creditChanges(commits.slice(0, half), before, older)];
+  }
+
+  /** Hands lines of the text at a moment to the commits that this text was merged from. */
+  private passOn(moment: Moment, text: string, lines: readonly OpenLine[]): void {
+    const heads = this.headsAt(moment);
+    let left = lines;
+    for (const head of heads) {
+      if (left.length === 0) return;
+      const { kept, changed } = followLines(this.textAfter(head), text, left);
+      this.suspect(head, kept);
+      left = changed;
+    }
+    if (left.length === 0) return;
+    // Several sides have changed these lines. All sides get them, and the newest change counts.
+    const passed = new Set<number>();
+    for (const head of heads) {
+      const similar = similarLines(this.textAfter(head), text, left);
+      for (const { line } of similar) passed.add(line);
+      this.suspect(head, similar);
+    }
+    for (const { line } of left) if (!passed.has(line)) this.credits[line] = heads.at(-1)!;
+  }
+
+  private suspect(commit: AnyCommit, more: readonly OpenLine[]): void {
+    if (more.length === 0) return;
+    const all = [...(this.suspects.get(keyOf(commit))?.lines ?? []), ...more];
+    const lines = [...new Map(all.map((open) => [open.line, open])).values()];
+    this.suspects.set(keyOf(commit), { commit, time: this.versions.after(commit).time, lines });
+  }
+
+  /** The commits on the file that no other one has seen, oldest first. */
+  private headsAt(moment: Moment): readonly AnyCommit[] {
+    const file = this.versions.of(this.node);
+    const newest = [
+      ...file.newestCommits(moment.frontier),
+      ...file.strongWritesAt(moment).slice(-1),
+    ]
+      .map((commit) => ({ commit, past: this.versions.after(commit) }))
+      .sort((a, b) => Number(b.past.time - a.past.time));
+    const heads: typeof newest = [];
+    for (const one of newest) {
+      const { commit } = one;
+      const isSeen = heads.some(({ past }) =>
+        'index' in commit
+          ? file.strongWritesAt(past).includes(commit)
+          : includes(past.frontier, commit),
+      );
+      if (!isSeen) heads.unshift(one);
+    }
+    return heads.map(({ commit }) => commit);
+  }
+
+  /** A commit with the adjacent autosaves on the file before it, oldest first. */
+  private savesUpTo(last: CommitRef): readonly CommitRef[] {
+    const { versions, node } = this;
+    const known = this.runs.get(last.log);
+    const run = known && isInRun(known, last) ? known : autosaveRunOf(versions.replica, last);
+    this.runs.set(last.log, run);
+    const saves = [last];
+    for (;;) {
+      const later = saves.at(-1)!;
+      const [earlier] = versions.of(node).newestCommits(new Map([[later.log, later.seq - 1]]));
+      const isSameRun = earlier !== undefined && run !== null && isInRun(run, earlier);
+      if (!isSameRun || !versions.areAdjacent(node, earlier, later)) return saves.reverse();
+      saves.push(earlier);
+    }
+  }
+
+  private textAfter(commit: AnyCommit): string {
+    const text = this.texts.get(keyOf(commit)) ?? this.textAt(this.versions.after(commit));
+    this.texts.set(keyOf(commit), text);
+    return text;
+  }
+
+  /** With uniform line ends, so that a change of those takes no credit. */
+  private textAt(moment: Moment): string {
+    const text = textIn(this.versions.stateAt(moment), this.node) ?? '';
+    return withFinalNewline(text).replaceAll('\r\n', '\n');
+  }
+}
+
+function keyOf(commit: AnyCommit): string {
+  return 'index' in commit ? String(commit.index) : commitKey(commit);
+}
+
+/** Splits lines of `newer` into those that `older` has too, with their numbers there, and the rest. */
+function followLines(
+  older: string,
+  newer: string,
+  lines: readonly OpenLine[],
+): { readonly kept: readonly OpenLine[]; readonly changed: readonly OpenLine[] } {
+  if (older === newer) return { kept: lines, changed: [] };
+  const { edits } = diffByLine(older, newer);
+  const [kept, changed]: [OpenLine[], OpenLine[]] = [[], []];
+  for (const { line, at } of lines) {
+    const { aEnd = 0, bEnd = 0 } = lastEditUpTo(edits, at) ?? {};
+    if (at < bEnd) changed.push({ line, at });
+    else kept.push({ line, at: at - bEnd + aEnd });
+  }
+  return { kept, changed };
+}
+
+/** The lines on either side of the expected place that `similarLines` compares. */
+const NEIGHBOURS_MAX = 20;
+
+/** For changed lines of `newer`, the replaced lines of `older` that share the most words with them. */
+function similarLines(older: string, newer: string, lines: readonly OpenLine[]): OpenLine[] {
+  const { edits, aStarts, bStarts } = diffByLine(older, newer);
+  const wordsOf = (text: string, starts: Int32Array, at: number): readonly string[] =>
+    text.slice(starts[at], starts[at + 1]).match(/\S+/g) ?? [];
+  return lines.flatMap(({ line, at }) => {
+    const { aStart, aEnd, bStart } = lastEditUpTo(edits, at)!;
+    const words = new Set(wordsOf(newer, bStarts, at));
+    const end = Math.min(aEnd, aStart + at - bStart + NEIGHBOURS_MAX);
+    let best = { at: -1, shared: -1 };
+    for (let other = Math.max(aStart, end - 2 * NEIGHBOURS_MAX); other < end; other++) {
+      const shared = wordsOf(older, aStarts, other).filter((word) => words.has(word)).length;
+      if (shared > best.shared) best = { at: other, shared };
+    }
+    return best.at === -1 ? [] : [{ line, at: best.at }];
+  });
+}
+
+function lastEditUpTo(edits: readonly DiffEdit[], line: number): DiffEdit | undefined {
+  return edits[lowerBound(edits.length, (at) => edits[at]!.bStart <= line) - 1];
+}

@@ -1,0 +1,72 @@
+/** What commits did to files, as their author saw it. Merged changes of others don't show. */
+import type { NodeId } from '../../core/model/ids.js';
+import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import { nodesEverBelow } from '../../repo/index/places.js';
+import { nodeOpsInCommits } from '../../repo/past.js';
+import { lastKnownPath } from '../paths/lastPath.js';
+import { comparedFileIn } from '../history/changes.js';
+import { compareFiles, type ComparedFile, type FileDiff } from '../history/compare.js';
+import type { AnyCommit, Versions } from './versions.js';
+
+/** Commits of one author on one file, with no change of anybody else between them. */
+export interface FileStretch {
+  readonly node: NodeId;
+  readonly first: AnyCommit;
+  readonly last: AnyCommit;
+}
+
+export interface FileChange {
+  readonly node: NodeId;
+  readonly diff: FileDiff;
+  readonly before: ComparedFile | null;
+  readonly after: ComparedFile | null;
+}
+
+/**
+ * Groups commits of one log, oldest first, by file. A file gets several stretches if edits of others
+ * arrived in between. A moved folder counts as the files in it.
+ */
+export function stretchesOf(
+  versions: Versions,
+  commits: readonly CommitRef[],
+  only: ReadonlySet<NodeId> | null,
+): readonly FileStretch[] {
+  const { replica } = versions;
+  const isFolder = (node: NodeId): boolean => replica.view.typeOf(node) === 'folder';
+  const byNode = new Map<NodeId, { node: NodeId; first: CommitRef; last: CommitRef }[]>();
+  const add = (node: NodeId, ref: CommitRef): void => {
+    if (only?.has(node) === false) return;
+    const stretches = byNode.get(node) ?? [];
+    const open = stretches.at(-1);
+    if (open && (open.last === ref || versions.areAdjacent(node, open.last, ref))) open.last = ref;
+    else stretches.push({ node, first: ref, last: ref });
+    byNode.set(node, stretches);
+  };
+  for (const ref of commits) {
+    for (const { node, op } of nodeOpsInCommits(replica, [ref])) {
+      if (!isModifiedTimesOp(op)) add(node, ref);
+      if (op.op !== 'place' || !isFolder(node)) continue;
+      for (const below of nodesEverBelow(replica.tables, [node], isFolder)) add(below, ref);
+    }
+  }
+  return [...byNode.values()].flat();
+}
+
+/** Sorted by the files' present paths. Lazy, because the texts of an import may not fit into memory. */
+export function* changesIn(
+  versions: Versions,
+  stretches: readonly FileStretch[],
+): Generator<FileChange> {
+  const { view } = versions.replica;
+  const files = stretches
+    .filter(({ node }) => view.typeOf(node) !== 'folder')
+    .map((stretch) => ({ ...stretch, path: lastKnownPath(view, stretch.node) }))
+    .sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path));
+  for (const { node, first, last } of files) {
+    const after = comparedFileIn(versions.stateAt(versions.after(last)), node);
+    const before = comparedFileIn(versions.stateAt(versions.before(first)), node);
+    const diff = compareFiles(before, after);
+    if (diff !== null) yield { node, diff, before, after };
+  }
+}

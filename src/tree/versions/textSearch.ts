@@ -1,0 +1,138 @@
+/** Finds the commits that changed how often a text occurs in a file, like `git log -S`. */
+import type { LogId, NodeId } from '../../core/model/ids.js';
+import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
+import type { TextRun } from '../../core/model/op.js';
+import { countCodePoints } from '../../crdt/diff/codepoints.js';
+import { TextBuffer } from '../../crdt/text/buffer.js';
+import { measureTextRuns } from '../../crdt/text/op.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import { nodeOpsInCommits, type Moment } from '../../repo/past.js';
+import type { StrongCommit } from '../../repo/strongHistory.js';
+import { lastKnownPath } from '../paths/lastPath.js';
+import type { DocumentVersions } from './documentVersions.js';
+import { textIn, type AnyCommit, type Versions } from './versions.js';
+
+export interface TextMatch {
+  readonly node: NodeId;
+  readonly path: string;
+  readonly change: 'added' | 'removed';
+}
+
+/** The text ops of a log that are replayed together. Few enough that their commits stay cached. */
+const REPLAYED_OPS_MAX = 100;
+
+/** Text ops of one log from the position `from` on, and whether each may have changed the count. */
+interface ReplayedOps {
+  readonly from: number;
+  readonly mayMatch: readonly boolean[];
+}
+
+export class TextSearch {
+  private readonly wanted: string;
+  private readonly replayed = new WeakMap<DocumentVersions, Map<LogId, ReplayedOps>>();
+
+  /** `text` must not be empty. `only` limits the search to some worknodes. */
+  constructor(
+    private readonly versions: Versions,
+    text: string,
+    private readonly ignoresCase: boolean,
+    private readonly only: ReadonlySet<NodeId> | null,
+  ) {
+    this.wanted = this.normalised(text);
+  }
+
+  /** Fastest if it is called for the newest commit first. */
+  matchesIn(ref: CommitRef | StrongCommit): readonly TextMatch[] {
+    if ('writes' in ref)
+      return this.matchesInFiles(
+        ref,
+        ref.writes.map(({ node }) => node),
+      );
+    const nodes: NodeId[] = [];
+    for (const { node, op } of nodeOpsInCommits(this.versions.replica, [ref])) {
+      if (this.only?.has(node) === false || isModifiedTimesOp(op) || nodes.at(-1) === node)
+        continue;
+      if (op.op !== 'text' || this.mayEditsMatch(node, ref)) nodes.push(node);
+    }
+    return this.matchesInFiles(ref, nodes);
+  }
+
+  /** Compares the whole texts before and after a commit. */
+  private matchesInFiles(commit: AnyCommit, nodes: readonly NodeId[]): readonly TextMatch[] {
+    const { versions } = this;
+    return [...new Set(nodes)].flatMap((node) => {
+      if (this.only?.has(node) === false) return [];
+      const after = versions.after(commit);
+      const growth = this.countAt(node, after) - this.countAt(node, versions.before(commit));
+      if (growth === 0) return [];
+      const path = lastKnownPath(versions.stateAt(after).view, node);
+      return [{ node, path, change: growth > 0 ? 'added' : 'removed' }];
+    });
+  }
+
+  private countAt(node: NodeId, moment: Moment): number {
+    const state = this.versions.stateAt(moment);
+    return state.view.entryOf(node) === null ? 0 : this.countIn(textIn(state, node) ?? '');
+  }
+
+  /** Spares most autosaves the comparison of whole texts. */
+  private mayEditsMatch(node: NodeId, { log, seq }: CommitRef): boolean {
+    const { document, present } = this.versions.of(node);
+    // After a void op, positions count text that doesn't show.
+    if (present.document?.whiteout !== false) return true;
+    const byLog = this.replayed.get(document) ?? new Map<LogId, ReplayedOps>();
+    this.replayed.set(document, byLog);
+    const first = document.countUpTo(log, seq - 1);
+    for (let position = document.countUpTo(log, seq) - 1; position >= first; position--) {
+      let ops = byLog.get(log);
+      if (ops?.mayMatch[position - ops.from] === undefined)
+        byLog.set(log, (ops = this.replayUpTo(document, log, position)));
+      if (ops.mayMatch[position - ops.from] === true) return true;
+    }
+    return false;
+  }
+
+  /** Replays the ops up to `last` that were each typed on the one before. */
+  private replayUpTo(document: DocumentVersions, log: LogId, last: number): ReplayedOps {
+    const edits: (readonly TextRun[])[] = [];
+    while (edits.length < REPLAYED_OPS_MAX) {
+      const op = document.opAt(log, last - edits.length);
+      if (op === null || op.base !== null || op.tombstones) break;
+      edits.push(op.runs);
+    }
+    if (edits.length === 0) return { from: last, mayMatch: [true] };
+    const from = last + 1 - edits.length;
+    const text = new TextBuffer(document.textAfter(log, from - 1));
+    const mayMatch = edits.reverse().map((runs) => {
+      const fits = (measureTextRuns(runs)?.needs ?? Infinity) <= text.length;
+      return fits && runs.reduce((sum, run) => sum + this.applyAndCount(text, run), 0) !== 0;
+    });
+    return { from, mayMatch };
+  }
+
+  /** Returns how the count has changed, for which the text around the run suffices. */
+  private applyAndCount(text: TextBuffer, run: TextRun): number {
+    const [position, what] = run;
+    // A composed letter may be spelled with several code points.
+    const margin = 4 * this.wanted.length;
+    const countAround = (length: number): number => {
+      const end = Math.min(text.length, position + length + margin);
+      return this.countIn(text.slice(Math.max(0, position - margin), end));
+    };
+    const before = countAround(typeof what === 'number' ? what : 0);
+    text.apply(run);
+    return countAround(typeof what === 'number' ? 0 : countCodePoints(what)) - before;
+  }
+
+  /** Occurrences may overlap. Otherwise the count would depend on where a part of a text begins. */
+  private countIn(text: string): number {
+    const within = this.normalised(text);
+    let count = 0;
+    for (let at = -1; (at = within.indexOf(this.wanted, at + 1)) !== -1;) count++;
+    return count;
+  }
+
+  private normalised(text: string): string {
+    return (this.ignoresCase ? text.toLowerCase() : text).replaceAll('\r\n', '\n').normalize();
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Reads many versions of single files, for diffs, searches and blame. `repo/past.ts` folds a file
+ * again for each moment, so a walk through its history would take quadratic time there.
+ */
+import { lowerBound, RecentCache } from '../../core/collections.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { StrongChange } from '../../core/model/strong.js';
+import { Fold } from '../../repo/fold/fold.js';
+import type { NodeRecord } from '../../repo/fold/node.js';
+import { frontierAtTime, type Frontier } from '../../repo/history/frontier.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import { strongIndexAt, type FoldedState, type Moment } from '../../repo/past.js';
+import type { ReplicaState } from '../../repo/replicaState.js';
+import { View, type ViewEntry } from '../../repo/view.js';
+import { lastKnownPath } from '../paths/lastPath.js';
+import { fileContentOf } from '../text/readFile.js';
+import { fieldsShown, renderDocumentAtPath } from '../text/renderFile.js';
+import { NodeVersions } from './nodeVersions.js';
+
+/** An ordinary commit, or a strong one. */
+export type AnyCommit = CommitRef | StrongEntry;
+type StrongEntry = Pick<StrongChange, 'index' | 'hlc'>;
+
+const NODES_CACHED_MIN = 64;
+
+/** All commits made here must be flushed first. */
+export class Versions {
+  private readonly nodes = new RecentCache<NodeId, NodeVersions>(NODES_CACHED_MIN);
+
+  constructor(readonly replica: ReplicaState) {}
+
+  of(node: NodeId): NodeVersions {
+    const known = this.nodes.get(node);
+    const { updated, document } = this.replica.fold.node(node);
+    // Another process may commit while a pager waits, and may replace checkpoints of the text.
+    if (known?.present.updated === updated && known.present.document?.size === document?.size)
+      return known;
+    const versions = new NodeVersions(this.replica, node);
+    this.nodes.set(node, versions);
+    return versions;
+  }
+
+  /** A commit with everything that its author had seen. */
+  after(commit: AnyCommit): Moment {
+    const { history } = this.replica;
+    if ('index' in commit)
+      return { frontier: this.frontierBefore(commit), time: commit.hlc, strong: commit };
+    const time = history.record(commit)?.hlc ?? 0n;
+    return { frontier: history.frontierOf(commit), time, strong: null };
+  }
+
+  /** The same without the commit itself. */
+  before(commit: AnyCommit): Moment {
+    const moment = this.after(commit);
+    if ('index' in commit) return { ...moment, strong: { index: commit.index - 1 } };
+    return { ...moment, frontier: new Map(moment.frontier).set(commit.log, commit.seq - 1) };
+  }
+
+  /** With a slow clock, a commit may be dated before an entry that it has seen. It doesn't count. */
+  private frontierBefore({ index, hlc }: StrongEntry): Frontier {
+    const frontier = new Map(frontierAtTime(this.replica.history, hlc));
+    for (const [log, last] of frontier) {
+      const isEarlier = (seq: number): boolean =>
+        strongIndexAt(this.replica, this.after({ log, seq })) < index;
+      if (!isEarlier(last)) frontier.set(log, lowerBound(last, isEarlier) - 1);
+    }
+    return frontier;
+  }
+
+  /** Checks that nothing else changed a worknode between two commits, as their author saw it. */
+  areAdjacent(node: NodeId, earlier: CommitRef, later: CommitRef): boolean {
+    const versions = this.of(node);
+    const keyAt = (moment: Moment): string =>
+      JSON.stringify(versions.newestCommits(moment.frontier)) +
+      versions.strongWritesAt(moment).length;
+    return keyAt(this.after(earlier)) === keyAt(this.before(later));
+  }
+
+  /** Read worknodes from it by their ids. Its look-ups by path and its listings are today's. */
+  stateAt(moment: Moment): FoldedState {
+    const fold = new VersionFold(this, moment);
+    return { fold, view: new VersionView(this, moment, fold) };
+  }
+}
+
+/** A file's text with its fields, even if the file is deleted. Null if it isn't text. */
+export function textIn(state: FoldedState, node: NodeId): string | null {
+  const [content, path] = [state.view.content(node), lastKnownPath(state.view, node)];
+  if (content.kind !== 'text') return fileContentOf(state, node, path)?.text ?? null;
+  return renderDocumentAtPath(content.text, path, fieldsShown(state, node)).text;
+}
+
+class VersionFold extends Fold {
+  private readonly records = new Map<NodeId, NodeRecord>();
+
+  constructor(
+    private readonly versions: Versions,
+    private readonly moment: Moment,
+  ) {
+    const { tables, history, ports } = versions.replica;
+    super(tables, history, ports.diamondTypes);
+  }
+
+  override node(id: NodeId): NodeRecord {
+    const record = this.records.get(id) ?? this.versions.of(id).recordAt(this.moment);
+    this.records.set(id, record);
+    return record;
+  }
+
+  shows(id: NodeId): boolean {
+    const isPurged = this.versions.replica.purges.scope.nodes.has(id);
+    return !isPurged && this.isVisibleByItself(this.node(id));
+  }
+}
+
+class VersionView extends View {
+  constructor(
+    private readonly versions: Versions,
+    private readonly moment: Moment,
+    private readonly records: VersionFold,
+  ) {
+    const { tables, history, blobs, ws } = versions.replica;
+    super(tables, history, records, blobs, ws);
+  }
+
+  override text(node: NodeId): string {
+    return this.strongText(node) ?? this.versions.of(node).document.textAt(this.moment.frontier);
+  }
+
+  /** Has the name that the author gave, without the suffix that tells namesakes apart. */
+  override entryOf(node: NodeId): ViewEntry | null {
+    const name = this.record(node).placed?.name;
+    if (name === undefined || !this.records.shows(node)) return null;
+    const path = this.placedPath(node) ?? lastKnownPath(this.versions.replica.view, node);
+    return { path, name, node, type: this.typeOf(node), united: [node] };
+  }
+
+  /** Null if a folder is unknown, or concurrent moves have put folders into each other. */
+  private placedPath(node: NodeId): string | null {
+    const names = new Map<NodeId, string>();
+    for (let at = node; at !== this.versions.replica.root;) {
+      const { placed } = this.record(at);
+      if (placed === null || names.has(at)) return null;
+      names.set(at, placed.name);
+      at = placed.parent;
+    }
+    return [...names.values()].reverse().join('/');
+  }
+}
