@@ -10,6 +10,8 @@
  * | POST cards                    | NewCard                | SavedCard              |
  * | GET cards/ID                  |                        | Card                   |
  * | POST cards/ID                 | CardEdit               | SavedCard              |
+ * | GET cards/ID/authors          |                        | AuthoredPassage[]      |
+ * | GET cards/ID/versions/COMMIT  |                        | EarlierVersion         |
  * | POST cards/ID/undo            | UndoCardRequest        | UndoResult             |
  * | POST cards/ID/delete          | {confirmed?}           | DeleteCardResult       |
  * | POST cards/ID/links           | {targets}              | (LinkedFile or null)[] |

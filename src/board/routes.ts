@@ -1,6 +1,7 @@
 /** The board's JSON API. It calls the same functions as the commands. `api.ts` has the types. */
 import { WnError } from '../core/errors.js';
 import { sleep } from '../core/retry.js';
+import { resolveRevision } from '../app/results/revision.js';
 import { schemaOrEmpty } from '../app/results/worknode.js';
 import { loadBoard } from './cards/board.js';
 import { toBoardAuthor } from './cards/cardClaims.js';
@@ -14,7 +15,8 @@ import {
   type CreatedCard,
 } from './cards/editCard.js';
 import { groupableFieldNames, declaredFields } from './cards/fieldInfo.js';
-import { loadDifferences, loadHistory } from './cards/history.js';
+import { loadHistory } from './cards/history.js';
+import { loadAuthors, loadDifferences, loadVersion } from './cards/versions.js';
 import { resolveLinks } from './cards/links.js';
 import { listFolder, openDownload, searchNotes, type FileDownload } from './cards/notes.js';
 import { pairingUnavailable } from './cards/pairing.js';
@@ -48,6 +50,17 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'POST cards': newCard,
   'GET cards/*': (session, { parts: [id = ''] }) => card(session, id),
   'POST cards/*': edit,
+  'GET cards/*/authors': async ({ live, repository, context }, { parts: [id = ''] }) => {
+    const now = await resolveRevision(repository.replica, '@', context.clock.wallMs());
+    return live.read(() => loadAuthors(repository.replica, cardFileById(repository, id), now));
+  },
+  'GET cards/*/versions/*': async (
+    { live, repository, context },
+    { parts: [id = '', commit = ''] },
+  ) => {
+    const moment = await resolveRevision(repository.replica, commit, context.clock.wallMs());
+    return live.read(() => loadVersion(repository.replica, parseFileId(id), moment));
+  },
   'POST cards/*/undo': undo,
   'POST cards/*/delete': (session, { parts: [id = ''], body }) =>
     deleteCard(session, id, expectObject(body)['confirmed'] === true),

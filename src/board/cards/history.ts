@@ -1,36 +1,31 @@
-/** Lists the changes of one file or of the workspace, with the differences of their texts. */
+/** Lists the changes of one file or of the workspace. */
 import { groupBy } from '../../core/collections.js';
 import { parseId, type NodeId } from '../../core/model/ids.js';
-import { unifiedDiffHunks } from '../../crdt/diff/diff.js';
 import { JOB_SPEC_FIELD } from '../../jobs/client/load.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
 import { commitsOfChange } from '../../repo/history/change.js';
-import type { Frontier } from '../../repo/history/frontier.js';
 import { commitKey, type CommitRef } from '../../repo/history/history.js';
 import { opRefsOfNode } from '../../repo/index/touches.js';
-import { nodeAtFrontier, nodeOpsInCommits } from '../../repo/past.js';
+import { nodeOpsInCommits } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { autosaveRunOf, commitsOfRun } from '../../tree/history/autosaveRuns.js';
 import { undoTargetPrefix } from '../../tree/history/undo.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { fileContentOf } from '../../tree/text/readFile.js';
 import { commitSummary } from '../../app/results/commit.js';
 import { opResult, opResults, type OpResult } from '../../app/results/operations.js';
 import { strongCommitDetails } from '../../app/results/strongCommit.js';
 import { timeline, type TimelineCommit } from '../../app/results/timeline.js';
 import { summariseFile } from './fileSummary.js';
 import { describeFileOps, describeJobOps, describeWorkspaceOps } from './phrases.js';
-import type { ChangedFile, HistoryEntry, HistoryPage, TextDifferences } from './types.js';
+import type { ChangedFile, HistoryEntry, HistoryPage } from './types.js';
 
 const CHANGES_PER_PAGE = 50;
 const FILES_SHOWN_MAX = 5;
 /** A larger change, such as an import, is read only when somebody wants to undo it. */
 const OPS_READ_MAX = 4_000;
-const DIFF_LINES_MAX = 400;
-const DIFF_STRETCHES_MAX = 20;
 
 /** Lists the changes of `file`, or of the workspace if that is null. A run of autosaves is one. */
 export function loadHistory(replica: Replica, file: ViewEntry | null, after?: string): HistoryPage {
@@ -183,47 +178,4 @@ export function filesChangedBy(
       if (entry.type !== 'folder') files.add(entry.node);
   }
   return files;
-}
-
-/** What the change or run of autosaves with the commit `ref` did to the text of a file. */
-export function loadDifferences(replica: Replica, ref: CommitRef, node: NodeId): TextDifferences {
-  const path = lastKnownPath(replica.view, node);
-  const textAt = (frontier: Frontier): string =>
-    fileContentOf(nodeAtFrontier(replica, node, frontier), node, path)?.text ?? '';
-  const all = stretchesOf(replica, commitsOfEntry(replica, ref), node);
-  const hunks = all
-    .slice(-DIFF_STRETCHES_MAX)
-    .flatMap(({ before, after }) => unifiedDiffHunks(textAt(before), textAt(after)));
-  let left = DIFF_LINES_MAX;
-  const shown = hunks.flatMap(({ lines }) => {
-    const kept = lines.filter((line) => !line.startsWith('\\')).slice(0, Math.max(0, left));
-    left -= lines.length;
-    return kept.length === 0 ? [] : [kept];
-  });
-  return { hunks: shown, isCut: left < 0 || all.length > DIFF_STRETCHES_MAX };
-}
-
-interface Stretch {
-  readonly before: Frontier;
-  after: Frontier;
-}
-
-/** Splits a run where commits of others arrived, so that their edits don't show as the author's. */
-function stretchesOf(
-  replica: Replica,
-  commits: readonly CommitRef[],
-  node: NodeId,
-): readonly Stretch[] {
-  const stretches: Stretch[] = [];
-  for (const ref of commits) {
-    if (![...nodeOpsInCommits(replica, [ref])].some((one) => one.node === node)) continue;
-    const after = replica.history.frontierOf(ref);
-    const last = stretches.at(-1);
-    const isUnbroken = [...after].every(
-      ([log, seq]) => log === ref.log || last?.after.get(log) === seq,
-    );
-    if (last !== undefined && isUnbroken) last.after = after;
-    else stretches.push({ before: new Map(after).set(ref.log, ref.seq - 1), after });
-  }
-  return stretches;
 }

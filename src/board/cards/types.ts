@@ -238,8 +238,24 @@ export interface ChangePhrase {
 export interface TextDifferences {
   /** Each has lines that begin with `+`, `-` or a space. */
   readonly hunks: readonly (readonly string[])[];
+  /** For each line of `hunks`: its text, in parts that are unchanged and changed in turns. */
+  readonly words: readonly (readonly (readonly string[])[])[];
   /** True if there are more. */
   readonly isCut: boolean;
+}
+
+export interface EarlierVersion {
+  readonly fields: readonly { readonly name: string; readonly value: Json }[];
+  /** The text below the front matter. Null if the file was deleted, or wasn't text. */
+  readonly body: string | null;
+}
+
+/** Neighbouring lines of one author. `commit` last changed the first of them. */
+export interface AuthoredPassage {
+  readonly commit: string;
+  readonly by: Author;
+  readonly time: string;
+  readonly lines: readonly string[];
 }
 
 export interface UndoCardRequest {

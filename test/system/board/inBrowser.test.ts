@@ -359,6 +359,11 @@ describe('the board in a browser', function () {
     ]);
     await page.getByRole('button', { name: 'Show changes' }).click();
     await page.locator('ins').getByText(MARKUP).first().waitFor();
+    await page.getByRole('button', { name: 'Show version' }).first().click();
+    await page.getByRole('group', { name: 'Version' }).getByText(MARKUP).first().waitFor();
+    await page.getByRole('button', { name: 'Show authors' }).click();
+    await page.getByRole('list', { name: 'Authors' }).getByText(MARKUP).first().waitFor();
+    assert.equal(await page.locator('.history').locator('img, b, script, [onload]').count(), 0);
     await page.getByRole('link', { name: 'Notes' }).click();
     await page.getByRole('searchbox', { name: 'Search' }).fill('onerror');
     await page.getByRole('link', { name: MARKUP }).click();

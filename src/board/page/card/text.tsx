@@ -106,7 +106,7 @@ interface RenderedProps {
   readonly onTick?: ((tick: CheckboxTick) => void) | undefined;
 }
 
-function RenderedText({ card, text, onTick }: RenderedProps) {
+export function RenderedText({ card, text, onTick }: RenderedProps) {
   // Markdown would show a broken front matter as a heading, and hide its mistake.
   if (!isMarkdown(card.path) || card.broken) return <pre tabIndex={0}>{text}</pre>;
   return <Markdown file={card.id} text={text} title={card.title} onTick={onTick} />;

@@ -38,11 +38,7 @@ export function ActivityView({ mayUndo }: { mayUndo: boolean }) {
             {entries
               .filter((_, at) => days[at] === day)
               .map((entry) => (
-                <HistoryLine
-                  key={entry.commit}
-                  {...{ entry, mayUndo, nowMs }}
-                  isOfOneFile={false}
-                />
+                <HistoryLine key={entry.commit} {...{ entry, mayUndo, nowMs }} />
               ))}
           </ol>
         </section>

@@ -19,48 +19,27 @@ export function Differences({
   return (
     <div class="differences">
       {title !== null && <p class="soft">{title}</p>}
-      {data.hunks.map((lines) => (
+      {data.hunks.map((lines, hunk) => (
         <div class="hunk">
           {lines.map((line, at) => (
-            <Line line={line} other={counterpartOf(lines, at)} />
+            <Line line={line} parts={data.words[hunk]![at]!} />
           ))}
         </div>
       ))}
       {data.hunks.length === 0 && <p class="soft">The text is the same as before.</p>}
       {data.isCut && (
         <p class="soft">
-          There are more changes, which <code>wn diff</code> shows.
+          There are more changes, which <code>wn show {commit.slice(0, 10)}</code> shows.
         </p>
       )}
     </div>
   );
 }
 
-function Line({ line, other }: { line: string; other: string | null }) {
-  const text = line.slice(1);
-  if (line.startsWith(' ')) return text === '' ? null : <div dir="auto">{text}</div>;
+function Line({ line, parts }: { line: string; parts: readonly string[] }) {
+  if (line.startsWith(' ')) return line === ' ' ? null : <div dir="auto">{parts}</div>;
   const Tag = line.startsWith('+') ? 'ins' : 'del';
-  const wordsOf = (one: string): readonly string[] => one.match(/[\p{L}\p{N}]+|[^]/gu) ?? [];
-  const [words, others] = [wordsOf(text), wordsOf(other ?? '')];
-  const shared = Math.min(words.length, others.length);
-  let [start, end] = [0, 0];
-  while (start < shared && words[start] === others[start]) start++;
-  while (end < shared - start && words.at(-1 - end) === others.at(-1 - end)) end++;
-  if (start + end === 0) return <Tag dir="auto">{text}</Tag>;
   return (
-    <Tag dir="auto">
-      {words.slice(0, start).join('')}
-      <mark>{words.slice(start, words.length - end).join('')}</mark>
-      {words.slice(words.length - end).join('')}
-    </Tag>
+    <Tag dir="auto">{parts.map((part, at) => (at % 2 === 1 ? <mark>{part}</mark> : part))}</Tag>
   );
-}
-
-/** The nth removed line of a block was replaced by the block's nth added line. */
-function counterpartOf(lines: readonly string[], at: number): string | null {
-  const from = lines.findLastIndex((line, index) => index < at && line.startsWith(' ')) + 1;
-  const added = lines.findIndex((line, index) => index >= from && !line.startsWith('-'));
-  const isRemoved = lines[at]!.startsWith('-');
-  const other = lines[isRemoved ? at + added - from : at - added + from];
-  return other?.startsWith(isRemoved ? '+' : '-') === true ? other.slice(1) : null;
 }

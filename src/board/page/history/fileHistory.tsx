@@ -3,23 +3,39 @@ import { useState } from 'preact/hooks';
 
 import type { Card } from '../../api.js';
 import { useNow } from '../parts/time.js';
+import { Authors } from './authors.js';
 import { HistoryLine } from './historyLine.js';
 
 const SHOWN_FIRST = 8;
 
-export function FileHistory({ card: { history, mayEdit } }: { card: Card }) {
+export function FileHistory({ card }: { card: Card }) {
+  const { history, mayEdit } = card;
+  const [showsAuthors, setShowsAuthors] = useState(false);
   const nowMs = useNow();
   const [showsAll, setShowsAll] = useState(false);
   const shown = showsAll ? history : history.slice(0, SHOWN_FIRST);
   return (
     <section class="history" aria-labelledby="history">
-      <h3 id="history">History</h3>
+      <div class="history-title">
+        <h3 id="history">History</h3>
+        {card.body !== null && (
+          <button
+            type="button"
+            class="quiet"
+            aria-expanded={showsAuthors}
+            onClick={() => setShowsAuthors(!showsAuthors)}
+          >
+            {showsAuthors ? 'Hide authors' : 'Show authors'}
+          </button>
+        )}
+      </div>
+      {showsAuthors && <Authors file={card.id} nowMs={nowMs} />}
       <ol>
         {shown.map((entry) => (
           <HistoryLine
             key={entry.commit}
             entry={entry}
-            isOfOneFile
+            card={card}
             mayUndo={mayEdit}
             nowMs={nowMs}
           />

@@ -2,25 +2,27 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import type { ChangedFile, ChangePhrase, HistoryEntry } from '../../api.js';
+import type { Card, ChangedFile, ChangePhrase, HistoryEntry } from '../../api.js';
 import { undoChange } from '../data/actions.js';
 import { linkTo } from '../data/address.js';
 import { pluralWithCount, showAuthor } from '../data/format.js';
 import { Avatar } from '../parts/person.js';
 import { showDateAndTime, showTimeAgo } from '../parts/time.js';
 import { Differences } from './differences.js';
+import { Version } from './version.js';
 
 interface Props {
   readonly entry: HistoryEntry;
-  /** True in a file's own history, which needn't name the file. */
-  readonly isOfOneFile: boolean;
+  /** Present in a file's own history, which needn't name the file. */
+  readonly card?: Card;
   readonly mayUndo: boolean;
   readonly nowMs: number;
 }
 
-export function HistoryLine({ entry, isOfOneFile, mayUndo, nowMs }: Props) {
+export function HistoryLine({ entry, card, mayUndo, nowMs }: Props) {
   const { commit, by, time, message, changed, files, event } = entry;
-  const [showsDifferences, setShowsDifferences] = useState(false);
+  const isOfOneFile = card !== undefined;
+  const [shown, setShown] = useState<Detail | null>(null);
   const [first] = changed;
   const isOfMany = !isOfOneFile && (changed.length > 1 || files === null);
   const count = files === null ? 'very many files' : pluralWithCount(files, 'file');
@@ -57,21 +59,11 @@ export function HistoryLine({ entry, isOfOneFile, mayUndo, nowMs }: Props) {
             </>
           )}
           {isOfOneFile && files !== 1 && ` · part of a change to ${count}`}
-          {edited.length > 0 && (
-            <>
-              {' · '}
-              <button
-                type="button"
-                class="link"
-                aria-expanded={showsDifferences}
-                onClick={() => setShowsDifferences(!showsDifferences)}
-              >
-                {showsDifferences ? 'Hide changes' : 'Show changes'}
-              </button>
-            </>
-          )}
+          {edited.length > 0 && <Toggle what="changes" shown={shown} onShow={setShown} />}
+          {card?.body != null && <Toggle what="version" shown={shown} onShow={setShown} />}
         </p>
-        {showsDifferences &&
+        {shown === 'version' && card && <Version card={card} commit={commit} />}
+        {shown === 'changes' &&
           edited.map(({ id, title }) => (
             <Differences key={id} commit={commit} file={id} title={isOfMany ? title : null} />
           ))}
@@ -87,6 +79,29 @@ export function HistoryLine({ entry, isOfOneFile, mayUndo, nowMs }: Props) {
         </button>
       )}
     </li>
+  );
+}
+
+type Detail = 'changes' | 'version';
+
+interface ToggleProps {
+  readonly what: Detail;
+  readonly shown: Detail | null;
+  readonly onShow: (what: Detail | null) => void;
+}
+
+function Toggle({ what, shown, onShow }: ToggleProps) {
+  const isOpen = what === shown;
+  return (
+    <>
+      {' · '}
+      <button
+        type="button"
+        class="link"
+        aria-expanded={isOpen}
+        onClick={() => onShow(isOpen ? null : what)}
+      >{`${isOpen ? 'Hide' : 'Show'} ${what}`}</button>
+    </>
   );
 }
 
