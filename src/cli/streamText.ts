@@ -16,7 +16,8 @@ export async function streamText(
   progressLabel: string | null,
   render: (out: TextOutput) => Iterator<void>,
 ): Promise<void> {
-  const { clock, progress, stdout, style } = context;
+  const { clock, stdout, style } = context;
+  const { progress } = replica;
   const out = new TextOutput(style);
   const steps = render(out);
   let count = 0;

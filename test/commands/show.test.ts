@@ -94,7 +94,10 @@ describe('wn show', function () {
     assert.equal((await desk.ok('show', '@')).commit, commit);
     assert.equal((await desk.ok('show', '@~0')).commit, commit);
     const text = await desk.text('show', commit);
-    assert.match(text, /\n\n {4}go\n {4}\n {4}at once\n\ntasks\/7\.md {2}status = "doing"\n/);
+    assert.match(
+      text,
+      /\n\n {4}go\n {4}\n {4}at once\n\nmodified tasks\/7\.md\n.*\nstatus: "todo" -> "doing"\n/,
+    );
   });
 
   it('shows what was at a path then: --at a commit, @~N, a stamp, a time', async () => {
