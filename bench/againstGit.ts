@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { BlameResult } from '../src/app/results/blame.js';
+import type { BlameResult } from '../src/app/history/blame.js';
 
 const FILES = 50;
 const OUTPUT = { encoding: 'utf8', maxBuffer: 2 ** 29, stdio: 'pipe' } as const;

@@ -1,7 +1,7 @@
 /** Shows who last changed each line of a file. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
-import { blame, type BlameResult, type Credit } from '../app/results/blame.js';
+import { blame, type BlameResult, type Credit } from '../app/history/blame.js';
 import { resolveRevision } from '../app/results/revision.js';
 import { lineOfFile, type OutputCell } from '../cli/output.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';

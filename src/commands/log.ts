@@ -1,8 +1,8 @@
 /** Lists commits, newest first. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { countChangedLines } from '../app/results/changes.js';
+import { countChangedLines } from '../app/history/changes.js';
 import { depsOf } from '../app/results/commit.js';
-import { CommitLog, type CommitLogOptions } from '../app/results/commitLog.js';
+import { CommitLog, type CommitLogOptions } from '../app/history/commitLog.js';
 import { fileDiffResult } from '../app/results/fileDiff.js';
 import type { Page } from '../app/results/paging.js';
 import { resolveRevision, type Revision } from '../app/results/revision.js';
@@ -66,7 +66,6 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       description: 'Only commits of this device: its name, or its did:key.',
     }),
     ...pageFlags,
-    limit: { ...pageFlags.limit, char: 'n' as const, aliases: ['max-count'] },
     patch: Flags.boolean({ char: 'p', description: 'Show the changed lines and fields.' }),
     ...changeFlags,
     oneline: Flags.boolean({

@@ -18,7 +18,7 @@ import type { Schema } from '../tree/fields/schema.js';
 import { taskNamedOrNull } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
 import { changeFlags, renderCommit } from '../cli/render/changes.js';
-import { shownCommit, type ShownCommit } from '../app/results/shownCommit.js';
+import { shownCommit, type ShownCommit } from '../app/history/shownCommit.js';
 import type { TimelineCommit } from '../app/results/timeline.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import type { BlobRef } from '../repo/blobs/blobs.js';

@@ -51,7 +51,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
     'with --follow a line each time: {remote, error, sent, received, applied, conflicts, unwritten?, unsynced?, overridden?}';
 
   protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult> | void> {
-    const options = syncOptionsFromFlags('sync', this.args.remote, this.flags);
+    const options = syncOptionsFromFlags(this.context, 'sync', this.args.remote, this.flags);
     if (this.flags.follow) return stayInSync(this.context, options, (what) => this.print(what));
     const result = await synchronise(this.context, options);
     await refreshConflictsFile(await this.repository());

@@ -107,6 +107,8 @@ export interface SynchroniseOptions {
   /** Commit local changes first, under a claim if `token` is given. Null for no commit. */
   readonly commit: { readonly message: string | null; readonly token?: number | undefined } | null;
   readonly failOnConflict: boolean;
+  /** Adds `changed` to the result. */
+  readonly namesFiles?: boolean;
   /** The time for retries after transient errors. No retries by default. */
   readonly retryMs?: number;
   /**
@@ -174,7 +176,6 @@ async function exchangeAndReport(
     : await exchangeAgain(context, repository, { ...options, mode: secondMode }, first);
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const received = await noteLastSync(repository.replica, held);
-  const isWatched = context.stdout.isTty && !context.json && !context.quiet;
   const overridden = await takeUnreportedOverrides(context, repository);
   // The exchange may have brought claims that this copy didn't know when it committed.
   const claimed = claimedAndChangedSince(repository.replica, start.sentSeq);
@@ -187,7 +188,7 @@ async function exchangeAndReport(
     ...rest,
     ...unsyncedOfBoth(start, rest),
     refused,
-    ...(isWatched && { changed: receivedFiles(repository.replica, received) }),
+    ...(options.namesFiles === true && { changed: receivedFiles(repository.replica, received) }),
     ...(late.length > 0 && { late }),
     ...(blocked.length > 0 && { blocked }),
     ...(overridden.length > 0 && { overridden }),

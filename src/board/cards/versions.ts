@@ -1,5 +1,5 @@
 /** The past of one file: what a change did to it, its text after a change, and its authors. */
-import { blame } from '../../app/results/blame.js';
+import { blame } from '../../app/history/blame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { splitAtChangedWords } from '../../crdt/diff/changedWords.js';
 import type { CommitRef } from '../../repo/history/history.js';

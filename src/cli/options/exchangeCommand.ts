@@ -2,6 +2,7 @@
 import type { InferredFlags } from '@oclif/core/interfaces';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { Args, Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../command.js';
+import type { CommandContext } from '../context.js';
 import { tokenFlag } from './groupFlags.js';
 import {
   synchronise,
@@ -42,6 +43,7 @@ export const exchangeFlags = {
 };
 
 export function syncOptionsFromFlags(
+  { stdout, json, quiet }: CommandContext,
   mode: SyncMode,
   remotes: readonly string[] | undefined,
   {
@@ -62,6 +64,7 @@ export function syncOptionsFromFlags(
     lan,
     commit: commit || message !== undefined ? { message: message ?? null, token } : null,
     failOnConflict: flags['fail-on-conflict'],
+    namesFiles: stdout.isTty && !json && !quiet,
     retryMs: retry,
     tolerateMs: tolerate,
   };
@@ -82,7 +85,10 @@ export abstract class ExchangeCommand extends WnCommand<
   protected abstract readonly mode: SyncMode;
 
   protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
-    return synchronise(this.context, syncOptionsFromFlags(this.mode, this.args.remote, this.flags));
+    return synchronise(
+      this.context,
+      syncOptionsFromFlags(this.context, this.mode, this.args.remote, this.flags),
+    );
   }
 
   protected render(result: SyncResult, out: TextOutput): void {

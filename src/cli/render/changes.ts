@@ -1,10 +1,10 @@
 /** Shows what a commit changed, for `wn log` and `wn show`. */
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
-import type { ChangedLineCounts } from '../../app/results/changes.js';
+import type { ChangedLineCounts } from '../../app/history/changes.js';
 import { fileDiffResult } from '../../app/results/fileDiff.js';
 import { opText } from '../../app/results/operations.js';
-import type { ShownCommit } from '../../app/results/shownCommit.js';
-import type { FileChange } from '../../tree/versions/commitDiffs.js';
+import type { ShownCommit } from '../../app/history/shownCommit.js';
+import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { Flags } from '../flags.js';
 import type { TextOutput } from '../output.js';
 import { renderFileDiff, renderFileHeading } from './fileDiff.js';
@@ -50,7 +50,7 @@ export function renderCommit(shown: ShownCommit, target: PatchTarget, out: TextO
 
 /** A terminal gets a diff to read, and a file or a pipe gets a patch for `git apply`. */
 export function renderFileChange(
-  change: FileChange,
+  change: DiffWithVersions,
   { isTty, exact }: PatchTarget,
   out: TextOutput,
 ): void {

@@ -4,7 +4,7 @@ import { escapeTerminalMultiline } from '../../core/text/escapeTerminal.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { hunkHeader, unifiedDiffHunks } from '../../crdt/diff/diff.js';
 import type { ComparedFile } from '../../tree/history/compare.js';
-import type { FileChange } from '../../tree/versions/commitDiffs.js';
+import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import type { TextOutput } from '../output.js';
 
 /**
@@ -14,7 +14,7 @@ import type { TextOutput } from '../output.js';
 const ESCAPABLE = /[^\r\f\ufeff\u061c\u200e\u200f\u2028\u2029]+/g;
 
 /** A pipe often ends at a terminal, so other control characters are escaped unless `isExact`. */
-export function renderGitPatch(change: FileChange, isExact: boolean, out: TextOutput): void {
+export function renderGitPatch(change: DiffWithVersions, isExact: boolean, out: TextOutput): void {
   if (change.diff.binary !== undefined) return;
   const patch = patchLines(change).join('\n');
   const shown = isExact ? patch : patch.replace(ESCAPABLE, escapeTerminalMultiline);
@@ -22,7 +22,7 @@ export function renderGitPatch(change: FileChange, isExact: boolean, out: TextOu
   if (shown !== '') out.raw(`${shown}\n`);
 }
 
-function patchLines({ diff, before, after }: FileChange): readonly string[] {
+function patchLines({ diff, before, after }: DiffWithVersions): readonly string[] {
   const [from, to] = [diff.from ?? diff.path, diff.path];
   const [a, b] = [quoted(`a/${from}`), quoted(`b/${to}`)];
   const hunks = unifiedDiffHunks(textOnDisk(before), textOnDisk(after));

@@ -1,9 +1,9 @@
 /** A commit's line in `wn log`. */
 import { deviceNameOrShortKey, shortTime } from '../../app/results/authorship.js';
 import { autosavesText } from '../../app/results/autosaves.js';
-import { touchedText, type ChangedLineCounts } from '../../app/results/changes.js';
+import { touchedText, type ChangedLineCounts } from '../../app/history/changes.js';
 import { commitSummary, type CommitSummary } from '../../app/results/commit.js';
-import type { CommitLogEntry } from '../../app/results/commitLog.js';
+import type { CommitLogEntry } from '../../app/history/commitLog.js';
 import type { FileDiffResult } from '../../app/results/fileDiff.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
 import { strongCommitSummary, type StrongCommitSummary } from '../../app/results/strongCommit.js';

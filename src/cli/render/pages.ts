@@ -7,6 +7,7 @@ const LIST_LIMIT_DEFAULT = 50;
 
 export const pageFlags = {
   limit: Flags.integer({
+    char: 'n',
     min: 0,
     default: LIST_LIMIT_DEFAULT,
     helpValue: 'N',

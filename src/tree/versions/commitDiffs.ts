@@ -16,7 +16,7 @@ export interface FileStretch {
   readonly last: AnyCommit;
 }
 
-export interface FileChange {
+export interface DiffWithVersions {
   readonly node: NodeId;
   readonly diff: FileDiff;
   readonly before: ComparedFile | null;
@@ -57,7 +57,7 @@ export function stretchesOf(
 export function* changesIn(
   versions: Versions,
   stretches: readonly FileStretch[],
-): Generator<FileChange> {
+): Generator<DiffWithVersions> {
   const { view } = versions.replica;
   const files = stretches
     .filter(({ node }) => view.typeOf(node) !== 'folder')

@@ -5,8 +5,8 @@ import type { Card } from '../../api.js';
 import { storeDraft } from '../data/drafts.js';
 import { queueCardEdit } from '../data/edits.js';
 import { notify } from '../data/notices.js';
-import { Markdown } from '../markdown/markdown.js';
-import { contentUrl, isMarkdown, isPicture } from '../data/files.js';
+import { RenderedText } from '../markdown/renderedText.js';
+import { contentUrl, isPicture } from '../data/files.js';
 import { withTick, type CheckboxTick } from '../data/ticks.js';
 import { useTextDraft } from './useTextDraft.js';
 
@@ -98,18 +98,6 @@ export function TextEditor({ card, onClose }: { card: Card; onClose: () => void 
       </div>
     </>
   );
-}
-
-interface RenderedProps {
-  readonly card: Card;
-  readonly text: string;
-  readonly onTick?: ((tick: CheckboxTick) => void) | undefined;
-}
-
-export function RenderedText({ card, text, onTick }: RenderedProps) {
-  // Markdown would show a broken front matter as a heading, and hide its mistake.
-  if (!isMarkdown(card.path) || card.broken) return <pre tabIndex={0}>{text}</pre>;
-  return <Markdown file={card.id} text={text} title={card.title} onTick={onTick} />;
 }
 
 interface AreaProps {

@@ -5,10 +5,10 @@ import { commitsOfChange } from '../../repo/history/change.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import { commitsOfRun } from '../../tree/history/autosaveRuns.js';
-import { changesIn, stretchesOf, type FileChange } from '../../tree/versions/commitDiffs.js';
+import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import type { Versions } from '../../tree/versions/versions.js';
-import { opResults, opText, type OpResult } from './operations.js';
-import type { TimelineCommit } from './timeline.js';
+import { opResults, opText, type OpResult } from '../results/operations.js';
+import type { TimelineCommit } from '../results/timeline.js';
 
 export interface ChangeScope {
   /** Null for all files. */
@@ -22,7 +22,7 @@ export function* changesOf(
   versions: Versions,
   listed: TimelineCommit,
   { only, withParts }: ChangeScope,
-): Generator<FileChange> {
+): Generator<DiffWithVersions> {
   if ('at' in listed) {
     const nodes = [...new Set(listed.writes.map(({ node }) => node))];
     const stretches = nodes
@@ -42,7 +42,7 @@ export function* changesOf(
 
 export interface ChangedLineCounts {
   readonly path: string;
-  readonly change: FileChange['diff']['change'];
+  readonly change: DiffWithVersions['diff']['change'];
   readonly from?: string;
   /** Numbers of lines. */
   readonly added: number;
@@ -53,7 +53,9 @@ export interface ChangedLineCounts {
 }
 
 /** One item for each file, even if it has several diffs. */
-export function countChangedLines(changes: Iterable<FileChange>): readonly ChangedLineCounts[] {
+export function countChangedLines(
+  changes: Iterable<DiffWithVersions>,
+): readonly ChangedLineCounts[] {
   const stats = new Map<NodeId, ChangedLineCounts>();
   for (const { node, diff } of changes) {
     const { path, change, from, hunks, fields, binary } = diff;

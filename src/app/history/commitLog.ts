@@ -1,19 +1,19 @@
 /** One page of `wn log`: the timeline, filtered by message and text, with what each commit changed. */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import type { FileChange } from '../../tree/versions/commitDiffs.js';
+import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { TextSearch, type TextMatch } from '../../tree/versions/textSearch.js';
 import { Versions } from '../../tree/versions/versions.js';
 import { changesOf } from './changes.js';
-import { messageOf } from './commit.js';
-import { strongCommitSummary } from './strongCommit.js';
+import { messageOf } from '../results/commit.js';
+import { strongCommitSummary } from '../results/strongCommit.js';
 import {
   cursorAfter,
   openTimeline,
   type Timeline,
   type TimelineCommit,
   type TimelineOptions,
-} from './timeline.js';
+} from '../results/timeline.js';
 
 export interface CommitLogOptions extends TimelineOptions {
   /** Only commits whose message matches. */
@@ -75,7 +75,7 @@ export class CommitLog {
   }
 
   /** Only those below the path, or in the files that the search has found. */
-  changesOf({ commit, matches }: CommitLogEntry): Iterable<FileChange> {
+  changesOf({ commit, matches }: CommitLogEntry): Iterable<DiffWithVersions> {
     const only = matches === undefined ? this.only : new Set(matches.map(({ node }) => node));
     return changesOf(this.versions, commit, { only, withParts: this.options.foldsRuns === true });
   }

@@ -15,8 +15,8 @@ import { fieldsWithDatesResolved } from '../../tree/fields/latestDate.js';
 import { readFields } from '../../tree/text/readFields.js';
 import { blameLines, type BlamedLine } from '../../tree/versions/blame.js';
 import { textIn, Versions, type AnyCommit } from '../../tree/versions/versions.js';
-import { commitSummary, type CommitSummary } from './commit.js';
-import { strongCommitSummary } from './strongCommit.js';
+import { commitSummary, type CommitSummary } from '../results/commit.js';
+import { strongCommitSummary } from '../results/strongCommit.js';
 
 export type Credit = Pick<CommitSummary, 'commit' | 'device' | 'deviceName' | 'hlc' | 'time'> & {
   /** The first line of the commit's message. */

@@ -1,20 +1,20 @@
 /** A commit with its changes to files, for `wn show`. */
 import type { Replica } from '../../repo/replica.js';
-import type { FileChange } from '../../tree/versions/commitDiffs.js';
+import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { Versions } from '../../tree/versions/versions.js';
 import { quarantinedDiff, type QuarantinedDiff } from '../rights/quarantine.js';
-import { autosavesText, listedAutosaves } from './autosaves.js';
+import { autosavesText, listedAutosaves } from '../results/autosaves.js';
 import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
-import { commitDetails, type CommitDetails } from './commit.js';
-import { fileDiffResult } from './fileDiff.js';
-import { strongCommitDetails, type StrongCommitDetails } from './strongCommit.js';
-import type { TimelineCommit } from './timeline.js';
+import { commitDetails, type CommitDetails } from '../results/commit.js';
+import { fileDiffResult } from '../results/fileDiff.js';
+import { strongCommitDetails, type StrongCommitDetails } from '../results/strongCommit.js';
+import type { TimelineCommit } from '../results/timeline.js';
 
 export type ShownCommit = (CommitDetails | StrongCommitDetails) &
   Partial<QuarantinedDiff> & {
     readonly stat?: readonly ChangedLineCounts[];
     /** Only for the text, in the place of `files`. */
-    readonly changes?: readonly FileChange[];
+    readonly changes?: readonly DiffWithVersions[];
     /** Only for the text: describes the autosaves that are shown together. */
     readonly run?: string;
   };
