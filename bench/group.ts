@@ -94,10 +94,9 @@ export class StrongGroup {
       },
       timeoutMs: TIMEOUT_MS,
     };
-    const { voters } = ledger.state.configuration;
-    const reach = dialersForGroup(asking, ledger).flat()[
-      voters.findIndex(({ device }) => device === leader)
-    ];
+    const { configuration } = ledger.state;
+    const voters = configuration.voters.filter(({ device }) => device === leader);
+    const [reach] = (await dialersForGroup(asking, { ...configuration, voters })).flat();
     assert(reach !== undefined, 'a leader that nobody can reach');
     const lines = Array.from({ length: LINES }, () => reach(new AbortController().signal));
     this.ends = await Promise.all(lines);

@@ -25,3 +25,16 @@ export function overrideChannel(
     ...changed,
   };
 }
+
+/** The same channel, which calls `listener` when its first frame is read. */
+export function onFirstFrame(channel: SecureChannel, listener: () => void): SecureChannel {
+  return overrideChannel(channel, {
+    async *frames() {
+      const frames = channel.frames()[Symbol.asyncIterator]();
+      const first = await frames.next();
+      if (first.done === true) return;
+      listener();
+      yield* prependFrames([first.value], frames);
+    },
+  });
+}

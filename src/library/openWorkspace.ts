@@ -334,6 +334,8 @@ export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal)
       onInterrupt: () => () => undefined,
       ignoreClosedOutput: () => undefined,
     },
+    // An open connection would keep a program alive that never calls `close`.
+    linkIdleMs: 500,
     shared: { session: undefined },
   };
 }

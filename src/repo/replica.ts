@@ -77,6 +77,9 @@ export interface ReplicaPorts extends ReplicaStatePorts {
 }
 
 export class Replica extends ReplicaState {
+  private noteClosed = (): void => undefined;
+  /** Resolves when `close` is called, for whatever must end with the replica. */
+  readonly closed = new Promise<void>((resolve) => (this.noteClosed = resolve));
   readonly intake: CommitIntake;
   readonly author: CommitAuthor;
   readonly indexCopy: IndexCopySchedule;
@@ -309,6 +312,7 @@ export class Replica extends ReplicaState {
 
   async close(): Promise<void> {
     if (this.indexCopy.isDue && !this.lock.isHeld) await this.indexCopy.saveAtEnd();
+    this.noteClosed();
     this.lock.release();
     await this.tables.close();
   }

@@ -1,11 +1,11 @@
 /**
  * Opens a channel for purposes other than a sync. Both sides greet and are admitted as in a
- * session, in one round trip. The dialler sends nothing else before a member has answered.
+ * session, in one round trip. The dialler sends nothing else to a device that it hasn't admitted.
  */
 import { WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
-import type { SecureChannel } from '../core/ports.js';
+import type { Rng, SecureChannel } from '../core/ports.js';
 import type { SyncClockAndRng } from './driver.js';
 import {
   decodeMessage,
@@ -18,6 +18,8 @@ import { channelWithReplay, sendErrorAndClose, type Greeting } from './session/r
 import { admitAndPickVersion, makeHello, type GreetingConfig } from './session/hello.js';
 import { connectionLostError, refusalError, refusedByPeerError } from './session/refusal.js';
 import type { SyncStoreQueries } from './session/store.js';
+import { overrideChannel } from '../core/channels.js';
+import { encodeCanonical } from '../core/encoding/canonical.js';
 
 /** An open channel between two admitted devices. */
 export interface AdmittedChannel {
@@ -58,6 +60,44 @@ export async function greetForPurpose(
   } finally {
     cancel();
   }
+}
+
+/**
+ * Like `greetForPurpose`, but the channel can be used at once. Its frames leave with the greeting if
+ * this copy knows the right of the proven device, and otherwise after its answer.
+ */
+export function greetWithoutWaiting(...greeting: Parameters<typeof greetForPurpose>): {
+  readonly channel: SecureChannel;
+  readonly isEarly: boolean;
+  readonly greeted: Promise<unknown>;
+} {
+  const [, store, opened] = greeting;
+  const isEarly = opened.peer !== null && store.admit(opened.peer, encodeCanonical([])).ok;
+  const greeted = greetForPurpose(...greeting);
+  const channel = overrideChannel(opened, {
+    async *frames() {
+      yield* (await greeted).channel.frames();
+    },
+    async send(frame) {
+      if (!isEarly) await greeted;
+      await opened.send(frame).catch(async (error: unknown) => {
+        // A refusal says more than the closed channel.
+        await greeted;
+        throw error;
+      });
+    },
+  });
+  return { channel, isEarly, greeted };
+}
+
+/** A greeting whose answer the caller reads itself. */
+export function greetingFrame(
+  purpose: HelloMessage['mode'],
+  store: SyncStoreQueries,
+  rng: Rng,
+): Uint8Array {
+  const config = greetingConfig(store, { peer: null }, rng.bytes(NONCE_BYTES), null);
+  return encodeMessage(makeHello(config, purpose));
 }
 
 /** Returns the member that answered for the same purpose. Throws for anything else. */
@@ -101,7 +141,7 @@ export async function admitAndAnswerGreeting(
 
 function greetingConfig(
   store: SyncStoreQueries,
-  { peer }: SecureChannel,
+  { peer }: Pick<SecureChannel, 'peer'>,
   nonce: Uint8Array,
   expected: DeviceId | null,
 ): GreetingConfig {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { askUntilAnswered } from '../../src/app/group/askMembers.js';
 import { WnError, type ErrorCode } from '../../src/core/errors.js';
 import { REDIAL_BACK_OFF } from '../../src/consensus/limits.js';
-import type { Contact } from '../../src/app/group/connectMembers.js';
+import type { Contact } from '../../src/app/group/contacts.js';
 import { SimClock } from '../sim/clock.js';
 import { SimRng } from '../sim/random.js';
 
@@ -31,7 +31,7 @@ async function asked(
     clock,
     rng: new SimRng(1),
     timeoutMs,
-    contacts: () => Promise.resolve([[reach, reach]]),
+    contacts: () => Promise.resolve([[reach, () => reach()]]),
     ask: next,
   };
   askUntilAnswered(question).then(

@@ -19,14 +19,14 @@ const LEARNER = { id: 2, device: 'a'.repeat(64), seat: '2'.repeat(16), address: 
 const configuration = { index: 2, voters: [FOUNDER], outgoing: [], learners: [LEARNER] };
 
 describe('a group with an anchor that can’t vote yet', () => {
-  const ledger = { state: { configuration } } as unknown as Ledger;
   const config = { remotes: [{ name: 'anchor', url: LEARNER.address }] };
-  const here = { replica: { device: 'b'.repeat(64), config }, location: { root: '/' } };
-  const count = (forRecords: boolean): number =>
-    dialersForGroup({ here } as unknown as ContactOptions, ledger, forRecords).flat().length;
+  const ports = { storage: { read: async () => null } };
+  const here = { replica: { device: 'b'.repeat(64), config, ports }, location: { root: '/' } };
+  const count = async (forRecords: boolean): Promise<number> =>
+    (await dialersForGroup({ here } as unknown as ContactOptions, configuration, forRecords)).flat().length;
 
-  it('is not asked by the anchor’s address to decide', () => assert.equal(count(false), 0));
-  it('is recovered with what the anchor has', () => assert.equal(count(true), 1));
+  it('is not asked by the anchor’s address to decide', async () => assert.equal(await count(false), 0));
+  it('is recovered with what the anchor has', async () => assert.equal(await count(true), 1));
 });
 
 describe('a new anchor that says nothing', function () {

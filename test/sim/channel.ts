@@ -11,6 +11,8 @@ export interface SimLineOptions {
   readonly random: Seeded;
   /** Longest delay of a piece. */
   readonly latencyMs?: number;
+  /** Added to the delay of each piece. */
+  readonly distanceMs?: number;
   /** Largest number of pieces per frame. */
   readonly piecesMax?: number;
   /** Probability at each piece that the line breaks. */
@@ -146,9 +148,9 @@ class Direction {
 
   /** Calls `arrive` when a piece sent now arrives, unless the line breaks first. */
   #travel(arrive: () => void): void {
-    const { clock, random, latencyMs = 10, cutChance = 0 } = this.#options;
+    const { clock, random, latencyMs = 10, distanceMs = 0, cutChance = 0 } = this.#options;
     const cut = random.chance(cutChance);
-    const dueMs = Math.max(this.#lastDueMs, clock.monotonicMs() + random.float() * latencyMs);
+    const dueMs = Math.max(this.#lastDueMs, clock.monotonicMs() + distanceMs + random.float() * latencyMs);
     this.#lastDueMs = dueMs;
     const piece = (): void => {
       if (cut) this.#line.cut();

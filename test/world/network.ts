@@ -16,6 +16,8 @@ import type { SimProcess } from './process.js';
 import { otherDevice } from '../../src/node/ssh/secureSsh.js';
 
 const CONNECT_MS = 10_000;
+/** One for TCP, and the two of SSH that `test/node/sshLogin.test.ts` counts. */
+const LOGIN_TRIPS = 3;
 const SYN_RETRY_MS = 1_000;
 /** How long a caller waits for the other side to close, too. */
 const LINGER_MS = 2_000;
@@ -38,6 +40,9 @@ export class SimNetwork {
   latencyMs = 2;
   /** The probability that a frame breaks its connection, or that a storage's request goes wrong. */
   lossRate = 0;
+  /** By machine, the time that a round trip adds on the connections which it dials. */
+  readonly roundTripMs = new Map<string, number>();
+  readonly #logins: { readonly from: string; readonly to: string }[] = [];
   readonly #servers = new Map<string, Server>();
   readonly #buckets = new Map<string, SimBucket>();
   /** Open connections, each with its pair of machines. */
@@ -54,6 +59,11 @@ export class SimNetwork {
   /** The requests that all buckets have got. */
   get storageRequests(): number {
     return [...this.#buckets.values()].reduce((sum, { requests }) => sum + requests, 0);
+  }
+
+  /** The other machines that a machine has dialled, in order. */
+  loginsOf(machine: string): string[] {
+    return this.#logins.flatMap(({ from, to }) => (from === machine && to !== machine ? to : []));
   }
 
   /** Drops all packets between two machines. As with TCP, connections only stall. */
@@ -156,7 +166,9 @@ export class SimNetwork {
     const findServer = (): Server | undefined => this.#servers.get(`${host}:${address.port}`);
     const deadlineMs = process.clock.monotonicMs() + connectMs;
     const aborted = new Promise((resolve) => signal?.addEventListener('abort', resolve));
-    await process.sleep(2 * process.random.float() * this.latencyMs);
+    const rttMs = host === process.machine ? 0 : (this.roundTripMs.get(process.machine) ?? 0);
+    this.#logins.push({ from: process.machine, to: host });
+    await process.sleep(LOGIN_TRIPS * rttMs + 2 * process.random.float() * this.latencyMs);
     for (;;) {
       if (signal?.aborted === true) throw noConnectionError(address, 'given up');
       if (!this.#cuts.has(pair) && findServer()?.process.state !== 'suspended') break;
@@ -171,6 +183,7 @@ export class SimNetwork {
       clock: process.machineClock,
       random: process.random.fork(),
       latencyMs: this.latencyMs,
+      distanceMs: rttMs / 2,
       piecesMax: 1,
       cutChance: this.lossRate,
       windowBytes: WINDOW_BYTES,

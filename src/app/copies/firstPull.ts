@@ -3,15 +3,14 @@ import { assert, WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { KnownStorageState } from '../../sync/storage/memory.js';
 import { isWnUrl } from '../remotes/connect/address.js';
-import { firstConnection } from '../remotes/connect/firstConnection.js';
 import type { OpenedStorage } from '../remotes/connect/openStorage.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { exchangeWithRemotes, type ExchangeResult } from '../remotes/exchangeAll.js';
 import type { OpenedConnection } from '../remotes/exchangeContext.js';
-import { openRemoteOrSuccessor } from '../remotes/successor.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import { closeConnection, firstConnection } from '../../core/firstConnection.js';
 
 /** The time that an anchor has to accept the connection, before the next is dialled too. */
 const HEAD_START_MS = 500;
@@ -77,9 +76,14 @@ async function nextSources(
     remote,
     delayMs: index * HEAD_START_MS,
     dial: (signal: AbortSignal) =>
-      openRemoteOrSuccessor(context, replica, endpointOf(remote, location.root), { signal }),
+      endpointOf(remote, location.root).openSession(context, replica, { signal }),
   }));
-  const first = await firstConnection(context.clock, attempts, context.interruption.signal);
+  const first = await firstConnection(
+    context.clock,
+    attempts,
+    closeConnection,
+    context.interruption.signal,
+  );
   if ('connection' in first) return [{ remote: first.attempt.remote, opened: first.connection }];
   return first.failures.map(({ attempt: { remote }, error }) => ({ remote, error }));
 }

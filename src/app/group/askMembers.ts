@@ -8,13 +8,13 @@ import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import { backOffMs, isDeviceRefused, isRetryable, sleep } from '../../core/retry.js';
 import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
-import type { PooledConnection } from './pooledConnection.js';
-import {
-  dialStaggered,
-  type Contact,
-  type DialerTiers,
-  type DialResult,
-} from './connectMembers.js';
+import { firstConnection } from '../../core/firstConnection.js';
+import { rethrowIfBug, toWnError } from '../workspace/failure.js';
+import type { Contact, Dialer, DialerTiers } from './contacts.js';
+
+/** If the best contact hasn't greeted after this time, the others are asked too, one after another. */
+const HEAD_START_MS = 700;
+const NEXT_CONTACT_MS = 100;
 
 export interface AskMembersOptions<T> {
   readonly clock: Clock;
@@ -24,11 +24,8 @@ export interface AskMembersOptions<T> {
   readonly contacts: () => Promise<DialerTiers>;
   /** Names of remotes that only keep files, for the message if there is nobody to ask. */
   readonly storages?: readonly string[];
-  readonly ask: (connection: Contact, leftMs: number) => Promise<T>;
-  /**
-   * The pool's open connection is tried first. The connection that answers goes back to the pool.
-   */
-  readonly pool?: PooledConnection | undefined;
+  /** `unwanted` is aborted if the call began before the contact's greeting, and that doesn't come. */
+  readonly ask: (contact: Contact, leftMs: number, unwanted: AbortSignal) => Promise<T>;
   /** Called for each contact that fails, if another may be tried. */
   readonly onFailure?: (error: WnError) => void;
 }
@@ -41,47 +38,109 @@ export async function askUntilAnswered<T>(options: AskMembersOptions<T>): Promis
   const { clock, rng, timeoutMs, contacts, storages = [] } = options;
   const untilMs = clock.monotonicMs() + timeoutMs;
   const failures = new Failures();
-  const connection = options.pool?.take() ?? null;
-  const pooled =
-    connection && (await askOne(options, { connection, isLast: false }, untilMs, failures));
-  if (pooled !== null) return pooled.answer;
   for (let rounds = 1; ; rounds++) {
-    const known = await contacts();
-    failures.isAnyoneKnown ||= known.some(({ length }) => length > 0);
-    for await (const result of dialStaggered(clock, known, untilMs - clock.monotonicMs())) {
-      const answer = await askOne(options, result, untilMs, failures);
-      if (answer !== null) return answer.answer;
+    const tiers = await contacts();
+    const left = new Set(tiers.flat());
+    failures.isAnyoneKnown ||= left.size > 0;
+    for (const tier of tiers) {
+      while (tier.some((dialer) => left.has(dialer)) && clock.monotonicMs() < untilMs) {
+        const answered = await askFirstToGreet(options, tier, { left, untilMs, failures });
+        if (answered !== null) return answered.answer;
+      }
     }
     const leftMs = untilMs - clock.monotonicMs();
     if (!failures.isWorthRetrying || leftMs < REDIAL_BACK_OFF.firstMs)
-      throw failures.toError(storages);
+      throw await failures.toError(storages);
     await sleep(clock, Math.min(backOffMs(REDIAL_BACK_OFF, rounds, rng), leftMs / 2));
   }
 }
 
-/** Null if the next member should be asked. */
-async function askOne<T>(
-  { clock, ask, pool, onFailure }: AskMembersOptions<T>,
-  result: DialResult,
-  untilMs: number,
-  failures: Failures,
+interface Round {
+  /** The contacts that haven't failed in this round. */
+  readonly left: Set<Dialer>;
+  readonly untilMs: number;
+  readonly failures: Failures;
+}
+
+interface GreetedContact<T> {
+  answer(): Promise<T>;
+  abandon(): Promise<void>;
+}
+
+/** Null if the next contact should be asked. */
+async function askFirstToGreet<T>(
+  options: AskMembersOptions<T>,
+  tier: readonly Dialer[],
+  round: Round,
 ): Promise<{ readonly answer: T } | null> {
-  let returnTo: PooledConnection | undefined;
+  const { clock, onFailure } = options;
+  const { left, untilMs, failures } = round;
+  const fail = (dialer: Dialer, error: WnError, wasAsked: boolean): void => {
+    left.delete(dialer);
+    failures.add(error, wasAsked);
+    onFailure?.(error);
+  };
+  const attempts = tier
+    .filter((dialer) => left.has(dialer))
+    .map((dialer, at) => ({
+      dialer,
+      delayMs: at === 0 ? 0 : HEAD_START_MS + (at - 1) * NEXT_CONTACT_MS,
+      dial: (signal: AbortSignal) =>
+        greet(options, round, dialer, signal).catch((error: unknown) => {
+          if (!signal.aborted) fail(dialer, rethrowIfBug(error), false);
+          throw error;
+        }),
+    }));
+  const late = new AbortController();
+  const cancel = clock.after(untilMs - clock.monotonicMs(), () => late.abort());
+  const first = await firstConnection(
+    clock,
+    attempts,
+    (spare) => spare.abandon(),
+    late.signal,
+  ).finally(cancel);
+  if ('failures' in first) {
+    if (late.signal.aborted) left.clear();
+    const lasting = first.failures.find(({ error }) => !isWorthAskingAnother(error));
+    if (lasting !== undefined) throw lasting.error;
+    return null;
+  }
   try {
-    if ('error' in result) throw result.error;
-    const leftMs = untilMs - clock.monotonicMs();
-    const answer = await ask(result.connection, result.isLast ? leftMs : leftMs / 2);
-    returnTo = pool;
-    return { answer };
+    return { answer: await first.connection.answer() };
   } catch (error) {
     if (!(error instanceof WnError) || !isWorthAskingAnother(error)) throw error;
-    failures.add(error, 'connection' in result);
-    onFailure?.(error);
+    fail(first.attempt.dialer, error, true);
     return null;
-  } finally {
-    if ('connection' in result)
-      await (returnTo?.giveBack(result.connection) ?? result.connection.close());
   }
+}
+
+/** Connects, and resolves with the contact's greeting. If it can, the call leaves before that. */
+async function greet<T>(
+  { clock, ask }: AskMembersOptions<T>,
+  { left, untilMs, failures }: Round,
+  dialer: Dialer,
+  signal: AbortSignal,
+): Promise<GreetedContact<T>> {
+  const contact = await dialer(signal);
+  const unwanted = new AbortController();
+  const call = (): Promise<T> => {
+    const leftMs = untilMs - clock.monotonicMs();
+    return ask(contact, left.size === 1 ? leftMs : leftMs / 2, unwanted.signal);
+  };
+  const early = contact.greeted && call();
+  const failure = early?.then(() => null, toWnError);
+  if (failure) failures.ofEarlyCalls.add(failure);
+  const abandon = async (): Promise<void> => {
+    unwanted.abort();
+    await Promise.all([contact.close(), failure]);
+  };
+  await contact.greeted?.catch(async (error: unknown) => {
+    // A contact that refuses the greeting reads nothing after it.
+    if (failure && 'refusal' in rethrowIfBug(error).details) failures.ofEarlyCalls.delete(failure);
+    await abandon();
+    throw error;
+  });
+  return { answer: () => (early ?? call()).finally(() => contact.close()), abandon };
 }
 
 function isWorthAskingAnother(error: WnError): boolean {
@@ -91,6 +150,8 @@ function isWorthAskingAnother(error: WnError): boolean {
 class Failures {
   isWorthRetrying = false;
   isAnyoneKnown = false;
+  /** A request that left with the greeting may have arrived, even if no greeting came back. */
+  readonly ofEarlyCalls = new Set<Promise<WnError | null>>();
   private answer: WnError | null = null;
   private fault: WnError | null = null;
 
@@ -103,7 +164,9 @@ class Failures {
     else if (this.answer?.code !== 'unknown_outcome') this.answer = error;
   }
 
-  toError(storages: readonly string[]): WnError {
+  async toError(storages: readonly string[]): Promise<WnError> {
+    for (const error of await Promise.all(this.ofEarlyCalls))
+      if (error?.code === 'unknown_outcome') return error;
     if (this.answer !== null) return this.answer;
     if (this.fault?.code === 'denied' && !this.isWorthRetrying) return notAdmitted(this.fault);
     return this.isAnyoneKnown ? unreachableGroup(this.fault) : noContacts(storages);

@@ -10,7 +10,9 @@ import type { ChannelPurpose } from '../../sync/session/frames.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Context } from '../workspace/context.js';
-import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
+import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
+import { firstConnection } from '../../core/firstConnection.js';
+import type { SessionOptions } from '../remotes/connect/linkPool.js';
 
 /** Timeout for the greeting on a connection to a member. */
 const GREETING_TIMEOUT_MS = 5_000;
@@ -21,9 +23,13 @@ export async function connectToMember(
   replica: Replica,
   { address: url, device }: Pick<Member, 'address' | 'device'>,
   purpose: ChannelPurpose,
-  dialOptions?: DialOptions,
+  dialOptions: DialOptions = {},
 ): Promise<SecureChannel> {
-  const channel = await openMemberAddress(context, replica, url, dialOptions);
+  const endpoint = memberEndpoint(context, url);
+  // Raft has a connection of its own: a heartbeat that waits behind a transfer starts an election.
+  const { channel } = await (purpose === 'member'
+    ? endpoint.open(context, replica.config, dialOptions)
+    : endpoint.openSession(context, replica, dialOptions));
   const options = { timeoutMs: GREETING_TIMEOUT_MS, expected: device };
   const store = new ReplicaStore(replica);
   return (await greetForPurpose(purpose, store, channel, replica.ports, options)).channel;
@@ -39,8 +45,8 @@ export function connectAtAnyAddress(
   replica: Replica,
   member: Pick<Member, 'address' | 'device'>,
 ): Promise<SecureChannel> {
-  return firstConnection(context, replica, member, (address) =>
-    connectToMember(context, replica, { ...member, address }, 'member'),
+  return atAnyAddress(context, replica, member, (address, signal) =>
+    connectToMember(context, replica, { ...member, address }, 'member', { signal }),
   );
 }
 
@@ -49,45 +55,41 @@ export function openAtAnyAddress(
   context: Context,
   replica: Replica,
   member: Pick<Member, 'address' | 'device'>,
-  dialOptions: DialOptions,
+  options: SessionOptions,
 ): Promise<SecureChannel> {
-  return firstConnection(context, replica, member, (url) =>
-    openMemberAddress(context, replica, url, dialOptions),
-  );
+  const open = async (url: string, signal: AbortSignal): Promise<SecureChannel> =>
+    (await memberEndpoint(context, url).openSession(context, replica, { ...options, signal }))
+      .channel;
+  return atAnyAddress(context, replica, member, open, options.signal);
 }
 
-async function openMemberAddress(
-  context: Context,
-  { config }: Replica,
-  url: string,
-  dialOptions?: DialOptions,
-): Promise<SecureChannel> {
+function memberEndpoint(context: Context, url: string): Endpoint {
   const endpoint = endpointOf(url, context.cwd);
   // Calls only addresses that contain a device's key. At any other, an impostor could answer.
   if (endpoint.device === null) {
     throw new WnError('unreachable', `no member is reached at ${url}`);
   }
-  return (await endpoint.open(context, config, dialOptions)).channel;
+  return endpoint;
 }
 
-async function firstConnection(
+async function atAnyAddress(
   context: Context,
   replica: Replica,
   { address, device }: Pick<Member, 'address' | 'device'>,
-  connect: (url: string) => Promise<SecureChannel>,
+  connect: (url: string, signal: AbortSignal) => Promise<SecureChannel>,
+  signal?: AbortSignal,
 ): Promise<SecureChannel> {
   const remotes = replica.config.remotes.filter(({ url }) => {
     const known = endpointOrNull(url, context.cwd);
     return known?.device === device && known.mailbox === null;
   });
-  const calls = [...new Set([address, ...remotes.map(({ url }) => url)])].map(connect);
-  const first = await Promise.any(calls).catch(() => calls[0]!);
-  for (const call of calls) {
-    void call
-      .then((channel) => (channel === first ? undefined : channel.close()))
-      .catch(() => undefined);
-  }
-  return first;
+  const attempts = [...new Set([address, ...remotes.map(({ url }) => url)])].map((url) => ({
+    delayMs: 0,
+    dial: (unwanted: AbortSignal) => connect(url, unwanted),
+  }));
+  const first = await firstConnection(context.clock, attempts, (late) => late.close(), signal);
+  if ('connection' in first) return first.connection;
+  throw first.failures[0]!.error;
 }
 
 /** The group's status as this member sees it. Null if it can't be reached in time. */

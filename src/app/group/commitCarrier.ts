@@ -46,17 +46,22 @@ export class CommitCarrier {
   }
 
   /** Sees that `remote` has the commits, with a new session only if needed. Throws as `send` does. */
-  async deliver(remote: Remote, commits: Basis, idleMs: number): Promise<void> {
+  async deliver(
+    remote: Remote,
+    commits: Basis,
+    idleMs: number,
+    ending?: AbortSignal,
+  ): Promise<void> {
     const known = await loadRemoteState(this.copy.repository.replica.ports.storage, remote.name);
     if (includesAll(frontierOfLogHeads(known?.have ?? []), commits)) return;
     await this.copy.flushBatch();
     if (await this.options.sendByOpenSession?.(remote, commits)) return;
-    await this.send(remote, idleMs);
+    await this.send(remote, idleMs, ending);
   }
 
   /** Sends all commits that `remote` lacks. Throws `unreachable` or `denied`. */
-  async send(remote: Remote, idleMs: number): Promise<void> {
-    const { error } = await this.exchange(remote, 'push', idleMs);
+  async send(remote: Remote, idleMs: number, ending?: AbortSignal): Promise<void> {
+    const { error } = await this.exchange(remote, 'push', idleMs, ending);
     if (error === null) return;
     if (error.code === 'denied' || error.code === 'interrupted') throw error;
     const why = `the commits that go with the request weren’t sent: ${error.message}`;

@@ -11,10 +11,9 @@ import { RpcClient } from '../../consensus/driver/rpcClient.js';
 import type { DeciderConnection } from '../../consensus/driver/decider.js';
 import { isMajority } from '../../consensus/strong/configuration.js';
 import type { Configuration } from '../../consensus/strong/types.js';
-import { showDevice } from '../../core/model/ids.js';
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/configFiles.js';
-import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { greetForPurpose } from '../../sync/handover.js';
+import { greetWithoutWaiting } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Context } from '../workspace/context.js';
 import { openFolderRemote } from '../remotes/overFolder.js';
@@ -22,8 +21,25 @@ import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.j
 import { linkedRemotes } from '../remotes/connect/upLinks.js';
 import { repositoryLocationAt } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
-import type { Contact, Dialer, DialerTiers } from './connectMembers.js';
-import { openRemoteOrSuccessor } from '../remotes/successor.js';
+import { linkPoolOf } from '../remotes/connect/linkPool.js';
+import { preferredVoter } from './preferredVoter.js';
+import { givenUpError } from '../../core/firstConnection.js';
+
+/** A connection to a voter or a gateway. */
+export interface Contact extends DeciderConnection {
+  /** The same device as a remote, for the commits that requests rest on. */
+  readonly remote: Remote;
+  /** Set if it is on another machine, where calls that are sent together save round trips. */
+  readonly far?: { readonly device: DeviceId | null };
+  /** Set if its greeting is still to come. Calls can be made meanwhile. Rejects with `WnError`. */
+  readonly greeted?: Promise<unknown>;
+}
+
+/** Connects to a contact. The signal closes the connection, also later. Throws `WnError`. */
+export type Dialer = (signal: AbortSignal) => Promise<Contact>;
+
+/** Dialers in order of preference. A tier is tried only after all earlier tiers have failed. */
+export type DialerTiers = readonly (readonly Dialer[])[];
 
 export interface ContactOptions {
   readonly context: Context;
@@ -38,24 +54,24 @@ export interface ContactOptions {
 }
 
 /** With `withLearners`, also lists members that can't decide but have the ledger. */
-export function dialersForGroup(
+export async function dialersForGroup(
   options: ContactOptions,
-  ledger: Ledger,
+  configuration: Configuration,
   withLearners = false,
-): DialerTiers {
+): Promise<DialerTiers> {
   const { context, here, connectFolder } = options;
   const { replica, location } = here;
-  const { configuration } = ledger.state;
   const { voters, outgoing, learners } = configuration;
   // A learner can't decide, and would hold the call until it times out.
   const skipped = new Set(withLearners ? [] : learners.map((learner) => learner.address));
-  const members = voterRemotes(here, configuration)
+  const addressed = voterRemotes(here, configuration)
     .filter(({ url }) => !skipped.has(url))
-    .map(
-      (remote): Dialer =>
-        (signal) =>
-          connect(options, endpointOf(remote, location.root), signal),
-    );
+    .map((remote) => endpointOf(remote, location.root));
+  const members = (await bestFirst(here, addressed)).map(
+    (endpoint): Dialer =>
+      (signal) =>
+        connect(options, endpoint, signal),
+  );
   const remotes: Dialer[] = [];
   const folders: Dialer[] = [];
   for (const { device, address } of [...voters, ...outgoing]) {
@@ -80,17 +96,30 @@ export function dialersForGroup(
       .map(({ id }) => id),
   );
   const canDecide = isMajority(configuration, (id) => reachable.has(id));
-  return canDecide ? [[...members, ...remotes], folders] : [remotes, folders, members];
+  const tiers = canDecide ? [[...members, ...remotes], folders] : [remotes, folders, members];
+  return withLinkedDevices(options, configuration, tiers, addressed);
+}
+
+/** A login costs more round trips than a request that a follower forwards to the leader. */
+async function bestFirst({ replica }: Repository, voters: Endpoint[]): Promise<Endpoint[]> {
+  if (voters.length < 2) return voters;
+  const [pool, preferred] = [linkPoolOf(replica), await preferredVoter(replica.ports)];
+  const costOf = ({ remote: { url }, device }: Endpoint): number =>
+    (pool.isSilent(url) ? 4 : 0) + (pool.isLinked(url) ? 0 : 2) + (device === preferred ? 0 : 1);
+  return voters.toSorted((a, b) => costOf(a) - costOf(b));
 }
 
 /** Adds the devices to which `wn up` is linked: voters before all `tiers`, and others after them. */
-export async function withLinkedDevices(
+async function withLinkedDevices(
   options: ContactOptions,
-  { state: { configuration } }: Ledger,
+  configuration: Configuration,
   [first = [], ...later]: DialerTiers,
+  listed: readonly Endpoint[],
 ): Promise<DialerTiers> {
   const { replica, location } = options.here;
-  const linked = await linkedRemotes(replica);
+  const linked = (await linkedRemotes(replica)).filter(({ device }) =>
+    listed.every((each) => each.device !== device),
+  );
   const votes = [...configuration.voters, ...configuration.outgoing].map(({ device }) => device);
   const dialers = (isVoter: boolean): Dialer[] =>
     linked
@@ -127,26 +156,23 @@ async function connect(
   signal: AbortSignal,
 ): Promise<Contact> {
   const { replica } = here;
-  const { clock } = replica.ports;
-  const dialOptions = { connectMs: timeoutMs, signal };
-  const stream = await openRemoteOrSuccessor(
-    { ...context, interactive: false },
-    replica,
-    endpoint,
-    dialOptions,
-  );
-  const hangUp = (): void => void stream.channel.close();
-  signal.addEventListener('abort', hangUp);
-  try {
-    const store = new ReplicaStore(replica);
-    const { channel } = await greetForPurpose('group', store, stream.channel, replica.ports, {
-      timeoutMs,
-    });
-    return Object.assign(new RpcClient(channel, clock), { remote: endpoint.remote });
-  } catch (error) {
-    const wasCut = error instanceof WnError && error.code === 'unreachable' && !signal.aborted;
+  const { ports } = replica;
+  const unattended = { ...context, interactive: false };
+  const stream = await endpoint.openSession(unattended, replica, { connectMs: timeoutMs, signal });
+  const store = new ReplicaStore(replica);
+  const greeting = greetWithoutWaiting('group', store, stream.channel, ports, { timeoutMs });
+  const greeted = greeting.greeted.catch(async (error: unknown) => {
+    if (signal.aborted) throw givenUpError();
+    const wasCut =
+      error instanceof WnError &&
+      error.details['refusal'] === undefined &&
+      error.code === 'unreachable';
     throw (wasCut && (await stream.fault())) || error;
-  } finally {
-    signal.removeEventListener('abort', hangUp);
-  }
+  });
+  if (!greeting.isEarly) await greeted;
+  return Object.assign(new RpcClient(greeting.channel, ports.clock), {
+    remote: endpoint.remote,
+    far: { device: stream.channel.peer },
+    ...(greeting.isEarly && { greeted }),
+  });
 }

@@ -36,17 +36,21 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import { hasUnlistedStandIn, recordBatchAfter } from '../workspace/ledger.js';
 import { askUntilAnswered } from './askMembers.js';
 import type { CommitCarrier } from './commitCarrier.js';
-import { dialStaggered, type Contact, type DialerTiers } from './connectMembers.js';
-import { dialersForGroup, withLinkedDevices, type ContactOptions } from './contacts.js';
+import {
+  dialersForGroup,
+  type Contact,
+  type ContactOptions,
+  type DialerTiers,
+} from './contacts.js';
 import type { LedgerCopy, RecordSource } from './ledgerCopy.js';
 import { isOnlyGroupMember, lacksMajorityWithout, membersWithoutVoteRight } from './membership.js';
-import type { PooledConnection } from './pooledConnection.js';
 import { commitsToHandIn, refersToChunks } from './requests/basisHere.js';
 import { CLOCK_SKEW_REFUSAL, GROUP_RECOVERED_REFUSAL } from './requests/refusals.js';
 import { checkHoldsCapability, holdsAnyCapability } from './requests/rights.js';
+import { noteVoterAnswer } from './preferredVoter.js';
+import { semaphore } from '../../core/pool.js';
 
 export interface RemoteDeciderOptions extends Pick<ContactOptions, 'visited' | 'connectFolder'> {
-  readonly pool: PooledConnection | undefined;
   readonly carrier: CommitCarrier;
 }
 
@@ -59,12 +63,11 @@ export class RemoteDecider implements Decider {
 
   /** Doesn't check this device's right: the request may be older, or made by another device. */
   submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
-    this.options.pool?.noteRequest();
-    return this.ask(options, async (member, limits) => {
-      const index = await this.sendCommits(member, requests, limits)
-        .then(() => member.submit(requests, limits))
+    return this.ask(options, async (member, limits, unwanted) => {
+      const { index, source } = await this.sendCommits(member, requests, limits, unwanted)
+        .then(() => this.callWithEntries(member, limits, () => member.submit(requests, limits)))
         .catch((error: unknown) => this.explainRefusal(error, member, limits));
-      await this.copy.fetchUpTo(this.commitsFirst(member), index, limits).catch(asUnknownOutcome);
+      await this.copy.fetchUpTo(source, index, limits).catch(asUnknownOutcome);
       // A copy takes only chunks that it knows a use for, so these can't go before their entry.
       if (requests.some(refersToChunks))
         await this.options.carrier.send(member.remote, limits.timeoutMs).catch(rethrowIfBug);
@@ -80,12 +83,18 @@ export class RemoteDecider implements Decider {
   /** Sleeps a moment instead if the contact can't wait, as with an earlier version of wn. */
   waitForEntry(after: number, options: WaitForEntryOptions): Promise<void> {
     const { timeoutMs, signal } = options;
-    this.options.pool?.noteRequest();
-    return this.ask({ ...options, timeoutMs: STRONG_TIMEOUT_MS }, async (member, { hops }) => {
-      const waiting = member.waitForEntry(after, { timeoutMs, hops, signal });
-      if ((await waiting.catch(rethrowIfBug)) === undefined) return;
-      await sleep(this.context.clock, Math.min(timeoutMs, GROUP_POLL_INTERVAL_MS), signal);
-    });
+    return this.ask(
+      { ...options, timeoutMs: STRONG_TIMEOUT_MS },
+      async (member, { hops }, unwanted) => {
+        const waiting = member.waitForEntry(after, { timeoutMs, hops, signal });
+        if ((await waiting.catch(rethrowIfBug)) === undefined) return;
+        await sleep(
+          this.context.clock,
+          Math.min(timeoutMs, GROUP_POLL_INTERVAL_MS),
+          AbortSignal.any([signal, unwanted]),
+        );
+      },
+    );
   }
 
   async records(after: number): Promise<readonly Uint8Array[]> {
@@ -135,16 +144,51 @@ export class RemoteDecider implements Decider {
    */
   async collect(timeoutMs: number): Promise<void> {
     const contacts = await this.contacts(timeoutMs, { withLearners: true });
-    for await (const result of dialStaggered(this.context.clock, contacts, timeoutMs)) {
-      if ('error' in result) continue;
+    const oneAtATime = semaphore(1);
+    const fetches = contacts.flat().map(async (dial) => {
+      const late = new AbortController();
+      const cancel = this.context.clock.after(timeoutMs, () => late.abort());
+      const member = await dial(late.signal).finally(cancel).catch(rethrowIfBug);
+      if (member instanceof WnError) return;
       try {
-        await this.copy.fetchAll(this.commitsFirst(result.connection), { timeoutMs, hops: 0 });
+        await member.greeted;
+        await oneAtATime(() =>
+          this.copy.fetchAll(this.commitsFirst(member), { timeoutMs, hops: 0 }),
+        );
       } catch (error) {
         if (!(error instanceof WnError) || error.code === 'damage') throw error;
       } finally {
-        await result.connection.close();
+        await member.close();
       }
-    }
+    });
+    await Promise.all(fetches).finally(() => Promise.allSettled(fetches));
+  }
+
+  /**
+   * Makes a call that returns an index. The questions for the new entries and for the leader leave
+   * with it, so that all three take one round trip.
+   */
+  private async callWithEntries(
+    member: Contact,
+    limits: CallOptions,
+    call: () => Promise<number>,
+  ): Promise<{ readonly index: number; readonly source: RecordSource }> {
+    if (member.far === undefined) return { index: await call(), source: this.commitsFirst(member) };
+    const { device } = member.far;
+    const ledger = await this.copy.open();
+    const { voters } = ledger.state.configuration;
+    const isOneOfSeveral = voters.length > 1 && voters.some((voter) => voter.device === device);
+    const after = ledger.head().index;
+    const reached = call();
+    const [, records, status] = await Promise.all([
+      reached.catch(rethrowIfBug),
+      member.records(after, limits).catch(() => []),
+      isOneOfSeveral ? member.status({ ...limits, hops: 0 }).catch(() => null) : null,
+    ]);
+    const index = await reached;
+    if (status !== null && device !== null)
+      await noteVoterAnswer(this.copy.repository.replica.ports, device, status.leader);
+    return { index, source: this.commitsFirst(member, { after, records }) };
   }
 
   /** Sends the commits that the requests rest on, unless the group or this contact has them. */
@@ -152,19 +196,24 @@ export class RemoteDecider implements Decider {
     { remote }: Contact,
     requests: readonly SignedRequest[],
     { timeoutMs }: CallOptions,
+    unwanted: AbortSignal,
   ): Promise<void> {
     const { carrier } = this.options;
     const commits = commitsToHandIn(this.copy.repository.replica, requests);
-    if (commits.size > 0) await carrier.deliver(remote, commits, timeoutMs);
+    if (commits.size > 0) await carrier.deliver(remote, commits, timeoutMs, unwanted);
   }
 
   /** A source that fetches the commits which a member's entries rest on, before it returns these. */
-  private commitsFirst(member: Contact): RecordSource {
+  private commitsFirst(
+    member: Contact,
+    fetched?: { readonly after: number; readonly records: readonly Uint8Array[] },
+  ): RecordSource {
     const { carrier } = this.options;
     const { replica } = this.copy.repository;
     return {
       records: async (after, limits) => {
-        const records = await member.records(after, limits);
+        const isFetched = fetched?.after === after && fetched.records.length > 0;
+        const records = isFetched ? fetched.records : await member.records(after, limits);
         const basis = basisOfRecords(records);
         const isHere = (): boolean =>
           missingCommits(replica.history, basis).size === 0 &&
@@ -179,8 +228,10 @@ export class RemoteDecider implements Decider {
   }
 
   private async catchUpWith(member: Contact, limits: CallOptions): Promise<number> {
-    const index = await member.refresh(limits);
-    await this.copy.fetchUpTo(this.commitsFirst(member), index, limits);
+    const { index, source } = await this.callWithEntries(member, limits, () =>
+      member.refresh(limits),
+    );
+    await this.copy.fetchUpTo(source, index, limits);
     return index;
   }
 
@@ -209,7 +260,7 @@ export class RemoteDecider implements Decider {
   /** Makes `call` to one contact after another, until one answers. */
   private async ask<T>(
     { timeoutMs, hops }: CallOptions,
-    call: (member: Contact, limits: CallOptions) => Promise<T>,
+    call: (member: Contact, limits: CallOptions, unwanted: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const { context } = this;
     try {
@@ -218,9 +269,9 @@ export class RemoteDecider implements Decider {
         rng: context.rng,
         timeoutMs,
         contacts: () => (hops === 0 ? Promise.resolve([]) : this.contacts(timeoutMs)),
-        ask: (member, leftMs) => call(member, { timeoutMs: leftMs, hops: hops - 1 }),
+        ask: (member, leftMs, unwanted) =>
+          call(member, { timeoutMs: leftMs, hops: hops - 1 }, unwanted),
         storages: storageRemotesOf(this.copy.repository).map(({ name }) => name),
-        pool: this.options.pool,
         onFailure: ({ message }) =>
           logDebug(context, 'retry', () => `a contact of the group gave no answer: ${message}`),
       });
@@ -253,7 +304,7 @@ export class RemoteDecider implements Decider {
     const { context, options, copy } = this;
     const here = copy.repository;
     const [contact, ledger] = [{ ...options, context, here, timeoutMs }, await copy.open()];
-    return withLinkedDevices(contact, ledger, dialersForGroup(contact, ledger, withLearners));
+    return dialersForGroup(contact, ledger.state.configuration, withLearners);
   }
 }
 

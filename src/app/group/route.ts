@@ -22,7 +22,6 @@ import { FolderGateway, Gateway } from './gateway.js';
 import { GuestDecider } from './guest.js';
 import { LedgerCopy, type ExclusiveWriteRunner } from './ledgerCopy.js';
 import { LocalDecider } from './local.js';
-import type { PooledConnection } from './pooledConnection.js';
 import { RemoteDecider } from './remote.js';
 import { RollbackGuard } from './rollback.js';
 import { StorageDecider } from './storage/storageDecider.js';
@@ -31,8 +30,6 @@ import { TemporaryVoter } from './temporaryVoter.js';
 export interface RouteOptions extends CarrierOptions {
   /** Serialises writes. Set it if other tasks of this process share the replica. */
   readonly write?: ExclusiveWriteRunner;
-  /** Set to keep the connection to a voter open between calls. */
-  readonly pool?: PooledConnection | undefined;
   /** Data folders on this machine that the call has passed through. They aren't asked again. */
   readonly visited?: readonly string[];
 }
@@ -59,11 +56,10 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
     return new FolderGateway(there, guard);
   };
   const copy = new LedgerCopy(repository, context.lockTimeoutMs, options.write ?? null);
-  const { pool } = options;
   const carrier = new CommitCarrier(context, copy, options, (folder) =>
     isFolderVisited(visited, folder),
   );
-  const remote = new RemoteDecider(context, copy, { visited, connectFolder, pool, carrier });
+  const remote = new RemoteDecider(context, copy, { visited, connectFolder, carrier });
   const voter = new TemporaryVoter(context, copy, remote, carrier.shared);
   const storage = new StorageDecider(context, copy, carrier, voter);
   const local = new LocalDecider(context, copy, storage);

@@ -16,6 +16,8 @@ interface MemberSyncOptions extends Pick<SyncOptions, 'mode' | 'withoutStrongLog
   readonly signal: AbortSignal;
   /** The time for the connection, and again for the greeting. */
   readonly connectMs?: number;
+  /** True to leave no link open after the session. */
+  readonly isSingle?: boolean;
   /** Default: that of the replica. */
   readonly store?: SyncStore;
 }
@@ -25,12 +27,21 @@ export async function syncWithMember(
   context: Context,
   shared: SharedReplica,
   member: MemberAddress,
-  { connectMs = STRONG_SILENCE_TIMEOUT_MS, store = shared.store(), ...options }: MemberSyncOptions,
+  {
+    connectMs = STRONG_SILENCE_TIMEOUT_MS,
+    store = shared.store(),
+    isSingle = false,
+    ...options
+  }: MemberSyncOptions,
 ): Promise<SyncReport | WnError> {
   // A signal of its own, because Node.js warns of more than ten listeners on one.
   const signal = AbortSignal.any([options.signal]);
   const run = async (): Promise<SyncReport | WnError> => {
-    const channel = await openAtAnyAddress(context, shared.replica, member, { connectMs, signal });
+    const channel = await openAtAnyAddress(context, shared.replica, member, {
+      connectMs,
+      signal,
+      isSingle,
+    });
     const session = { ...options, signal, expected: member.device, admissionMs: connectMs };
     const report = await shared.read(() =>
       runSync(store, shared.channel(channel), context, session),

@@ -10,7 +10,7 @@ export interface FollowSession {
   readonly way: WayName;
   /** True if this side has dialled. */
   readonly isDialled: boolean;
-  /** True if it runs over a link of `wn up`. */
+  /** True if it runs over a connection that the `PeerLinks` of `wn up` keep. */
   readonly isLinked: boolean;
   /** The commits that the device has confirmed. */
   readonly holds: () => readonly AdvertisedLogHead[];

@@ -45,7 +45,6 @@ import {
   refusedInExchange,
   type RefusedCommits,
 } from '../results/refusedCommits.js';
-import { openRemoteOrSuccessor } from '../remotes/successor.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { saveSyncFailure } from '../remotes/syncFailure.js';
 import { omitsFolders } from '../../repo/omittedFolders.js';
@@ -86,6 +85,8 @@ export interface FollowerOptions {
    * callers while the workspace is down or unplugged.
    */
   readonly retriesRefusals?: boolean;
+  /** Set by `wn up`, whose links keep devices connected. See `PeerLinks.connect`. */
+  readonly connectByLink?: (device: DeviceId) => Promise<WnError | null> | null;
 }
 
 export class RemoteFollower {
@@ -247,6 +248,8 @@ export class RemoteFollower {
     if (mail.added > 0) this.countChanges(mail.added, 0, 0);
     this.noteRefused(await live.read(() => refusedHere(here.replica, remote.name, mail.rejected)));
     await this.seedIfNew();
+    const byLink = await this.waitForLink();
+    if (byLink !== undefined) return this.explainEnd(byLink);
     const connection = await this.dial();
     let session: FollowSession | null = null;
     let hasSettled = false;
@@ -291,9 +294,33 @@ export class RemoteFollower {
     this.noteRefused(await live.read(() => refusedInExchange(here.replica, remote.name, report)));
     // The report lacks commits that were still being stored when the session was aborted.
     if (await live.read(() => here.replica.hasDirtyNodes())) live.files.schedule();
-    if (isRefusedByRemote(error)) await saveRefusedByRemote(here.replica.ports, remote.name);
     const fault = error?.code === 'unreachable' ? await connection.fault() : null;
-    return fault ?? explainDenial(here, remote, error);
+    return fault ?? this.explainEnd(error);
+  }
+
+  private async explainEnd(error: WnError | null): Promise<WnError | null> {
+    const { repository } = this.live;
+    if (isRefusedByRemote(error))
+      await saveRefusedByRemote(repository.replica.ports, this.remote.name);
+    return explainDenial(repository, this.remote, error);
+  }
+
+  /**
+   * Lets `wn up` connect, and returns once its link has taken over, or with the reason why not.
+   * Undefined if this follower has to dial, as for an anchor's successor, whose key is unknown yet.
+   */
+  private async waitForLink(): Promise<WnError | null | undefined> {
+    const { address } = this.endpoint;
+    const { signal } = this.attempt;
+    if (signal.aborted) return null;
+    const ended = address.kind === 'wn' && this.options.connectByLink?.(address.device);
+    if (!ended) return undefined;
+    const error = await new Promise<WnError | null>((resolve) => {
+      signal.addEventListener('abort', () => resolve(null));
+      void ended.then(resolve);
+    });
+    const atAddress = error?.cause instanceof WnError ? error.cause : error;
+    return atAddress?.details['answeredBy'] === undefined ? atAddress : undefined;
   }
 
   /** A following session alone wouldn't fetch the old versions that a new remote lacks. */
@@ -303,7 +330,7 @@ export class RemoteFollower {
     if ((await loadSeedingState(repository.replica, remote.name)) === null) return;
     const old = await live.read(() => oldVersionsNotHere(repository.replica));
     if (old.length === 0 && !omitsFolders(repository.replica.config)) return;
-    const context = withInterruptSignal(this.context, this.attempt.signal);
+    const context = withInterruptSignal(this.context, this.stopping.signal);
     const { ends } = await exchangeWithRemotes(context, repository, [remote], 'push', { shared });
     shared.announce();
     if (ends[0]?.error) throw ends[0].error;
@@ -317,9 +344,13 @@ export class RemoteFollower {
     const dialling = new AbortController();
     const giveUp = (): void => dialling.abort();
     signal.addEventListener('abort', giveUp);
-    return openRemoteOrSuccessor(this.context, this.live.repository.replica, this.endpoint, {
-      signal: dialling.signal,
-    }).finally(() => signal.removeEventListener('abort', giveUp));
+    return this.endpoint
+      .openSession(this.context, this.live.repository.replica, {
+        // A login by `ssh` may prompt, and an earlier version would need a second one.
+        isSingle: this.endpoint.device === null,
+        signal: dialling.signal,
+      })
+      .finally(() => signal.removeEventListener('abort', giveUp));
   }
 
   /** A link of `wn up` to the remote's device does this follower's work while it lasts. */
@@ -327,6 +358,7 @@ export class RemoteFollower {
     const { device } = this.endpoint;
     const linked = (): FollowSession | undefined =>
       device === null ? undefined : this.live.sessions.of(device).find(({ isLinked }) => isLinked);
+    let hasSeeded = false;
     while (!this.stopping.signal.aborted) {
       const session = linked();
       if (session !== undefined) this.noteLinked(session);
@@ -335,6 +367,7 @@ export class RemoteFollower {
       const { signal } = this.attempt;
       this.problems.clear('connection');
       await this.report({ remote: this.remote.name, ...NO_CHANGES, error: null });
+      if (!hasSeeded) hasSeeded = (await this.seedIfNew().catch(rethrowIfBug)) === undefined;
       await sleep(this.context.clock, RECONNECT.maxMs, signal);
     }
   }

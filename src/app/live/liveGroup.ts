@@ -11,7 +11,6 @@ import { commitsBeyond, includesAll, type Frontier } from '../../repo/history/fr
 import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
-import type { PooledConnection } from '../group/pooledConnection.js';
 import { BatchingConsensusClient } from '../group/workerClient.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -32,11 +31,8 @@ const CONFIRMATION_MS = 1_000;
 /** With more commits than this, one more connection hardly matters. */
 const COMMITS_CHECKED_MAX = 256;
 
-/** Returns a client that all users of `live` can share. The caller closes `pool`. */
-export function sharedConsensusClient(
-  live: LiveWorkspace,
-  pool?: PooledConnection,
-): BatchingConsensusClient {
+/** Returns a client that all users of `live` can share. */
+export function sharedConsensusClient(live: LiveWorkspace): BatchingConsensusClient {
   return new BatchingConsensusClient(live.context, live.repository, {
     write: (work) => live.commit(work),
     shared: live.shared,
@@ -46,7 +42,6 @@ export function sharedConsensusClient(
       return live.files.drain();
     },
     sendByOpenSession: (remote, commits) => sendByFollowSession(live, remote, commits),
-    pool,
   });
 }
 

@@ -21,6 +21,8 @@ import type { ExchangeContext } from './exchangeContext.js';
 import { exchangeOverFolder } from './overFolder.js';
 import { exchangeOverStream } from './overStream.js';
 import { openRemoteOrSuccessor } from './successor.js';
+import type { Replica } from '../../repo/replica.js';
+import { linkPoolOf, type SessionOptions } from './connect/linkPool.js';
 
 /** A remote with its address parsed. */
 export interface Endpoint {
@@ -58,6 +60,8 @@ export interface Endpoint {
    * `unreachable`, but most failures appear later, in `Connection.fault`.
    */
   open(context: Context, config: Config | null, options?: DialOptions): Promise<Connection>;
+  /** Like `open`, but shares one connection among all sessions of the replica with this remote. */
+  openSession(context: Context, replica: Replica, options: SessionOptions): Promise<Connection>;
   /** Runs one session. Throws errors that prevent it from starting. */
   exchange(exchange: ExchangeContext, mode: SyncMode): Promise<SyncReport>;
   /** Creates what a new remote needs on this machine. */
@@ -70,6 +74,10 @@ type KindRecord = Pick<Endpoint, 'description' | 'canFollow' | 'canDecide' | 'ex
 
 type AddressOfKind = { [Each in Address as Each['kind']]: Each };
 
+function refuseCall(): Promise<never> {
+  return Promise.reject(new WnError('unreachable', 'no wn answers calls at such an address'));
+}
+
 const DEFAULTS = {
   checksRights: true,
   needsHistory: false,
@@ -79,7 +87,8 @@ const DEFAULTS = {
   storage: null,
   lan: null,
   mailbox: null,
-  open: () => Promise.reject(new WnError('unreachable', 'no wn answers calls at such an address')),
+  open: refuseCall,
+  openSession: refuseCall,
   prepare: () => undefined,
 } satisfies Partial<Endpoint>;
 
@@ -190,17 +199,26 @@ function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind
       throw error;
     }
   };
+  const openSession: Endpoint['openSession'] = (context, replica, options) => {
+    const dial = (limits: DialOptions): Promise<Connection> =>
+      openRemoteOrSuccessor(context, replica, { remote, open }, limits);
+    const target = { url: remote.url, device: kind.device ?? null, dial };
+    return linkPoolOf(replica).open(context, target, options);
+  };
   return {
     ...kind,
     canFollow: true,
     canDecide: true,
     open,
+    openSession,
     exchange(exchange, mode) {
       const { context, here, dialOptions, failover } = exchange;
       if ((kind.workspace ?? here.replica.ws) !== here.replica.ws) throw otherWorkspace(remote);
+      const wasSilent = linkPoolOf(here.replica).isSilent(remote.url);
       const connect = (): Promise<Connection> =>
-        failover.dial(remote, dialOptions, (options) =>
-          openRemoteOrSuccessor(context, here.replica, { remote, open }, options),
+        failover.dial(remote, { ...dialOptions, wasSilent }, (options) =>
+          // An earlier version refuses a link, and the second login could prompt again.
+          openSession(context, here.replica, { ...options, isSingle: mayPrompt }),
         );
       return exchangeOverStream(exchange, remote, { connect, mayPrompt }, mode);
     },

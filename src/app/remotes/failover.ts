@@ -1,11 +1,13 @@
 /** Learned remotes are ways to one service: if one of them answers, the others may fail. */
-import type { Clock } from '../../core/ports.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Config, Remote } from '../../repo/config/configFiles.js';
+import { onFirstFrame, overrideChannel } from '../../core/channels.js';
+import { givenUpError } from '../../core/firstConnection.js';
+import type { Clock } from '../../core/ports.js';
 
-/** After an exchange with one learned remote, the others have this long to accept a connection. */
-const GRACE_MS = 2_000;
+/** After an exchange with one learned remote, the others have this long to answer. */
+const GRACE_MS = 800;
 
 /**
  * The remote among `working` that makes up for the failure of the remote `name`, if there is one.
@@ -39,25 +41,38 @@ export class Failover {
     return learned === true ? AbortSignal.any([signal, this.served.signal]) : signal;
   }
 
-  /** Gives up only while connecting. A session that has begun may take its time. */
+  /** Gives up only before the first answer. A session that has begun may take its time. */
   async dial(
     { learned }: Remote,
-    options: DialOptions,
+    { wasSilent, ...options }: DialOptions & { readonly wasSilent: boolean },
     open: (options: DialOptions) => Promise<Connection>,
   ): Promise<Connection> {
     if (learned !== true) return open(options);
     const late = new AbortController();
     let cancel = (): void => undefined;
-    const startGrace = (): void => void (cancel = this.clock.after(GRACE_MS, () => late.abort()));
+    // A command with several exchanges waits only once.
+    const graceMs = wasSilent ? 0 : GRACE_MS;
+    const startGrace = (): void =>
+      void (cancel = this.clock.after(graceMs, () => late.abort()));
     const served = this.served.signal;
     if (served.aborted) startGrace();
     served.addEventListener('abort', startGrace);
-    try {
-      const signal = options.signal ? AbortSignal.any([late.signal, options.signal]) : late.signal;
-      return await open({ ...options, signal });
-    } finally {
+    const endGrace = (): void => {
       served.removeEventListener('abort', startGrace);
       cancel();
+    };
+    try {
+      const signal = options.signal ? AbortSignal.any([late.signal, options.signal]) : late.signal;
+      const connection = await open({ ...options, signal });
+      const close = (): Promise<void> => connection.channel.close().finally(endGrace);
+      return {
+        channel: overrideChannel(onFirstFrame(connection.channel, endGrace), { close }),
+        fault: async () => (late.signal.aborted ? givenUpError() : connection.fault()),
+        gone: () => connection.gone(),
+      };
+    } catch (error) {
+      endGrace();
+      throw error;
     }
   }
 }

@@ -5,8 +5,9 @@ import { linkedRemotes } from './connect/upLinks.js';
 import { endpointOrNull } from './endpoint.js';
 
 /**
- * Gives each remote whose device is linked the address of that link. `withOthers` adds a remote for
- * each other linked device.
+ * Gives each remote whose device is linked the address of that link, which spares it the DHT or the
+ * mailbox. A `wn://` address with a host stays: `LinkPool` finds its link, and can do without it.
+ * `withOthers` adds a remote for each other linked device.
  */
 export async function throughUpLinks(
   { replica, location }: Repository,
@@ -17,11 +18,11 @@ export async function throughUpLinks(
   if (linked.length === 0) return remotes;
   const others = new Set(withOthers ? linked : []);
   const named = remotes.map((remote) => {
-    const device = endpointOrNull(remote, location.root)?.device;
-    const link = linked.find((each) => each.device === device);
+    const endpoint = endpointOrNull(remote, location.root);
+    const link = linked.find((each) => each.device === endpoint?.device);
     if (link === undefined) return remote;
     others.delete(link);
-    return { ...remote, url: link.url };
+    return endpoint?.address.kind === 'wn' ? remote : { ...remote, url: link.url };
   });
   return [...named, ...others];
 }

@@ -167,8 +167,8 @@ export async function runAnchor(
   process.off('SIGHUP', reload);
   state = 'draining';
   log.info('draining', { connections: callers.size });
-  // Disconnects followers now, since they never hang up. Running exchanges get time to finish.
-  callers.disconnect(({ isFollowing }) => isFollowing);
+  // Disconnects followers and idle links, which never hang up. Running exchanges may finish.
+  callers.disconnect(({ isFollowing, isLink = false }) => isFollowing || isLink);
   await Promise.all([listener.close(ANCHOR_DRAIN_MS), inDht?.close(), voters.stop(), peers.stop()]);
   await board?.close();
   callers.disconnect(() => true);

@@ -21,7 +21,7 @@ import { commitDeviceIntroduction, needsIntroductionCommit } from '../../repo/in
 import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/seat.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { ANY_WORKSPACE } from '../../sync/session/frames.js';
-import { denyAndClose, type Greeting } from '../../sync/session/readHello.js';
+import { denyAndClose, sendErrorAndClose, type Greeting } from '../../sync/session/readHello.js';
 import { ALLOW_HOSTING_HINT } from '../remotes/advice.js';
 import { answerHostingRequest, type HostingRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
@@ -41,9 +41,13 @@ import {
   type SessionResult,
 } from './sessionServer.js';
 import { AnchorVoters } from './voters.js';
+import { refusalError } from '../../sync/session/refusal.js';
 
 /** A worker makes several requests for each job, so it may make this many times more than others. */
 const WORKER_RATE_FACTOR = 4;
+
+/** The average that links may carry, so that the limit on connections still bounds the memory. */
+const SESSIONS_PER_CONNECTION = 4;
 
 /** The label `reason` in the log and the metrics. */
 type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denied';
@@ -85,7 +89,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   }
 
   /** Serves a caller whose device the transport has proven. */
-  async answer(channel: SecureChannel, from: string): Promise<void> {
+  async answer(channel: SecureChannel, from: string, isLinked = false): Promise<void> {
     const device = provenDevice(channel);
     const who = { from, device: showDevice(device) };
     if (this.config.refuse.has(device)) {
@@ -93,7 +97,9 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       await denyAndClose(channel);
       return;
     }
-    const caller = this.callers.add(device, from, (bytes) => this.metrics.bytes(bytes));
+    const caller = this.callers.add(device, { from, isLinked }, (bytes) =>
+      this.metrics.bytes(bytes),
+    );
     try {
       const result = await this.server.answer(channel, caller);
       if (result.kind !== 'unknown_workspace')
@@ -107,6 +113,14 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     } finally {
       this.callers.remove(caller);
     }
+  }
+
+  answerInLink(channel: SecureChannel, { from }: Caller): Promise<void> {
+    if (this.callers.linkedSessions < SESSIONS_PER_CONNECTION * this.config.bounds.all)
+      return this.answer(channel, from, true);
+    const why = 'too many sessions';
+    this.logRefusal('connection', { from, why });
+    return sendErrorAndClose(channel, refusalError('later', why));
   }
 
   /** Switches to a new configuration, also for callers that are already connected. */

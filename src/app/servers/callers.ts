@@ -29,8 +29,13 @@ export class CallerRateLimiter {
     private config: AnchorConfig,
   ) {}
 
+  /** The number of connections. */
   get size(): number {
-    return this.connected.size;
+    return this.connected.size - this.linkedSessions;
+  }
+
+  get linkedSessions(): number {
+    return [...this.connected.keys()].filter((caller) => caller.isLinked).length;
   }
 
   get followers(): number {
@@ -38,12 +43,16 @@ export class CallerRateLimiter {
   }
 
   /** `onBytes` receives the size of each frame that arrives in an exchange. */
-  add(device: DeviceId, from: string, onBytes: (count: number) => void): Caller {
+  add(
+    device: DeviceId,
+    origin: Pick<Caller, 'from' | 'isLinked'>,
+    onBytes: (count: number) => void,
+  ): Caller {
     const limits = this.limitsOf(device);
     limits.connections += 1;
     const controller = new AbortController();
     const caller: Caller = {
-      from,
+      ...origin,
       signal: controller.signal,
       isFollowing: false,
       rateLimiter: {

@@ -63,17 +63,12 @@ export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>>
     }
   }
 
-  /** Answers the sessions that a process of `wn up` opens in its link. */
-  readonly acceptLink = async (link: SecureChannel, { from }: Caller): Promise<void> => {
-    const { Multiplexer } = await import('../../node/net/multiplexer.js');
-    const sessions = new Set<Promise<unknown>>();
-    await new Multiplexer(link, false, this.context.clock, (channel) => {
-      const session = this.answer(channel, from, true).catch(this.onError);
-      sessions.add(session);
-      void session.then(() => sessions.delete(session));
-    }).run();
-    await Promise.all(sessions);
-  };
+  async answerInLink(channel: SecureChannel, { from }: Caller): Promise<void> {
+    const error = await this.answer(channel, from, true);
+    // A caller that closes its link cuts the session that follows.
+    if (error !== null && error.details['reason'] !== 'cut_short')
+      this.onError(`refused ${from}: ${error.message}`);
+  }
 
   /** Collects mail from a relay, and updates the files. */
   async collectMail(relay: RelayLocation): Promise<void> {

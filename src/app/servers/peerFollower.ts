@@ -109,7 +109,8 @@ export class PeerFollower {
     // lost its vote without the other's knowledge.
     const withoutStrongLog = !isFull && ledgerStoreOf(shared.replica).voter !== null;
     const options = { mode: 'sync', signal, withoutStrongLog } as const;
-    const result = await syncWithMember(context, shared, peer, options);
+    // Idle anchors shouldn't hold one more connection for each workspace.
+    const result = await syncWithMember(context, shared, peer, { ...options, isSingle: true });
     if (signal.aborted) return;
     if (result instanceof WnError) {
       if (++this.failures === 1) events.onProblem(result);

@@ -21,8 +21,13 @@ import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import type { WorkerCall } from './jobService.js';
 import { sessionProblem } from '../remotes/advice.js';
-import { refusedCommitsText, refusedHere } from '../results/refusedCommits.js';
+import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
+import { every } from '../../core/retry.js';
+import { serveLink } from '../../node/net/serveLink.js';
+
+/** Each session checks the caller's right. This check keeps a former member from holding a link. */
+const LINK_CHECK_MS = 60_000;
 
 /** An open workspace, for the length of one session. */
 export interface ServedWorkspace {
@@ -40,11 +45,15 @@ export interface Caller {
   readonly way?: WayName;
   /** True if its channel is one of several in a link. */
   readonly isLinked?: boolean;
+  /** True if `wn up` keeps its connection, and so needs no other to that device. */
+  readonly isInPeerLink?: boolean;
   /** Ends its session. The server keeps what has arrived. */
   readonly signal: AbortSignal;
   readonly rateLimiter?: RateLimiter;
   /** True once it only waits for new commits, so that disconnecting it interrupts nothing. */
   isFollowing: boolean;
+  /** True if its channel is a link. `signal` then closes it only after its last session. */
+  isLink?: boolean;
 }
 
 /** What differs between `wn serve` and an anchor. */
@@ -61,7 +70,9 @@ export interface SessionHost<Workspace extends ServedWorkspace> {
   readonly acceptVoter?: (workspace: WorkspaceId, channel: SecureChannel) => Promise<void>;
   /** Hands out jobs to an admitted worker. Only an anchor takes these. */
   readonly acceptWorker?: (workspace: WorkspaceId, call: WorkerCall) => Promise<void>;
-  /** Serves an admitted connection that carries several sessions. An anchor doesn't take these. */
+  /** Runs one session of the link that `link` has dialled. */
+  answerInLink(channel: SecureChannel, link: Caller): Promise<unknown>;
+  /** Takes over a link in which this side may open sessions too. Only `wn up` does that. */
   readonly acceptLink?: (channel: SecureChannel, caller: Caller) => Promise<void>;
   /** Answers a request to host a workspace. Only an anchor takes these. */
   readonly acceptHosting?: (greeting: Greeting) => Promise<void>;
@@ -148,6 +159,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         const accept = (channel: SecureChannel): Promise<void> => acceptLink(channel, caller);
         return await asCall(whileAdmitted(workspace.shared, greeting, caller, accept));
       }
+      if ((mode === 'link' || mode === 'sessions') && caller.isLinked !== true)
+        return await asCall(this.answerLink(workspace, greeting, caller));
       // The sync session also refuses the kinds of call that this host doesn't take.
       const report = await this.exchange(workspace, greeting.channel, caller, 'answer');
       const { shared } = workspace;
@@ -156,6 +169,24 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     } finally {
       workspace.release();
     }
+  }
+
+  private async answerLink(
+    { shared }: Workspace,
+    greeting: Greeting,
+    caller: Caller,
+  ): Promise<void> {
+    const { host, context } = this;
+    const { channel } = await shared.read(() =>
+      admitAndAnswerGreeting(shared.store(), greeting, context),
+    );
+    caller.isLink = true;
+    const isAdmitted = admissionCheck(shared, greeting);
+    const check = async (): Promise<void> => ((await isAdmitted()) ? undefined : channel.close());
+    const stopChecks = every(context.clock, LINK_CHECK_MS, () => void check().catch(host.onError));
+    const answer = (opened: SecureChannel): Promise<unknown> =>
+      host.answerInLink(opened, caller).catch(host.onError);
+    await serveLink(channel, context.clock, answer, caller.signal).finally(stopChecks);
   }
 
   /** Answers requests to the consensus group until the connection ends. */
@@ -219,12 +250,12 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       listen: (listener) =>
         live === undefined ? shared.listen(listener) : live.subscribe(listener),
       settled: (outcome, holds) => {
-        const { received, sent, blobsReceived, rejected, peer: device } = outcome;
+        const { received, sent, blobsReceived, peer: device } = outcome;
         // A follower's session may last for days, so this doesn't wait for its end.
-        const refused = refusedCommitsText(refusedHere(shared.replica, caller.from, rejected));
+        const refused = refusedCommitsText(refusedInExchange(shared.replica, caller.from, outcome));
         if (refused !== null) host.onError(new WnError('invalid', refused));
         caller.isFollowing = true;
-        const { way = 'address', isLinked = false } = caller;
+        const { way = 'address', isInPeerLink: isLinked = false } = caller;
         followed =
           device === null ? null : { device, way, isDialled: mode === 'follow', isLinked, holds };
         live?.sessions.update(followed);

@@ -1,6 +1,6 @@
 /**
  * Keeps one connection to each other device of a workspace. Both devices dial, because often only
- * one of them can reach the other. Two processes of `wn up` use their connection as a link, which
+ * one of them can reach the other. The connection is a link, also with an anchor. It
  * carries the session that follows and any others that either side opens.
  */
 import { WnError } from '../../core/errors.js';
@@ -39,7 +39,7 @@ export interface LinkHost {
   /** Runs the session that the peer has begun, and closes the channel. Never rejects. */
   answer(channel: SecureChannel, way: WayName): Promise<void>;
   /** Follows the peer until the session ends. Returns why it did, or null if a side left. */
-  follow(channel: SecureChannel, way: WayName, isLinked: boolean): Promise<WnError | null>;
+  follow(channel: SecureChannel, way: WayName): Promise<WnError | null>;
 }
 
 interface Link {
@@ -54,8 +54,13 @@ interface DeviceDialler {
   failures: number;
   /** True while another connection to the device makes dialling needless. */
   isResting: boolean;
-  /** True after the device has refused a link, as anchors and earlier versions do. */
+  /** True after the device has refused a link, as earlier versions do. */
   takesNoLinks: boolean;
+  /** True during the pause after a failure. */
+  isPausing?: boolean;
+  /** Set while the follower of a remote waits for the outcome. */
+  nextEnd?: Promise<WnError | null> | undefined;
+  noteEnd?: (error: WnError | null) => void;
 }
 
 export class PeerLinks {
@@ -68,8 +73,8 @@ export class PeerLinks {
   constructor(private readonly host: LinkHost) {}
 
   /** Dials the members, and new ones as they appear, until the workspace closes. */
-  start(ways: Ways): void {
-    const { live, peers } = this.host;
+  async start(ways: Ways): Promise<void> {
+    const { live } = this.host;
     const { replica } = live.repository;
     this.ways = ways;
     live.sessions.listen(({ device }) => this.review(device));
@@ -77,18 +82,22 @@ export class PeerLinks {
       this.wake();
       for (const { multiplexer } of this.links) multiplexer.close();
     });
+    // Before the followers of remotes start, which would otherwise dial for themselves.
+    this.dialMembers(ways, await live.read(() => otherWritersWithRights(replica)));
     live.start(async () => {
-      for await (const members of live.changes(() => otherWritersWithRights(replica))) {
-        this.members = new Set(members);
-        peers.keepOnly(this.members);
-        const seenMs = (device: DeviceId): number => peers.lastSeenMs(device) ?? 0;
-        const latest = members
-          .toSorted((a, b) => seenMs(a) - seenMs(b))
-          .slice(-DIALLED_DEVICES_MAX);
-        for (const device of latest)
-          if (!this.diallers.has(device)) this.track(this.keepDialling(ways, device));
-      }
+      for await (const members of live.changes(() => otherWritersWithRights(replica)))
+        this.dialMembers(ways, members);
     });
+  }
+
+  private dialMembers(ways: Ways, members: readonly DeviceId[]): void {
+    const { peers } = this.host;
+    this.members = new Set(members);
+    peers.keepOnly(this.members);
+    const seenMs = (device: DeviceId): number => peers.lastSeenMs(device) ?? 0;
+    const latest = members.toSorted((a, b) => seenMs(a) - seenMs(b)).slice(-DIALLED_DEVICES_MAX);
+    for (const device of latest)
+      if (!this.diallers.has(device)) this.track(this.keepDialling(ways, device));
   }
 
   /** Waits for the connections to end, after the workspace has begun to close. */
@@ -119,11 +128,20 @@ export class PeerLinks {
     return this.linksTo(device).at(-1)?.multiplexer.rttMs ?? null;
   }
 
-  /** Opens one more channel to a linked device. Throws `unreachable`. */
-  open(device: DeviceId): Connection {
-    const link = this.linksTo(device).at(-1);
-    if (link === undefined) throw new WnError('unreachable', 'wn up has no connection to it now');
-    return link.multiplexer.open();
+  /** Opens one more channel to a device. Null if it isn't linked. Throws `unreachable`. */
+  open(device: DeviceId): Connection | null {
+    return this.linksTo(device).at(-1)?.multiplexer.open() ?? null;
+  }
+
+  /**
+   * Dials a device now unless it is connected, and resolves with the reason of the next failed
+   * attempt. Returns null for a device that isn't dialled from here.
+   */
+  connect(device: DeviceId): Promise<WnError | null> | null {
+    const dialler = this.diallers.get(device);
+    if (dialler === undefined) return null;
+    if (dialler.isPausing) dialler.wakeUp.ring();
+    return (dialler.nextEnd ??= new Promise((resolve) => (dialler.noteEnd = resolve)));
   }
 
   /** Serves a link that an admitted device has dialled, until it ends. */
@@ -150,7 +168,7 @@ export class PeerLinks {
   private async keepDialling(ways: Ways, device: DeviceId): Promise<void> {
     const { live, peers } = this.host;
     const { clock, rng } = live.context;
-    const dialler = {
+    const dialler: DeviceDialler = {
       wakeUp: new WakeableSleep(clock),
       failures: 0,
       isResting: false,
@@ -165,6 +183,7 @@ export class PeerLinks {
         dialler.takesNoLinks &&= hasSession();
         continue;
       }
+      const seenMs = peers.lastSeenMs(device);
       const tookLinks = !dialler.takesNoLinks;
       const error = await this.dial(ways, device, dialler).catch(rethrowIfBug);
       if (live.signal.aborted) break;
@@ -173,11 +192,19 @@ export class PeerLinks {
       peers.noteFailure(device, error);
       logDebug(live.context, 'connection', () => `to ${device}: ${error?.message ?? 'closed'}`);
       const isAbsent = clock.wallMs() - (peers.lastSeenMs(device) ?? 0) > LATELY_MS;
+      // A lost connection is a problem only if the next attempt fails.
+      if (peers.lastSeenMs(device) === seenMs) {
+        dialler.noteEnd?.(error);
+        dialler.nextEnd = undefined;
+      }
       dialler.failures += 1;
+      dialler.isPausing = true;
       await dialler.wakeUp.sleep(
         backOffMs(isAbsent || hasSession() ? REDIAL_ABSENT : REDIAL, dialler.failures, rng),
       );
+      dialler.isPausing = false;
     }
+    dialler.noteEnd?.(null);
     this.diallers.delete(device);
   }
 
@@ -214,7 +241,7 @@ export class PeerLinks {
     );
     try {
       if (live.signal.aborted) return null;
-      if (dialler.takesNoLinks) return await this.host.follow(connection.channel, way, false);
+      if (dialler.takesNoLinks) return await this.host.follow(connection.channel, way);
       const { channel } = await live.read(() =>
         greetForPurpose('link', live.shared.store(), connection.channel, live.context, {
           timeoutMs: SYNC_ADMISSION_MS,
@@ -223,7 +250,7 @@ export class PeerLinks {
       );
       const link = this.addLink(channel, device, way, true);
       const following = this.host
-        .follow(link.multiplexer.open().channel, way, true)
+        .follow(link.multiplexer.open().channel, way)
         .finally(() => link.multiplexer.close());
       const [linkError, sessionError] = await Promise.all([this.runLink(link), following]);
       return linkError ?? sessionError;

@@ -30,6 +30,7 @@ import { UP_STATE_PATH, type UpState } from './state.js';
 import type { Ways } from './ways/way.js';
 import { openWays } from './ways/ways.js';
 import { allowAllFiles } from './allFiles.js';
+import { linkPoolOf } from '../remotes/connect/linkPool.js';
 
 /** The state is written this long after a change, so that the write doesn't delay a save. */
 const STATE_DELAY_MS = 100;
@@ -106,6 +107,8 @@ export class UpWorkspace {
     this.server = new SessionServer(this.context, {
       acquire: () => Promise.resolve(live.signal.aborted ? null : this.acquire()),
       deciderFor: () => deciderOfCopy(live),
+      answerInLink: (channel, { from, way = 'address' }) =>
+        this.serve(channel, { ...this.caller(from, way, false), isLinked: true }),
       acceptLink: (channel, { way = 'address' }) => this.links.accept(channel, way),
       onError: (error) => this.onSessionError(error),
     });
@@ -113,13 +116,9 @@ export class UpWorkspace {
       live,
       peers: this.peers,
       answer: (channel, way) => this.serve(channel, this.caller('a linked device', way, true)),
-      follow: async (channel, way, isLinked) => {
+      follow: async (channel, way) => {
         const served = this.acquire();
-        const following = this.server.follow(
-          served,
-          channel,
-          this.caller('a device', way, isLinked),
-        );
+        const following = this.server.follow(served, channel, this.caller('a device', way, true));
         const report = await following.finally(served.release).catch(rethrowIfBug);
         return report instanceof WnError ? report : report.error;
       },
@@ -197,10 +196,14 @@ export class UpWorkspace {
     );
     autoCommitSavedFiles(live, new ConflictWatch(live));
     watchProblems(live, () => isolationProblem(live.repository.replica, this.state().peers));
+    linkPoolOf(live.repository.replica).openInPeerLink = (device) => links.open(device);
+    await links.start(this.ways);
     // The process logs `live.problems`, which has these warnings too.
-    new BackgroundRemoteSync(live, () => Promise.resolve(), { retriesRefusals: true }).start();
+    new BackgroundRemoteSync(live, () => Promise.resolve(), {
+      retriesRefusals: true,
+      connectByLink: (device) => links.connect(device),
+    }).start();
     watchPurges(live);
-    links.start(this.ways);
     await this.saveState();
   }
 
@@ -232,7 +235,14 @@ export class UpWorkspace {
   }
 
   private caller(from: string, way: WayName, isLinked: boolean): Caller {
-    return { from, way, isLinked, signal: this.live.signal, isFollowing: false };
+    return {
+      from,
+      way,
+      isLinked,
+      isInPeerLink: isLinked,
+      signal: this.live.signal,
+      isFollowing: false,
+    };
   }
 
   /** Another workspace may have taken the place of this one, whose files are still open. */

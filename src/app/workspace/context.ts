@@ -89,6 +89,8 @@ export interface Context extends World {
   readonly progress?: ProgressPort;
   /** The login that `connect/earlyLogin.ts` started before the program was loaded. */
   readonly earlyLogin?: PrestartedSsh | null;
+  /** The time after which an unused connection is closed, if not the usual half minute. */
+  readonly linkIdleMs?: number;
   readonly shared: ProcessState;
 }
 

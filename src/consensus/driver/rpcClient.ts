@@ -1,7 +1,7 @@
 /**
- * Calls a decider on another device over a channel, one call at a time. A timeout closes the
- * connection, because a late reply would be mistaken for the next call's. A request that was sent
- * but got no reply has an unknown outcome; it hasn't failed.
+ * Calls a decider on another device over a channel. A call needn't wait for the one before it: the
+ * device answers them in order. A timeout closes the channel, because a late reply would be mistaken
+ * for the next call's. A request that was sent but got no reply has an unknown outcome.
  */
 import { batches } from '../../core/collections.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
@@ -22,6 +22,7 @@ import type {
 import { withFragmentation } from './pieces.js';
 import { decodeReply, encodeCall, type RpcReply, type RpcCall } from './rpcMessages.js';
 import { unknownOutcomeError } from './waiters.js';
+import { semaphore } from '../../core/pool.js';
 
 /** Fraction of our timeout that the callee gets, so that its reply arrives before we give up. */
 const ANSWER_SHARE = 0.9;
@@ -30,8 +31,8 @@ export class RpcClient implements DeciderConnection {
   private readonly channel: SecureChannel;
   private readonly frames: AsyncIterator<Uint8Array>;
   private isClosed = false;
-  /** The read that `watchWhileIdle` started. It gets the next call's reply. */
-  private idleRead: Promise<IteratorResult<Uint8Array>> | null = null;
+  private readonly sendInTurn = semaphore(1);
+  private readonly readInTurn = semaphore(1);
 
   constructor(
     channel: SecureChannel,
@@ -104,21 +105,6 @@ export class RpcClient implements DeciderConnection {
     return (await this.call(call, 'attested', options.timeoutMs)).attestations;
   }
 
-  get isOpen(): boolean {
-    return !this.isClosed;
-  }
-
-  /**
-   * Closes the connection as soon as the other side hangs up between two calls. Otherwise the next
-   * request would have an unknown outcome, though nobody has received it.
-   */
-  watchWhileIdle(): void {
-    const idleRead = this.frames.next();
-    this.idleRead = idleRead;
-    const hangUp = (): Promise<void> | null => (this.idleRead === idleRead ? this.close() : null);
-    idleRead.then(hangUp, hangUp).catch(() => undefined);
-  }
-
   async close(): Promise<void> {
     this.isClosed = true;
     await this.channel.close();
@@ -133,14 +119,22 @@ export class RpcClient implements DeciderConnection {
   ): Promise<ReplyOf<Say>> {
     if (this.isClosed) throw new NoEffect('unreachable', 'the connection to the group is closed');
     const cancel = this.clock.after(Math.max(0, timeoutMs), () => void this.close());
+    const sent = this.sendInTurn(() => this.channel.send(encodeCall(call)));
+    // `readReplies` throws this error once the earlier calls have their replies.
+    sent.catch(() => undefined);
+    return this.readInTurn(() => this.readReplies(sent, say, isLast)).finally(cancel);
+  }
+
+  private async readReplies<Say extends RpcReply['say']>(
+    sent: Promise<void>,
+    say: Say,
+    isLast: (reply: ReplyOf<Say>) => boolean,
+  ): Promise<ReplyOf<Say>> {
     let isAnswered = false;
-    let { idleRead } = this;
-    this.idleRead = null;
     try {
-      await this.channel.send(encodeCall(call));
+      await sent;
       for (;;) {
-        const next = await (idleRead ?? this.frames.next());
-        idleRead = null;
+        const next = await this.frames.next();
         if (next.done === true) throw new WnError('unreachable', 'no answer came in time');
         const reply = decodeReply(next.value);
         isAnswered = reply.say === 'refused';
@@ -152,7 +146,6 @@ export class RpcClient implements DeciderConnection {
         if (isAnswered) return reply as ReplyOf<Say>;
       }
     } finally {
-      cancel();
       // A late reply would be mistaken for the next call's.
       if (!isAnswered) await this.close();
     }

@@ -1,6 +1,6 @@
 /**
  * The calls to a decider on another device, and their replies. A message is a canonical CBOR list
- * that starts with its number. One call is open at a time. `wire.ts` has the messages between
+ * that starts with its number. Calls are answered in order. `wire.ts` has the messages between
  * members.
  *
  *   0 SUBMIT   timeoutMs, hops, [signed request…]   → 8 REACHED

@@ -21,7 +21,6 @@ import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { releaseClaim, type LeaseOptions } from '../../app/claims/claims.js';
-import { PooledConnection } from '../../app/group/pooledConnection.js';
 import { Attempt, type JobEnvAndOutput, type ClaimedJob, type JobRunner } from './attempt.js';
 import { startClearingJobs } from './clearing.js';
 import { CommandRun } from './commandRun.js';
@@ -92,7 +91,6 @@ const SLEEP_MS_MAX = 1_000;
 export class Worker {
   private readonly live: LiveWorkspace;
   private readonly forJobs: WorkerContext;
-  private readonly connection: PooledConnection;
   private readonly attempts = new Map<
     string,
     { attempt: Attempt; node: NodeId; entry: number; end: Promise<void> }
@@ -133,8 +131,7 @@ export class Worker {
   ) {
     const live = new LiveWorkspace(context, repository);
     this.live = live;
-    this.connection = new PooledConnection(context.clock);
-    const group = sharedConsensusClient(live, this.connection);
+    const group = sharedConsensusClient(live);
     const link = new LeaderLink(live, options.queue, () => this.noteNews());
     const copy = new LaggingCopy(live, group, link, options.timeoutMs);
     [this.link, this.copy] = [link, copy];
@@ -230,7 +227,6 @@ export class Worker {
     signal.removeEventListener('abort', wake);
     await live.close().catch((error: unknown) => (this.fatalError ??= error as Error));
     unsubscribe();
-    await this.connection.close();
     await this.engine?.close();
     await this.closeStatus();
     claims.close();

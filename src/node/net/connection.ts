@@ -11,4 +11,6 @@ export interface Connection {
   fault(): Promise<WnError | null>;
   /** Call this once the channel is closed. Resolves when the other side has finished its work. */
   gone(): Promise<void>;
+  /** Call this instead of `gone`, so that the process needn't wait for the other side to close. */
+  leave?(): void;
 }

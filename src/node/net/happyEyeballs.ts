@@ -4,8 +4,12 @@
  * of a second later it ends each attempt, even one that would have succeeded.
  */
 import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import type { HostPort } from './tcp.js';
+import { WnError } from '../../core/errors.js';
+import { firstConnection } from '../../core/firstConnection.js';
+import { nodeClock } from '../clock.js';
 
 /** After this time, the next address is tried as well. */
 const NEXT_ATTEMPT_MS = 250;
@@ -30,67 +34,41 @@ export function connectToFirstReachable(
   signal: AbortSignal,
   connector = REAL,
 ): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    const untried: string[] = [];
-    const trying = new Set<Socket>();
-    const failures: Error[] = [];
-    let lookups = 0;
-    let timer: NodeJS.Timeout | undefined;
-    let isOver = false;
+  const connectTo = async (address: string, unwanted: AbortSignal): Promise<Socket> => {
+    const socket = connector.connect(address, port).on('error', () => undefined);
+    unwanted.addEventListener('abort', () => socket.destroy());
+    await once(socket, 'connect', { signal: unwanted });
+    return socket;
+  };
+  if (isIP(host) !== 0) return firstSocket([host], connectTo, signal);
+  // Both look-ups begin at once. Their errors wait until the family has its turn.
+  const families = ([6, 4] as const).map((family) => connector.lookup(host, family));
+  void Promise.allSettled(families);
+  const connectToFamily = async (
+    found: Promise<readonly string[]>,
+    unwanted: AbortSignal,
+  ): Promise<Socket> => {
+    const givenUp = once(unwanted, 'abort').then(() => []);
+    return firstSocket(await Promise.race([found, givenUp]), connectTo, unwanted);
+  };
+  return firstSocket(families, connectToFamily, signal);
+}
 
-    const end = (settle: () => void): void => {
-      isOver = true;
-      clearTimeout(timer);
-      signal.removeEventListener('abort', giveUp);
-      for (const socket of trying) socket.destroy();
-      settle();
-    };
-    const giveUp = (): void => end(() => reject(signal.reason as Error));
-    /** Call this when an attempt has failed, or has had its time. */
-    const tryNext = (): void => {
-      clearTimeout(timer);
-      timer = undefined;
-      const address = untried.shift();
-      if (address !== undefined) {
-        attempt(connector.connect(address, port));
-        timer = setTimeout(tryNext, NEXT_ATTEMPT_MS);
-      } else if (trying.size === 0 && lookups === 0) {
-        end(() => reject(failures[0] ?? new Error('it has no address')));
-      }
-    };
-    const attempt = (socket: Socket): void => {
-      trying.add(socket);
-      socket.once('error', (error) => {
-        if (!trying.delete(socket) || isOver) return;
-        failures.push(error);
-        tryNext();
-      });
-      socket.once('connect', () => {
-        trying.delete(socket);
-        end(() => resolve(socket));
-      });
-    };
-    const resolveFamily = async (family: 4 | 6): Promise<void> => {
-      lookups += 1;
-      const found = await connector.lookup(host, family).catch((error: unknown) => {
-        failures.push(error as Error);
-        return [];
-      });
-      lookups -= 1;
-      if (isOver) return;
-      untried.push(...found);
-      // Otherwise the timer starts the next attempt.
-      if (timer === undefined) tryNext();
-    };
-
-    if (signal.aborted) return giveUp();
-    signal.addEventListener('abort', giveUp);
-    if (isIP(host) === 0) {
-      void resolveFamily(6);
-      void resolveFamily(4);
-    } else {
-      untried.push(host);
-      tryNext();
-    }
-  });
+/** Rejects with the system's own error, which callers describe for the user. */
+async function firstSocket<Place>(
+  places: readonly Place[],
+  connectTo: (place: Place, unwanted: AbortSignal) => Promise<Socket>,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const attempts = places.map((place, at) => ({
+    delayMs: at * NEXT_ATTEMPT_MS,
+    dial: (unwanted: AbortSignal) =>
+      connectTo(place, unwanted).catch((cause: unknown) => {
+        throw new WnError('unreachable', 'no connection', { cause });
+      }),
+  }));
+  const first = await firstConnection(nodeClock, attempts, (late) => late.destroy(), signal);
+  if ('connection' in first) return first.connection;
+  signal.throwIfAborted();
+  throw (first.failures[0]?.error.cause as Error | undefined) ?? new Error('it has no address');
 }

@@ -11,6 +11,7 @@ import type {
   Algorithms,
   AuthContext,
   Connection as SshConnection,
+  ParsedKey,
   PublicKeyAuthContext,
   Session,
 } from 'ssh2';
@@ -23,6 +24,7 @@ import { FramedChannel } from '../net/framing.js';
 import { formatOpenSshKey, keyPairFromSeed } from '../opensshKey.js';
 import type { Connection } from '../net/connection.js';
 import { startAnswerTimer } from '../net/answerTimer.js';
+import { openSubsystemAtOnce } from './earlyRequests.js';
 
 /** Authentication requests that one caller may make. */
 const LOGIN_ATTEMPTS_MAX = 4;
@@ -59,7 +61,7 @@ export async function startSshClientChannel(
   transport: Duplex,
   options: DeviceSshOptions & { readonly expected: string | null },
 ): Promise<FramedChannel> {
-  const { Client } = (await import('ssh2')).default;
+  const { Client, utils } = (await import('ssh2')).default;
   checkOpen(transport);
   const client = new Client();
   const guard = new Guard(transport, () => client.destroy());
@@ -69,17 +71,18 @@ export async function startSshClientChannel(
   const opened = new Promise<FramedChannel>((resolve, reject) => {
     client.on('error', (error) => reject(wrong ? otherDevice(shown) : unreachable(error.message)));
     client.on('close', () => reject(unreachable('the connection was closed')));
-    client.on('ready', () => {
-      client.subsys(SUBSYSTEM, (error, stream) => {
-        if (error === undefined) resolve(channelOver(stream, transport, guard, peer));
-        else reject(unreachable(error.message));
-      });
-    });
+    const key = utils.parseKey(keyText(options.seed)) as ParsedKey;
+    const logIn = (): void =>
+      void openSubsystemAtOnce(client, USER, key, SUBSYSTEM).then(
+        (stream) => resolve(channelOver(stream, transport, guard, peer)),
+        (error: Error) => reject(unreachable(error.message)),
+      );
+    // `ssh2` sends its service request right after this event, and that must go first.
+    client.once('handshake', () => queueMicrotask(logIn));
     client.connect({
       sock: transport,
       username: USER,
-      privateKey: keyText(options.seed),
-      authHandler: ['publickey'],
+      authHandler: () => undefined,
       algorithms: SSH_ALGORITHMS,
       ident: IDENT,
       readyTimeout: 0,

@@ -31,10 +31,9 @@ async function dial(
     import('../net/proxy.js'),
     import('../ssh/secureSsh.js'),
   ]);
-  return startSshClientConnection(await dialDirectOrViaProxy(address, options), {
-    seed,
-    expected: address.device,
-  });
+  const socket = await dialDirectOrViaProxy(address, options);
+  const connection = await startSshClientConnection(socket, { seed, expected: address.device });
+  return { ...connection, leave: () => socket.destroySoon() };
 }
 
 /**

@@ -6,7 +6,7 @@ import type { Context } from '../../workspace/context.js';
 import { deviceKey } from '../../workspace/repository.js';
 import type { DhtAddress } from './address.js';
 import { allowedDht, NO_INTERNET_HINT } from './discovery.js';
-import { firstConnection } from './firstConnection.js';
+import { closeConnection, firstConnection } from '../../../core/firstConnection.js';
 
 /** Throws `unreachable`. */
 export async function dialThroughDht(
@@ -32,7 +32,7 @@ export async function dialThroughDht(
       delayMs: 0,
       dial: (signal: AbortSignal) => dht.dial({ device, workspace: listensFor }, seed, signal),
     }));
-    const first = await firstConnection(context.clock, attempts, givenUp);
+    const first = await firstConnection(context.clock, attempts, closeConnection, givenUp);
     if ('connection' in first) {
       const hangUp = (): void => void first.connection.channel.close();
       signal?.addEventListener('abort', hangUp);

@@ -6,7 +6,7 @@
 import { WnError } from '../../../core/errors.js';
 import type { Clock, SecureChannel, Storage } from '../../../core/ports.js';
 import { backOffMs, type BackOff } from '../../../core/retry.js';
-import { overrideChannel } from '../../../core/channels.js';
+import { onFirstFrame } from '../../../core/channels.js';
 import { LOGIN_REFUSED_REASON } from '../../../node/ssh/remoteCommand.js';
 import { readJsonCache, writeJsonCache, remoteStatePath } from '../../../sync/remoteFiles.js';
 
@@ -77,15 +77,7 @@ export class LoginQueue {
     this.last = new Promise((resolve) => (release = resolve));
     await before;
     try {
-      return await work((channel) => {
-        const frames = async function* (): AsyncGenerator<Uint8Array> {
-          for await (const frame of channel.frames()) {
-            release();
-            yield frame;
-          }
-        };
-        return overrideChannel(channel, { frames });
-      });
+      return await work((channel) => onFirstFrame(channel, release));
     } finally {
       release();
     }

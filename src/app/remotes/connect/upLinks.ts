@@ -4,10 +4,10 @@
  * port on loopback at which only this device's own key gets in. The first frame names the device.
  */
 import { fromHex, toHex } from '../../../core/bytes.js';
-import { WnError } from '../../../core/errors.js';
+import { orNull, WnError } from '../../../core/errors.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import type { SecureChannel, Storage } from '../../../core/ports.js';
-import { overrideChannel, prependFrames } from '../../../core/channels.js';
+import { overrideChannel } from '../../../core/channels.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import type { Remote } from '../../../repo/config/configFiles.js';
@@ -17,6 +17,14 @@ import type { Context } from '../../workspace/context.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
 import { deviceKey } from '../../workspace/repository.js';
 import { showUpLinkAddress, type UpLinkAddress } from './address.js';
+import { serveLink } from '../../../node/net/serveLink.js';
+import { encodeMessage } from '../../../sync/session/frames.js';
+import {
+  channelWithReplay,
+  readGreeting,
+  sendErrorAndClose,
+} from '../../../sync/session/readHello.js';
+import { refusalError } from '../../../sync/session/refusal.js';
 
 /** The process holds this lock while it has the workspace open. */
 export const UP_LOCK_PATH = 'up.lock';
@@ -40,14 +48,20 @@ export async function isUpRunning(storage: Storage): Promise<boolean> {
   return release === null;
 }
 
-/** A remote for each linked device. The `@` keeps its state apart from a configured remote's. */
-export async function linkedRemotes(replica: Replica): Promise<readonly LinkedRemote[]> {
-  const { ports, authority, device: own } = replica;
+/** The addresses of the links that `wn up` has now. */
+export async function upLinkAddresses({ ports, device: own }: Replica): Promise<UpLinkAddress[]> {
   const links = await readJsonCache<OfferedLinks>(ports.storage, LINKS_PATH);
   if (links === null || !(await isUpRunning(ports.storage))) return [];
-  return links.devices.map((device) => {
+  return links.devices.map((device) => ({ kind: 'up', device, own, port: links.port }));
+}
+
+/** A remote for each linked device. The `@` keeps its state apart from a configured remote's. */
+export async function linkedRemotes(replica: Replica): Promise<readonly LinkedRemote[]> {
+  const { authority } = replica;
+  return (await upLinkAddresses(replica)).map((address) => {
+    const { device } = address;
     const name = (authority.deviceOf(device).name ?? '').replace(/[^\w-]/g, '').slice(0, 32);
-    const url = showUpLinkAddress({ kind: 'up', device, own, port: links.port });
+    const url = showUpLinkAddress(address);
     return { name: `${name || 'device'}@${device.slice(0, 8)}`, url, device };
   });
 }
@@ -70,17 +84,33 @@ export interface LinkPort {
   close(): Promise<void>;
 }
 
-/** The process's side. `open` returns a new channel to a linked device, or throws `unreachable`. */
+/** The process's side. `open` returns a new channel to a linked device, or null. */
 export async function listenForCommands(
   context: Context,
   { device: own, ports }: Replica,
-  open: (device: DeviceId) => Connection,
+  open: (device: DeviceId) => Connection | null,
   failed: (error: unknown) => void,
 ): Promise<LinkPort> {
   const listener = await context.network.listen({
     place: { host: LOOPBACK, port: 0 },
     seed: (await deviceKey(context)).seed,
-    serve: async (channel) => void (channel.peer === own && (await passOn(channel, open))),
+    async serve(channel) {
+      if (channel.peer !== own) return;
+      const frames = channel.frames()[Symbol.asyncIterator]();
+      const first = await frames.next();
+      if (first.done === true) return;
+      const greeting = await readGreeting(channelWithReplay(channel, [], frames), context.clock);
+      if ('fault' in greeting) return;
+      const answer = (local: SecureChannel): Promise<void> =>
+        passOn(
+          local,
+          orNull(() => open(toHex(first.value))),
+        ).catch(failed);
+      if (greeting.hello.mode !== 'sessions') return answer(greeting.channel);
+      // The command's own link ends here, and its sessions go on in the link to the device.
+      await channel.send(encodeMessage(greeting.hello));
+      await serveLink(greeting.rest, context.clock, answer);
+    },
     failed: (error) => (error instanceof WnError ? undefined : failed(error)),
   });
   let offered: string | undefined;
@@ -94,14 +124,12 @@ export async function listenForCommands(
   };
 }
 
-async function passOn(local: SecureChannel, open: (device: DeviceId) => Connection): Promise<void> {
-  const frames = local.frames()[Symbol.asyncIterator]();
-  const first = await frames.next();
-  if (first.done === true) return;
-  const peer = open(toHex(first.value));
+async function passOn(local: SecureChannel, peer: Connection | null): Promise<void> {
+  if (peer === null)
+    return sendErrorAndClose(local, refusalError('later', 'wn up has no connection to it now'));
   const { channel } = peer;
   await Promise.all([
-    copyFrames(prependFrames([], frames), channel).then(() => channel.close()),
+    copyFrames(local.frames(), channel).then(() => channel.close()),
     copyFrames(channel.frames(), local).then(async () => {
       await channel.close();
       // The command takes the end of its connection as the sign that the peer has written its files.

@@ -45,7 +45,10 @@ export interface DialledConnection {
 
 /** All ways of a workspace. */
 export interface Ways {
-  /** Throws `unreachable`, with a message that `wn status` shows as the reason. */
+  /**
+   * Throws `unreachable`, with a message that `wn status` shows as the reason. Its cause is the error
+   * at the device's `wn://` address.
+   */
   dial(device: DeviceId, signal: AbortSignal): Promise<DialledConnection>;
   /** Tries the direct ways with growing pauses. Returns null once `signal` is aborted. */
   findDirect(device: DeviceId, signal: AbortSignal): Promise<DialledConnection | null>;

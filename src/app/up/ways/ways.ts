@@ -6,7 +6,6 @@ import { WnError } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
 import { backOffMs, sleep, waitAtMost, type BackOff } from '../../../core/retry.js';
 import type { Connection } from '../../../node/net/connection.js';
-import { firstConnection } from '../../remotes/connect/firstConnection.js';
 import { logDebug } from '../../workspace/debugLog.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
 import { InternetWays } from './internetWays.js';
@@ -14,6 +13,7 @@ import { openLanWays } from './lanWays.js';
 import { remoteWay } from './remoteWay.js';
 import type { DialledConnection, Way, WayHost, Ways } from './way.js';
 import { whyNotReached, type WayFailure } from './whyNot.js';
+import { closeConnection, firstConnection } from '../../../core/firstConnection.js';
 
 const RELAY_DELAY_MS = 2_000;
 const RELAY_AGAIN_MS = 4_000;
@@ -48,7 +48,10 @@ export class OrderedWays implements Ways {
     const first = await Promise.race([direct, relayed]);
     const dialled = first.dialled ?? (await direct).dialled ?? (await relayed).dialled;
     if (dialled === null) {
-      throw whyNotReached([...(await direct).failures, ...(await relayed).failures]);
+      const failures = [...(await direct).failures, ...(await relayed).failures];
+      const { code, message, details } = whyNotReached(failures);
+      const cause = failures.find(({ way }) => way === 'address')?.error;
+      throw new WnError(code, message, { details, cause });
     }
     const failed = (bug: unknown): void => live.fail(bug);
     if (dialled.way !== 'relay') {
@@ -113,7 +116,7 @@ export class OrderedWays implements Ways {
         delayMs: way.delayMs ?? 0,
         dial: (unwanted: AbortSignal) => this.dialAndLog(way, device, unwanted),
       }));
-    const first = await firstConnection(this.host.context.clock, attempts, signal);
+    const first = await firstConnection(this.host.context.clock, attempts, closeConnection, signal);
     if ('connection' in first) {
       return { dialled: { connection: first.connection, way: first.attempt.way }, failures: [] };
     }

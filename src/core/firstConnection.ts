@@ -1,28 +1,27 @@
-/** Tries several ways to one device side by side, and keeps the first connection. */
-import { WnError } from '../../../core/errors.js';
-import type { Clock } from '../../../core/ports.js';
-import { sleep } from '../../../core/retry.js';
-import type { Connection } from '../../../node/net/connection.js';
-import { toWnError } from '../../workspace/failure.js';
+/** The one dialler: tries several ways side by side, and keeps the first connection. */
+import { WnError } from './errors.js';
+import type { Clock, SecureChannel } from './ports.js';
+import { sleep } from './retry.js';
 
-export interface ConnectionAttempt {
+export interface ConnectionAttempt<Connection> {
   /** The head start of the other attempts. It ends early once those with less delay have failed. */
   readonly delayMs: number;
   /** Throws `WnError`. The signal is aborted only if the connection isn't wanted. */
   readonly dial: (signal: AbortSignal) => Promise<Connection>;
 }
 
-export type FirstConnection<Attempt> =
+export type FirstConnection<Connection, Attempt> =
   | { readonly connection: Connection; readonly attempt: Attempt }
   /** In the order of the attempts. */
   | { readonly failures: readonly { readonly attempt: Attempt; readonly error: WnError }[] };
 
 /** Gives up the other attempts, and closes connections that come too late. */
-export async function firstConnection<Attempt extends ConnectionAttempt>(
+export async function firstConnection<Connection, Attempt>(
   clock: Clock,
-  attempts: readonly Attempt[],
-  signal: AbortSignal,
-): Promise<FirstConnection<Attempt>> {
+  attempts: readonly (Attempt & ConnectionAttempt<Connection>)[],
+  close: (connection: NoInfer<Connection>) => unknown,
+  signal?: AbortSignal,
+): Promise<FirstConnection<Connection, Attempt>> {
   const runs = attempts.map((attempt) => ({
     attempt,
     headStart: new AbortController(),
@@ -45,41 +44,51 @@ export async function firstConnection<Attempt extends ConnectionAttempt>(
   const dial = async (run: Run): Promise<Connection> => {
     const { attempt, unwanted } = run;
     await sleep(clock, attempt.delayMs, run.headStart.signal);
-    if (unwanted.signal.aborted) throw givenUp();
+    if (unwanted.signal.aborted) throw givenUpError();
     const connection = await attempt.dial(unwanted.signal);
     if (!unwanted.signal.aborted && winner === null) {
       winner = run;
       return connection;
     }
-    await connection.channel.close();
-    throw givenUp();
+    await close(connection);
+    throw givenUpError();
   };
-  signal.addEventListener('abort', stopOthers);
-  if (signal.aborted) stopOthers();
+  let giveUp = stopOthers;
   startNext();
   try {
     return await new Promise((resolve, reject) => {
-      const onFailure = (run: Run, error: unknown): void => {
-        if (!(error instanceof WnError)) return reject(toWnError(error));
+      const onFailure = (run: Run, error: Error): void => {
+        if (!(error instanceof WnError)) return reject(error);
         run.error = error;
         startNext();
         const failures = runs.flatMap(({ attempt, error }) => (error ? [{ attempt, error }] : []));
         if (failures.length === runs.length) resolve({ failures });
       };
+      giveUp = () => {
+        stopOthers();
+        // Most attempts end at once, and their errors say more. The others aren't waited for.
+        clock.after(0, () => runs.forEach((run) => onFailure(run, run.error ?? givenUpError())));
+      };
+      signal?.addEventListener('abort', giveUp);
+      if (signal?.aborted === true) giveUp();
       if (runs.length === 0) resolve({ failures: [] });
       for (const run of runs) {
         dial(run).then(
           (connection) => resolve({ connection, attempt: run.attempt }),
-          (error: unknown) => onFailure(run, error),
+          (error: Error) => onFailure(run, error),
         );
       }
     });
   } finally {
-    signal.removeEventListener('abort', stopOthers);
+    signal?.removeEventListener('abort', giveUp);
     stopOthers();
   }
 }
 
-function givenUp(): WnError {
+export function closeConnection({ channel }: { readonly channel: SecureChannel }): Promise<void> {
+  return channel.close();
+}
+
+export function givenUpError(): WnError {
   return new WnError('unreachable', 'no answer in time', { details: { reason: 'no_answer' } });
 }

@@ -1,0 +1,218 @@
+/**
+ * The connections of one open repository: one link to each remote, for syncs, requests and the
+ * ledger alike. While `wn up` has a link to the device, sessions go through that one instead.
+ */
+import { onFirstFrame, overrideChannel } from '../../../core/channels.js';
+import { closeConnection, firstConnection, givenUpError } from '../../../core/firstConnection.js';
+import type { DeviceId } from '../../../core/model/ids.js';
+import type { Connection } from '../../../node/net/connection.js';
+import type { DialOptions } from '../../../node/net/tcp.js';
+import type { Replica } from '../../../repo/replica.js';
+import { greetingFrame } from '../../../sync/handover.js';
+import { readJsonCache, writeJsonCache } from '../../../sync/remoteFiles.js';
+import { ReplicaStore } from '../../../sync/replicaStore.js';
+import type { Context } from '../../workspace/context.js';
+import { rethrowIfBug } from '../../workspace/failure.js';
+import { showUpLinkAddress } from './address.js';
+import { OutgoingLink } from './outgoingLink.js';
+import { dialUpLink, upLinkAddresses } from './upLinks.js';
+
+/** Servers limit their connections, so a link without sessions is closed after this time. */
+const IDLE_MS = 30_000;
+/** A device counts as silent if a caller gave it up after this time without an answer. */
+const SILENT_AFTER_MS = 500;
+const SILENT_FOR_MS = 10_000;
+/** The process of `wn up` may be stopped or busy. After this time, the device is dialled too. */
+const UP_HEAD_START_MS = 1_000;
+/** By address, when an earlier version has last refused a link. Each refusal costs a login. */
+const REFUSALS_PATH = 'remotes/no-links';
+const REFUSAL_LASTS_MS = 3_600_000;
+
+export interface LinkTarget {
+  readonly url: string;
+  /** Null if the address doesn't name the device. */
+  readonly device: DeviceId | null;
+  dial(options: DialOptions): Promise<Connection>;
+}
+
+export interface SessionOptions extends DialOptions {
+  /** For a session that rarely has another after it. It uses an open link, but makes none. */
+  readonly isSingle?: boolean;
+}
+
+interface PooledLink {
+  readonly dialled: Promise<OutgoingLink>;
+  readonly unwanted: AbortController;
+  /** Null while it is dialled. */
+  link: OutgoingLink | null;
+  waiters: number;
+}
+
+const pools = new WeakMap<Replica, LinkPool>();
+
+/** The pool closes with the replica. */
+export function linkPoolOf(replica: Replica): LinkPool {
+  const pool = pools.get(replica) ?? new LinkPool(replica);
+  pools.set(replica, pool);
+  return pool;
+}
+
+export class LinkPool {
+  /** Set in the process of `wn up`. Opens a channel in its link to a device, if it has one. */
+  openInPeerLink: ((device: DeviceId) => Connection | null) | null = null;
+  private readonly byUrl = new Map<string, PooledLink>();
+  private readonly links = new Set<OutgoingLink>();
+  private readonly silentSinceMs = new Map<string, number>();
+  private refusals: Promise<Record<string, number>> | null = null;
+
+  constructor(private readonly replica: Replica) {
+    void replica.closed.then(() => {
+      for (const { link, unwanted } of this.byUrl.values()) if (link === null) unwanted.abort();
+      for (const link of this.links) link.close();
+    });
+  }
+
+  isLinked(url: string): boolean {
+    return this.byUrl.get(url)?.link?.takesSessions === true;
+  }
+
+  /** True if this process has just waited for that address in vain. */
+  isSilent(url: string): boolean {
+    const sinceMs = this.silentSinceMs.get(url) ?? -Infinity;
+    return this.replica.ports.clock.monotonicMs() - sinceMs < SILENT_FOR_MS;
+  }
+
+  /** Opens a channel for one session. The signal ends it, also later. Throws `unreachable`. */
+  async open(context: Context, target: LinkTarget, options: SessionOptions): Promise<Connection> {
+    const { url } = target;
+    const { clock } = context;
+    let waitsSinceMs = clock.monotonicMs();
+    const noteEnd = (): void => {
+      if (clock.monotonicMs() - waitsSinceMs < SILENT_AFTER_MS) return;
+      waitsSinceMs = Infinity;
+      this.silentSinceMs.set(url, clock.monotonicMs());
+      // The link may be dead, while a new connection would work.
+      this.byUrl.get(url)?.link?.retire();
+    };
+    const noteAnswer = (): void => {
+      waitsSinceMs = Infinity;
+      this.silentSinceMs.delete(url);
+    };
+    const connection = await this.route(context, target, options).catch((error: unknown) => {
+      noteEnd();
+      throw error;
+    });
+    const { signal } = options;
+    const hangUp = (): void => void channel.close();
+    const channel = overrideChannel(onFirstFrame(connection.channel, noteAnswer), {
+      close() {
+        signal?.removeEventListener('abort', hangUp);
+        noteEnd();
+        return connection.channel.close();
+      },
+    });
+    signal?.addEventListener('abort', hangUp);
+    if (signal?.aborted === true) hangUp();
+    return { channel, fault: () => connection.fault(), gone: () => connection.gone() };
+  }
+
+  private async route(
+    context: Context,
+    target: LinkTarget,
+    options: SessionOptions,
+  ): Promise<Connection> {
+    const { url, device } = target;
+    const direct = (): Promise<Connection> => this.openAt(context, target, options);
+    if (device === null) return direct();
+    if (this.openInPeerLink !== null) return this.openInPeerLink(device) ?? direct();
+    if (this.isLinked(url)) return direct();
+    const up = (await upLinkAddresses(this.replica)).find((each) => each.device === device);
+    if (up === undefined) return direct();
+    const dial: LinkTarget['dial'] = (limits) => dialUpLink(context, up, limits);
+    const attempts = [{ url: showUpLinkAddress(up), device, dial }, target].map((each, at) => ({
+      delayMs: at * UP_HEAD_START_MS,
+      dial: (signal: AbortSignal) => this.openAt(context, each, { ...options, signal }),
+    }));
+    const first = await firstConnection(context.clock, attempts, closeConnection, options.signal);
+    if ('connection' in first) return first.connection;
+    throw first.failures.at(-1)!.error;
+  }
+
+  private async openAt(
+    context: Context,
+    target: LinkTarget,
+    options: SessionOptions,
+  ): Promise<Connection> {
+    const { url } = target;
+    if (options.isSingle === true && !this.isLinked(url)) return target.dial(options);
+    const refusedMs = (await this.loadRefusals())[url] ?? -Infinity;
+    if (Math.abs(context.clock.wallMs() - refusedMs) < REFUSAL_LASTS_MS)
+      return target.dial(options);
+    const known = this.byUrl.get(url);
+    const isUsable = known && (known.link?.takesSessions ?? !known.unwanted.signal.aborted);
+    const pooled = isUsable ? known : this.dial(context, target, options);
+    const link = pooled.link ?? (await waitForLink(context, pooled, options));
+    if (!link.takesSessions) return target.dial(options);
+    return link.open((signal) => target.dial({ ...options, signal }));
+  }
+
+  private dial(context: Context, target: LinkTarget, options: DialOptions): PooledLink {
+    const { url } = target;
+    const { clock, rng, linkIdleMs = IDLE_MS } = context;
+    const hello = greetingFrame('sessions', new ReplicaStore(this.replica), rng);
+    const unwanted = new AbortController();
+    const forget = (): void => void (this.byUrl.get(url) === pooled && this.byUrl.delete(url));
+    const dialled = target.dial({ ...options, signal: unwanted.signal }).then((connection) => {
+      const link = (pooled.link = new OutgoingLink(connection, hello, clock, linkIdleMs));
+      this.links.add(link);
+      void link.ended.then(forget).then(() => this.links.delete(link));
+      void link.answer.then((answer) => (answer === 'unsupported' ? this.noteRefusal(url) : null));
+      if (!unwanted.signal.aborted) return link;
+      link.close();
+      throw givenUpError();
+    });
+    dialled.catch(forget);
+    const pooled: PooledLink = { dialled, unwanted, link: null, waiters: 0 };
+    this.byUrl.set(url, pooled);
+    return pooled;
+  }
+
+  private loadRefusals(): Promise<Record<string, number>> {
+    const { storage } = this.replica.ports;
+    return (this.refusals ??= readJsonCache<Record<string, number>>(storage, REFUSALS_PATH).then(
+      (stored) => ({ ...stored }),
+      () => ({}),
+    ));
+  }
+
+  private async noteRefusal(url: string): Promise<void> {
+    const { storage, clock } = this.replica.ports;
+    const refusals = Object.assign(await this.loadRefusals(), { [url]: clock.wallMs() });
+    await writeJsonCache(storage, REFUSALS_PATH, refusals).catch(rethrowIfBug);
+  }
+}
+
+/** Each waiter keeps its own limits. The last one that gives up ends the dial, and gets its error. */
+function waitForLink(
+  { clock, interruption }: Context,
+  pooled: PooledLink,
+  { signal, connectMs }: DialOptions,
+): Promise<OutgoingLink> {
+  const hasJoined = pooled.waiters++ > 0;
+  const ending = signal ?? interruption.signal;
+  return new Promise((resolve, reject) => {
+    const stopWatching = (): void => {
+      cancel?.();
+      ending.removeEventListener('abort', giveUp);
+    };
+    const giveUp = (): void => {
+      stopWatching();
+      if (--pooled.waiters > 0) reject(givenUpError());
+      else if (pooled.link === null) pooled.unwanted.abort(ending.reason);
+    };
+    const cancel = hasJoined && connectMs !== undefined ? clock.after(connectMs, giveUp) : null;
+    ending.addEventListener('abort', giveUp);
+    if (signal?.aborted === true) giveUp();
+    pooled.dialled.finally(stopWatching).then(resolve, reject);
+  });
+}
