@@ -10,7 +10,6 @@ import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';
 import { STRONG_HANDOVER_MS } from '../../src/consensus/limits.js';
-import type { Ledger } from '../../src/consensus/ledger/ledger.js';
 import { assertMeasured } from '../support/measured.js';
 
 const FOUNDER = { id: 1, device: 'f'.repeat(64), seat: '1'.repeat(16), address: '' };
@@ -23,9 +22,11 @@ describe('a group with an anchor that can’t vote yet', () => {
   const ports = { storage: { read: async () => null } };
   const here = { replica: { device: 'b'.repeat(64), config, ports }, location: { root: '/' } };
   const count = async (forRecords: boolean): Promise<number> =>
-    (await dialersForGroup({ here } as unknown as ContactOptions, configuration, forRecords)).flat().length;
+    (await dialersForGroup({ here } as unknown as ContactOptions, configuration, forRecords)).flat()
+      .length;
 
-  it('is not asked by the anchor’s address to decide', async () => assert.equal(await count(false), 0));
+  it('is not asked by the anchor’s address to decide', async () =>
+    assert.equal(await count(false), 0));
   it('is recovered with what the anchor has', async () => assert.equal(await count(true), 1));
 });
 

@@ -150,7 +150,10 @@ class Direction {
   #travel(arrive: () => void): void {
     const { clock, random, latencyMs = 10, distanceMs = 0, cutChance = 0 } = this.#options;
     const cut = random.chance(cutChance);
-    const dueMs = Math.max(this.#lastDueMs, clock.monotonicMs() + distanceMs + random.float() * latencyMs);
+    const dueMs = Math.max(
+      this.#lastDueMs,
+      clock.monotonicMs() + distanceMs + random.float() * latencyMs,
+    );
     this.#lastDueMs = dueMs;
     const piece = (): void => {
       if (cut) this.#line.cut();

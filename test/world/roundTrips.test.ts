@@ -69,7 +69,7 @@ describe('round trips and logins', () => {
         await ann.serve('up', '--foreground', '--listen', '127.0.0.1:6000');
         await world.advance(3_000);
         const linked = await everydayCosts(ann);
-        console.log(JSON.stringify({cold, joined, linked}));
+        console.log(JSON.stringify({ cold, joined, linked }));
         assert.deepEqual(world.network.loginsOf('ann').slice(before).sort(), NAMES.slice(0, count));
       }));
   }
@@ -90,7 +90,12 @@ describe('round trips and logins', () => {
       await up.stop();
       world.network.heal();
       world.network.cut('ann', 'anchor-2');
-      await assertPrompt('set field.md b++ --strong', 'sync', 'claim task.md', 'close task.md -m done');
+      await assertPrompt(
+        'set field.md b++ --strong',
+        'sync',
+        'claim task.md',
+        'close task.md -m done',
+      );
       world.network.heal();
 
       await anchors[0]!.command.kill();

@@ -52,8 +52,7 @@ export class Failover {
     let cancel = (): void => undefined;
     // A command with several exchanges waits only once.
     const graceMs = wasSilent ? 0 : GRACE_MS;
-    const startGrace = (): void =>
-      void (cancel = this.clock.after(graceMs, () => late.abort()));
+    const startGrace = (): void => void (cancel = this.clock.after(graceMs, () => late.abort()));
     const served = this.served.signal;
     if (served.aborted) startGrace();
     served.addEventListener('abort', startGrace);
