@@ -106,7 +106,7 @@ export const FIRST_IGNORABLE_TYPE = 128;
  */
 export type SyncMode = 'push' | 'pull' | 'sync' | 'follow';
 
-const CALL_KINDS = ['group', 'member', 'host', 'link', 'jobs'] as const;
+const CALL_KINDS = ['group', 'member', 'host', 'link', 'jobs', 'sessions'] as const;
 /**
  * Other uses of a channel after the greetings (`handover.ts`): ask the consensus group, connect as
  * its member, have an anchor host a workspace, run several sessions over one connection, or get
