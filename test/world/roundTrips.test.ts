@@ -69,7 +69,28 @@ describe('round trips and logins', () => {
         await ann.serve('up', '--foreground', '--listen', '127.0.0.1:6000');
         await world.advance(3_000);
         const linked = await everydayCosts(ann);
-        console.log(JSON.stringify({ cold, joined, linked }));
+        assert.deepEqual(
+          { ...cold, joined },
+          {
+            sync: [5, count],
+            count: [5, count],
+            strong: [4, 1],
+            claim: [6, 1],
+            release: [4, 1],
+            guarded: [5, 1],
+            close: [7, 1],
+            joined: [7, 1],
+          },
+        );
+        assert.deepEqual(linked, {
+          sync: [3, 0],
+          count: [1, 0],
+          strong: [1, 0],
+          claim: [1, 0],
+          release: [1, 0],
+          guarded: [2, 0],
+          close: [3, 0],
+        });
         assert.deepEqual(world.network.loginsOf('ann').slice(before).sort(), NAMES.slice(0, count));
       }));
   }
@@ -101,10 +122,10 @@ describe('round trips and logins', () => {
       await anchors[0]!.command.kill();
       await world.advance(5_000);
       await ann.ok('claim', 'lock.md');
-      const { members } = await ann.ok('anchors', 'status');
-      const leader = NAMES[members.findIndex(({ state }: { state: string }) => state === 'leads')];
+      const { members, leader } = await ann.ok('anchors', 'status');
+      const { address } = members.find(({ device }: { device: string }) => device === leader);
       const before = world.network.loginsOf('ann').length;
       await ann.ok('release', 'lock.md');
-      assert.deepEqual(world.network.loginsOf('ann').slice(before), [leader]);
+      assert.deepEqual(world.network.loginsOf('ann').slice(before), [new URL(address).hostname]);
     }));
 });

@@ -310,10 +310,10 @@ export class RemoteFollower {
    * Undefined if this follower has to dial, as for an anchor's successor, whose key is unknown yet.
    */
   private async waitForLink(): Promise<WnError | null | undefined> {
-    const { address } = this.endpoint;
+    const { device, isDirect } = this.endpoint;
     const { signal } = this.attempt;
     if (signal.aborted) return null;
-    const ended = address.kind === 'wn' && this.options.connectByLink?.(address.device);
+    const ended = isDirect && device !== null && this.options.connectByLink?.(device);
     if (!ended) return undefined;
     const error = await new Promise<WnError | null>((resolve) => {
       signal.addEventListener('abort', () => resolve(null));

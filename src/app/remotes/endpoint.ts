@@ -45,6 +45,8 @@ export interface Endpoint {
    * answer.
    */
   readonly device: DeviceId | null;
+  /** True if the address names the device and its host, so that dialling needs no search. */
+  readonly isDirect: boolean;
   /** Null unless the address names a workspace. */
   readonly workspace: WorkspaceId | null;
   /** Set for a copy on this machine, which this process opens itself. */
@@ -82,6 +84,7 @@ const DEFAULTS = {
   checksRights: true,
   needsHistory: false,
   device: null,
+  isDirect: false,
   workspace: null,
   folder: null,
   storage: null,
@@ -116,6 +119,7 @@ const KINDS: {
   wn: (address, remote) =>
     streamRecord(remote, {
       description: 'a device that listens for calls',
+      isDirect: true,
       device: address.device,
       workspace: address.workspace,
       open: async (context, _config, options) =>
@@ -181,7 +185,7 @@ const KINDS: {
 interface StreamKind
   extends
     Pick<Endpoint, 'description' | 'open'>,
-    Partial<Pick<Endpoint, 'device' | 'workspace' | 'mailbox'>> {
+    Partial<Pick<Endpoint, 'device' | 'isDirect' | 'workspace' | 'mailbox'>> {
   /** True if connecting may ask the user for a passphrase. */
   readonly mayPrompt?: boolean;
 }

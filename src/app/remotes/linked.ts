@@ -22,7 +22,7 @@ export async function throughUpLinks(
     const link = linked.find((each) => each.device === endpoint?.device);
     if (link === undefined) return remote;
     others.delete(link);
-    return endpoint?.address.kind === 'wn' ? remote : { ...remote, url: link.url };
+    return endpoint?.isDirect === true ? remote : { ...remote, url: link.url };
   });
   return [...named, ...others];
 }
