@@ -140,7 +140,11 @@ async function greet<T>(
     await abandon();
     throw error;
   });
-  return { answer: () => (early ?? call()).finally(() => contact.close()), abandon };
+  const answer = (): Promise<T> => {
+    if (failure) failures.ofEarlyCalls.delete(failure);
+    return (early ?? call()).finally(() => contact.close());
+  };
+  return { answer, abandon };
 }
 
 function isWorthAskingAnother(error: WnError): boolean {

@@ -92,7 +92,7 @@ export const RARE_FAULTS: Readonly<Record<string, KnownFault>> = {
   },
   'a request that overtakes its commits': {
     file: 'app/group/remote.ts',
-    pattern: 'if (commits.size > 0) await carrier.deliver(remote, commits, timeoutMs);',
+    pattern: 'if (commits.size > 0) await carrier.deliver(remote, commits, timeoutMs, unwanted);',
     replacement: '',
     symptom: /property 5/,
   },
