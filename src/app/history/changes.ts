@@ -77,6 +77,8 @@ export function countChangedLines(
 }
 
 const FILES_NAMED_MAX = 3;
+/** A change with more parts may be a whole import. */
+const PARTS_READ_MAX = 3;
 const VERBS: Partial<Record<OpResult['op'], string>> = {
   create: 'added',
   delete: 'deleted',
@@ -87,15 +89,17 @@ const VERBS: Partial<Record<OpResult['op'], string>> = {
 /** Stands in for a missing message, such as `added a.md, changed status of b.md`. */
 export function touchedText(replica: Replica, ref: CommitRef): string {
   const { history } = replica;
-  const ops = opResults(replica, history.commit(ref));
+  const parts = history.record(ref)?.part === true ? [ref] : commitsOfChange(history, ref);
+  const ops = parts
+    .slice(0, PARTS_READ_MAX)
+    .flatMap((part) => opResults(replica, history.commit(part)));
   const all = [...groupBy(ops, (op) => op['id']).values()].filter(([op]) => op?.path !== undefined);
   if (all.length === 0)
     return [...new Set(ops.map(opText))].join(', ') || 'content that isn’t here';
   const files = all.filter(([op]) => op?.['type'] !== 'folder');
   const touched = files.length > 0 ? files : all;
   const named = touched.slice(0, FILES_NAMED_MAX).map(fileText).join(', ');
-  // Counting would read the earlier parts, which may be a whole import.
-  if (history.record({ log: ref.log, seq: ref.seq - 1 })?.part === true) return `${named} and more`;
+  if (parts.length > PARTS_READ_MAX) return `${named}, …`;
   const more = touched.length - FILES_NAMED_MAX;
   return more > 0 ? `${named} and ${more} more` : named;
 }
