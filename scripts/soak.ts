@@ -16,6 +16,7 @@ import { runStrong } from '../test/simulation/strong.js';
 import { runVerdicts } from '../test/simulation/verdicts.js';
 import { runHundred, runTen } from '../test/system/soak/anchor.js';
 import { runAnchorKills } from '../test/system/soak/anchorkill.js';
+import { runBadLink } from '../test/system/soak/badLink.js';
 import { runBehindRelay } from '../test/system/soak/behindrelay.js';
 import { DAMAGE_PARTS, runDamagePart } from '../test/system/soak/damage.js';
 import { runDatabases } from '../test/system/soak/databases.js';
@@ -337,6 +338,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'pairs of routers and their troubles, between two devices that run wn up',
     n: Object.keys(ROUTER_ROWS).length,
     run: runRouters,
+  },
+  badlink: {
+    what: 'joins, claims and uploads over a link with 600 ms, 1 Mbit/s and 2 % loss',
+    n: 3,
+    run: runBadLink,
   },
   editors: {
     what: 'half hours (or MINUTES) in which two editors save under wn up, amid kills and cuts',

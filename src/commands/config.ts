@@ -39,8 +39,8 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly description =
     'Without KEY, wn lists all settings. They belong to this copy, and wn never sends them to ' +
     'others. Only core.sshCommand can run a program.\n\n' +
-    'discovery.internet and discovery.relay belong to the device instead, and you can set them ' +
-    'outside a workspace.';
+    'discovery.internet, discovery.relay and up.bytesPerSecondMax belong to the device instead, ' +
+    'and you can set them outside a workspace.';
   static override readonly args = {
     key: Args.string({ description: 'Name of the setting.' }),
     value: Args.string({ description: 'The new value.' }),

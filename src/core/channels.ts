@@ -22,6 +22,7 @@ export function overrideChannel(
     frames: () => channel.frames(),
     send: (frame) => channel.send(frame),
     close: () => channel.close(),
+    activity: () => channel.activity?.() ?? 0,
     ...changed,
   };
 }

@@ -342,6 +342,8 @@ export interface SecureChannel {
    * either side has closed or the connection broke.
    */
   send(frame: Uint8Array): Promise<void>;
+  /** Changes whenever bytes arrive. On a slow connection, a whole frame can take many seconds. */
+  activity?(): number;
   /** Stops sending. Frames already sent still arrive. May be called again. */
   close(): Promise<void>;
 }
@@ -419,8 +421,13 @@ export interface FileStorage {
   readonly deletesOnlyAsListed?: boolean;
   /** Missing for a storage that can never decide, such as a folder that another program syncs. */
   readonly conditional?: ConditionalWrites;
-  /** Ends connections. Other methods aren't called afterwards. */
-  close(): Promise<void>;
+  /** Changes whenever bytes arrive, if the adapter can tell. */
+  activity?(): number;
+  /**
+   * Ends connections. Other methods aren't called afterwards. Unless the exchange `isComplete`, an
+   * adapter may keep its downloads for the next one.
+   */
+  close(isComplete?: boolean): Promise<void>;
 }
 
 /**

@@ -40,6 +40,21 @@ export async function waitAtMost(
   await Promise.race([work, sleep(clock, ms, timer.signal)]).finally(() => timer.abort());
 }
 
+const COMPUTE_MS_MAX = 250;
+
+/**
+ * Returns a function for each step of a long computation. It lets timers run from time to time, so
+ * that this process goes on showing its peers that it lives. Null if no pause is due.
+ */
+export function timeSlicer(clock: Clock): () => Promise<void> | null {
+  let sinceMs = clock.monotonicMs();
+  return () => {
+    if (clock.monotonicMs() - sinceMs < COMPUTE_MS_MAX) return null;
+    sinceMs = clock.monotonicMs();
+    return sleep(clock, 0);
+  };
+}
+
 /** Calls `run` every `everyMs` milliseconds, until the returned function is called. */
 export function every(clock: Clock, everyMs: number, run: () => void): () => void {
   const next = (): (() => void) =>
@@ -104,13 +119,18 @@ export async function retry<T>(
       return await attempt();
     } catch (error) {
       if (!(error instanceof WnError) || !retryIf(error) || failures > retriesMax) throw error;
-      const delayMs = backOffMs(backOff, failures, rng);
+      const delayMs = Math.max(backOffMs(backOff, failures, rng), requestedPauseMs(error));
       if (signal?.aborted || clock.monotonicMs() + delayMs >= untilMs) throw error;
       onRetry?.(error, delayMs);
       await sleep(clock, delayMs, signal);
       if (signal?.aborted) throw error;
     }
   }
+}
+
+/** The time for which a service wants no more requests, or 0. */
+export function requestedPauseMs(error: unknown): number {
+  return error instanceof WnError ? Number(error.details['retry_after_ms'] ?? 0) : 0;
 }
 
 /** The category of a failure. Other modules test for it with the `is…` functions below. */
@@ -160,6 +180,7 @@ export function isRetryable(error: unknown): boolean {
  */
 export function isTransient(error: WnError): boolean {
   if (error.code !== 'unreachable') return isRetryable(error);
+  if (requestedPauseMs(error) > 0) return true;
   return CONNECTION_FAULTS.has(error.details['reason']) || error.details['refusal'] === 'timeout';
 }
 

@@ -45,6 +45,7 @@ import { liveOpsOnNode } from './nodeOps.js';
 import { continueMoves } from './moveBranch.js';
 import { rivalIn } from './forks/rival.js';
 import { isMovedEpoch, isSuperseded, movedLogs, waitingMovedLogs } from './history/movedLogs.js';
+import { timeSlicer } from '../core/retry.js';
 
 /**
  * The newest commit of each log that this replica holds. It also holds all commits before these,
@@ -313,9 +314,11 @@ export function ingestRuns(
     let quota = new PendingCommitQuota(history);
     await prepareArrivalsFile(replica);
     let moved = movedLogs(history);
+    const pauseIfDue = timeSlicer(replica.ports.clock);
     for (const run of runs) {
       if (isSuperseded(history, run, moved)) continue;
       if (isLong) replica.progress.show('receiving', held + counts.added + counts.pending, total);
+      await pauseIfDue();
       // Entries come after all commits, so refusing commits here would keep the entries out, too.
       if (replica.intake.entryWait.isOn && !quota.hasRoom(run.dev, run.payloads)) {
         replica.intake.entryWait.giveUp();
@@ -473,7 +476,9 @@ async function takeRun(
 ): Promise<RunFault | null> {
   const { fold, history, intake } = replica;
   let log: AppendBuffer | null = null;
+  const pauseIfDue = timeSlicer(replica.ports.clock);
   for (const { commit, groups, place, payload } of commits) {
+    await pauseIfDue();
     const { dev, seq } = commit.header;
     try {
       log ??= await beginAppending(replica, place);

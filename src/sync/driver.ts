@@ -5,16 +5,34 @@
  */
 import { assert, WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
-import { SYNC_ADMISSION_MS, SYNC_CLOSE_MS, SYNC_IDLE_MS } from '../core/limits.js';
+import {
+  SYNC_ADMISSION_MS,
+  SYNC_CLOSE_MS,
+  SYNC_IDLE_MS,
+  SYNC_UNKNOWN_FRAMES_MAX,
+} from '../core/limits.js';
 import type { Clock, Rng, SecureChannel } from '../core/ports.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './session/effects.js';
-import { NONCE_BYTES, SYNC_VERSIONS, type AboutMessage, type SyncMode } from './session/frames.js';
+import {
+  NONCE_BYTES,
+  peekMessageType,
+  SYNC_VERSIONS,
+  type AboutMessage,
+  type SyncMode,
+} from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
 import { SyncSession } from './session/session.js';
 import type { AdvertisedLogHead, SyncStore, StrongRecordBatch } from './session/store.js';
+import { SilenceTimer } from '../core/silenceTimer.js';
+import { ChunkFlow } from './chunkFlow.js';
+import type { ChunkShare } from './session/chunkReservations.js';
 
 /** Keepalives that an idle session sends within the idle timeout. */
 const LIVE_SIGNS_PER_IDLE_TIME = 3;
+/** During the exchange, a busy side gives a sign of life this often. */
+const TICK_MS = 1_000;
+/** Earlier versions take a sign of life for an unknown message, and allow only so many of those. */
+const SIGNS_FOR_EARLIER_VERSIONS_MAX = SYNC_UNKNOWN_FRAMES_MAX / 2;
 
 export interface SyncClockAndRng {
   readonly clock: Clock;
@@ -34,6 +52,8 @@ export interface SyncOptions {
   readonly wantsBlobs?: boolean;
   /** If true, only commits and chunks are exchanged. */
   readonly withoutStrongLog?: boolean;
+  /** Leaves out chunks that another session sends to another anchor. Always so while following. */
+  readonly sharesUploads?: boolean;
   /** Describes this side to the peer. Left out if this process runs both sides. */
   readonly about?: () => AboutMessage;
   /** Set if the session may continue after the exchange. */
@@ -72,6 +92,11 @@ export interface SyncReport extends SyncOutcome {
   readonly frames: number;
   readonly ms: number;
   readonly forks: readonly ForkEvidence[];
+  /** True if an exchange with a storage has left out large files, and so is no whole sync. */
+  readonly isPartial?: boolean;
+  /** Their `hasLeftAny` says whether other exchanges must succeed for this one to be complete. */
+  readonly downloads?: ChunkShare | undefined;
+  readonly uploads?: ChunkShare | undefined;
 }
 
 /** Runs a session to its end and closes the channel. Throws only for bugs. */
@@ -95,8 +120,19 @@ class Drive {
   private broken = false;
   private outcome: SyncOutcome | null = null;
   private closed = false;
-  /** Time of the last activity by the peer or the store. */
-  private lastActiveMs: number;
+  private readonly flow: ChunkFlow;
+  private readonly downloads: ChunkShare | undefined;
+  private readonly uploads: ChunkShare | undefined;
+  private silence: SilenceTimer;
+  /** The number of store operations that are running. */
+  private working = 0;
+  /** The channel's activity after the last frame or tick. */
+  private seenActivity = 0;
+  /** True if the session got a frame after it last sent one. */
+  private hasUnanswered = false;
+  private signsOfLife = 0;
+  private isTicking = false;
+  private cancelTick: () => void = () => undefined;
   private lastSentMs: number;
   private unlisten: () => void = () => undefined;
   private cancelTimer: () => void = () => undefined;
@@ -113,8 +149,14 @@ class Drive {
     private readonly resolve: (report: SyncReport) => void,
     private readonly reject: (bug: unknown) => void,
   ) {
+    this.flow = new ChunkFlow(ports.clock);
+    this.downloads = store.downloads?.join();
+    const sharesUploads = options.sharesUploads === true || options.mode === 'follow';
+    this.uploads = sharesUploads ? store.uploads?.join() : undefined;
     this.session = new SyncSession({
       store,
+      downloads: this.downloads,
+      uploads: this.uploads,
       mode: options.mode,
       peer: channel.peer,
       expected: options.expected ?? null,
@@ -128,12 +170,12 @@ class Drive {
       mayFollow: options.live !== undefined,
     });
     this.session.out.framesPerCallMax = 1;
-    this.startedMs = this.lastActiveMs = this.lastSentMs = ports.clock.monotonicMs();
+    this.startedMs = this.lastSentMs = ports.clock.monotonicMs();
+    this.silence = this.timeOutAfter(options.admissionMs ?? SYNC_ADMISSION_MS);
   }
 
   start(): void {
     this.options.signal?.addEventListener('abort', this.onAbort);
-    this.watch();
     if (this.options.signal?.aborted === true) this.onAbort();
     this.feed({ on: 'open' });
     void this.read();
@@ -142,7 +184,13 @@ class Drive {
   private feed(event: SyncEvent): void {
     if (this.closed) return;
     try {
+      const wasAdmitted = this.session.admitted;
       for (const effect of this.session.handle(event)) this.perform(effect);
+      if (!this.session.admitted || this.outcome !== null) return;
+      if (!wasAdmitted) this.watchIdleness();
+      this.tickIfNeeded();
+      // The event may have brought a WANT, or credit for chunks.
+      void this.send();
     } catch (bug) {
       this.abortOnBug(bug);
     }
@@ -220,8 +268,7 @@ class Drive {
     assert(live !== undefined, 'the session began to follow without the option live');
     this.unlisten = live.listen(() => this.feed({ on: 'news' }));
     live.settled?.(outcome, peerHolds);
-    this.cancelTimer();
-    this.watch();
+    if (!this.broken && this.outcome === null) this.keepAlive();
   }
 
   private async read(): Promise<void> {
@@ -230,8 +277,8 @@ class Drive {
       for await (const frame of this.channel.frames()) {
         if (this.outcome !== null) break;
         this.count(frame);
-        this.lastActiveMs = this.ports.clock.monotonicMs();
-        this.feed({ on: 'frame', frame });
+        if (this.session.admitted) this.take(frame);
+        else this.feed({ on: 'frame', frame });
       }
     } catch (error) {
       why = reason(error);
@@ -239,14 +286,46 @@ class Drive {
     this.feed({ on: 'closed', why });
   }
 
+  private take(arrived: Uint8Array): void {
+    const { flow } = this;
+    this.silence.reset();
+    this.seenActivity = this.activity();
+    const { progress } = flow;
+    const frame = this.orFault(() => flow.take(arrived));
+    if (flow.progress > progress) this.noteChunkProgress();
+    this.hasUnanswered ||= frame !== null;
+    if (frame === null) void this.send();
+    else this.feed({ on: 'frame', frame });
+  }
+
+  private noteChunkProgress(): void {
+    this.downloads?.noteProgress();
+    this.uploads?.noteProgress();
+  }
+
+  /** Ends the session if `step` throws. */
+  private orFault(step: () => Uint8Array | null): Uint8Array | null {
+    try {
+      return step();
+    } catch (error) {
+      if (error instanceof WnError) this.feed({ on: 'fault', error });
+      else this.abortOnBug(error);
+      return null;
+    }
+  }
+
   /**
    * Returns the next frame to send. Content is read only after the previous frame has left, so the
    * peer works in parallel.
    */
   private next(): Uint8Array | undefined {
-    const { out, following } = this.session;
+    const { session, flow } = this;
+    const { out, following, isPaced } = session;
     if (this.outbox.length === 0 && !following && out.more) this.feed({ on: 'news' });
-    return this.outbox.shift();
+    if (this.outbox.length > 0 || this.outcome !== null || this.closed) return this.outbox.shift();
+    if (isPaced && flow.owesConfirmation) return flow.confirmation();
+    const nextChunk = (): Uint8Array | null => session.nextChunk();
+    return this.orFault(() => flow.next(nextChunk, isPaced)) ?? this.outbox.shift();
   }
 
   /** Sends the queued frames one at a time and closes the channel after the last one. */
@@ -258,8 +337,10 @@ class Drive {
         await this.channel.send(frame);
         this.count(frame);
         this.lastSentMs = this.ports.clock.monotonicMs();
-        // During the exchange, a peer that accepts data counts as active.
-        if (!this.session.following) this.lastActiveMs = this.lastSentMs;
+        this.hasUnanswered = false;
+        // During the exchange, a peer that accepts content counts as active.
+        const isContent = peekMessageType(frame) !== 'received';
+        if (isContent && this.session.admitted && !this.session.following) this.silence.reset();
       }
     } catch (error) {
       this.broken = true;
@@ -271,6 +352,7 @@ class Drive {
 
   /** A peer that hung up may have sent the reason, so its last frames are read first. */
   private waitForReason(why: string): void {
+    this.silence.stop();
     this.cancelTimer();
     this.cancelTimer = this.ports.clock.after(SYNC_CLOSE_MS, () => {
       this.feed({ on: 'closed', why });
@@ -283,13 +365,16 @@ class Drive {
     done: (result: T) => SyncEvent,
     failed: (error: WnError) => SyncEvent = (error) => ({ on: 'storeFailed', error }),
   ): Promise<void> {
+    this.working += 1;
     try {
       const result = await work();
-      this.lastActiveMs = this.ports.clock.monotonicMs();
+      this.silence.reset();
       this.feed(done(result));
     } catch (error) {
       if (error instanceof WnError) this.feed(failed(error));
       else this.abortOnBug(error);
+    } finally {
+      this.working -= 1;
     }
   }
 
@@ -298,30 +383,67 @@ class Drive {
     this.frames += 1;
   }
 
-  /** Checks the timeouts with a single timer, which is set again after any activity. */
-  private watch(): void {
+  private activity(): number {
+    return this.channel.activity?.() ?? 0;
+  }
+
+  private timeOutAfter(limitMs: number, activity?: () => number): SilenceTimer {
+    const timeOut = (): void => this.feed({ on: 'timeout' });
+    return new SilenceTimer(this.ports.clock, limitMs, timeOut, activity);
+  }
+
+  private watchIdleness(): void {
+    this.silence.stop();
+    this.silence = this.timeOutAfter(this.options.idleMs ?? SYNC_IDLE_MS, () => this.activity());
+  }
+
+  /** A session that only waits for new commits doesn't tick, so that an idle process can sleep. */
+  private tickIfNeeded(): void {
+    const { session } = this;
+    if (this.isTicking || (session.following && !session.expectsChunks)) return;
+    this.isTicking = true;
+    this.cancelTick = this.ports.clock.after(TICK_MS, () => {
+      this.isTicking = false;
+      this.tickIfNeeded();
+      if (!session.following) this.showLifeIfBusy();
+      else if (session.expectsChunks) void this.tickBetweenWrites();
+    });
+  }
+
+  private async tickBetweenWrites(): Promise<void> {
+    await this.store.betweenWrites?.();
+    this.feed({ on: 'tick' });
+  }
+
+  /** A side that waits for the other stays silent, so that a session in which both wait still ends. */
+  private showLifeIfBusy(): void {
+    if (this.working > 0) {
+      this.silence.reset();
+      this.noteChunkProgress();
+    }
+    const activity = this.activity();
+    const isBusy = this.working > 0 || this.hasUnanswered || activity !== this.seenActivity;
+    this.seenActivity = activity;
+    if (!isBusy || this.sending) return;
+    if (!this.session.isPaced && ++this.signsOfLife > SIGNS_FOR_EARLIER_VERSIONS_MAX) return;
+    this.perform({ do: 'send', frame: this.flow.confirmation() });
+  }
+
+  /** Sends a heartbeat whenever a following session has sent nothing for a while. */
+  private keepAlive(): void {
     const { clock } = this.ports;
-    const waiting = !this.session.admitted;
-    const limitMs = waiting
-      ? (this.options.admissionMs ?? SYNC_ADMISSION_MS)
-      : (this.options.idleMs ?? SYNC_IDLE_MS);
-    const sinceMs = waiting ? this.startedMs : this.lastActiveMs;
-    const nowMs = clock.monotonicMs();
-    let leftMs = limitMs - (nowMs - sinceMs);
-    if (leftMs <= 0) {
-      this.feed({ on: 'timeout' });
-      return;
-    }
-    if (this.session.following) {
-      const quietMs = limitMs / LIVE_SIGNS_PER_IDLE_TIME;
-      const leftQuietMs = quietMs - (nowMs - this.lastSentMs);
-      if (leftQuietMs <= 0) this.feed({ on: 'quiet' });
-      leftMs = Math.min(leftMs, leftQuietMs <= 0 ? quietMs : leftQuietMs);
-    }
-    this.cancelTimer = clock.after(leftMs, () => this.watch());
+    const quietMs = (this.options.idleMs ?? SYNC_IDLE_MS) / LIVE_SIGNS_PER_IDLE_TIME;
+    const leftMs = quietMs - (clock.monotonicMs() - this.lastSentMs);
+    this.cancelTimer = clock.after(leftMs > 0 ? leftMs : quietMs, () => this.keepAlive());
+    if (leftMs <= 0) this.feed({ on: 'quiet' });
   }
 
   private stopWatching(): void {
+    // A following session may end without an error in the middle of a transfer.
+    const hasSucceeded = this.outcome?.error === null && !this.session.hasFollowed;
+    for (const share of [this.downloads, this.uploads]) share?.end(hasSucceeded);
+    this.silence.stop();
+    this.cancelTick();
     this.cancelTimer();
     this.unlisten();
     this.options.signal?.removeEventListener('abort', this.onAbort);
@@ -331,11 +453,20 @@ class Drive {
     if (this.closed) return;
     this.closed = true;
     this.cancelTimer();
-    const { outcome, bytes, frames, forks } = this;
+    const { outcome, bytes, frames, forks, downloads, uploads } = this;
     assert(outcome !== null, 'the channel was closed before the session had an outcome');
     const ms = this.ports.clock.monotonicMs() - this.startedMs;
     this.hangUp(() =>
-      this.resolve({ ...outcome, ok: outcome.error === null, bytes, frames, ms, forks }),
+      this.resolve({
+        ...outcome,
+        ok: outcome.error === null,
+        bytes,
+        frames,
+        ms,
+        forks,
+        downloads,
+        uploads,
+      }),
     );
   }
 

@@ -24,6 +24,10 @@ export const REMOTE_STATE_EXTENSIONS = [
   'segments',
   /** The time since which a storage has segments whose key this device lacks. */
   'locked',
+  /** The time until which it wants no requests. */
+  'pause',
+  /** The next segment number of exchanges that overtake another. */
+  'overtaking',
 ] as const;
 
 export function remoteStatePath(
@@ -31,6 +35,11 @@ export function remoteStatePath(
   file: (typeof REMOTE_STATE_EXTENSIONS)[number],
 ): Path {
   return `remotes/${remote}.${file}`;
+}
+
+/** The folder for a remote's unfinished downloads. */
+export function remoteDownloadsPath(remote: string): Path {
+  return `remotes/${remote}.downloads`;
 }
 
 /** Reads a JSON file. Returns null if it is missing, or was truncated by a power cut. */

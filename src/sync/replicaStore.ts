@@ -14,7 +14,7 @@ import {
 import { decodeCap, encodeCap, type Cap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { authorizeSession } from '../caps/verdict.js';
 import { orNull } from '../core/errors.js';
-import { logId, type DeviceId, type Epoch } from '../core/model/ids.js';
+import { logId, showDevice, type DeviceId, type Epoch } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX, SYNC_CREDENTIAL_BYTES_MAX } from '../core/limits.js';
 import { finishPurges, hasUnfinishedPurges } from '../repo/upkeep/erasePurged.js';
 import { PurgeFilter } from '../repo/upkeep/purgeFilter.js';
@@ -146,6 +146,15 @@ export class ReplicaStore implements SyncStore, BundleSource {
 
   blobsWanted(limit: number): readonly string[] {
     return this.replica.wanted.list(limit);
+  }
+
+  smallBlobsWanted(): readonly string[] {
+    return this.replica.wanted.listSmall();
+  }
+
+  isAnchor(peer: DeviceId): boolean {
+    const { knownAnchors = [] } = this.replica.config;
+    return knownAnchors.some((url) => url.includes(showDevice(peer).replace('did:key:', '')));
   }
 
   readBlob(hash: string): Uint8Array | null {

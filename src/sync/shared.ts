@@ -15,6 +15,8 @@ import { ReadWriteLock } from './readWriteLock.js';
 import { overrideChannel } from '../core/channels.js';
 import { countCommitsInRuns } from './session/pack.js';
 import { isMovedEpoch } from '../repo/history/movedLogs.js';
+import { ChunkReservations } from './session/chunkReservations.js';
+import type { Bandwidth } from './tokenBucket.js';
 
 /** Followers get new commits at once, but at most once within this time. */
 const FORWARD_MS = 100;
@@ -33,6 +35,8 @@ const UNLIMITED: RateLimiter = {
 export class SharedReplica {
   /** How often sessions have stored chunks. Unlike commits, chunks show in no version vector. */
   chunkWrites = 0;
+  readonly downloads: ChunkReservations;
+  readonly uploads: ChunkReservations;
   private readonly lock: ReadWriteLock;
   private readonly listeners = new Set<() => void>();
   private readonly promptListeners = new Set<() => void>();
@@ -46,8 +50,11 @@ export class SharedReplica {
 
   constructor(
     readonly replica: Replica,
-    private readonly clock: Pick<Clock, 'after'>,
+    private readonly clock: Pick<Clock, 'after' | 'monotonicMs'>,
+    private readonly bandwidth?: Bandwidth,
   ) {
+    this.downloads = new ChunkReservations(clock);
+    this.uploads = new ChunkReservations(clock);
     this.lock = new ReadWriteLock(clock);
     this.polledCatchUps = replica.catchUps;
   }
@@ -127,7 +134,7 @@ export class SharedReplica {
 
   /** Returns the store for a session. Omit `checkpoints` if there is no peer, as with mail. */
   store(checkpoints?: CheckpointStore, limiter: RateLimiter = UNLIMITED): ReplicaStore {
-    return new SharedStore(this.replica, checkpoints, this.lock, limiter, this);
+    return new SharedStore(this, checkpoints, this.lock, limiter);
   }
 
   /**
@@ -135,27 +142,41 @@ export class SharedReplica {
    * replica. The session reads the replica to answer a frame.
    */
   channel(channel: SecureChannel, limiter: RateLimiter = UNLIMITED): SecureChannel {
-    const { lock } = this;
+    const { lock, bandwidth } = this;
+    let [isHolding, holds] = [false, 0];
     const frames = async function* (): AsyncGenerator<Uint8Array> {
       for await (const frame of channel.frames()) {
+        isHolding = true;
         await limiter.bytes(frame.byteLength);
+        if (bandwidth !== undefined) await bandwidth.receiving(frame.byteLength);
         await lock.reading();
+        isHolding = false;
         yield frame;
       }
     };
-    return overrideChannel(channel, { frames });
+    const send = async (frame: Uint8Array): Promise<void> => {
+      await channel.send(frame);
+      await bandwidth?.sending(frame.byteLength);
+    };
+    // A frame that waits here counts as still arriving, so that neither side takes the wait for silence.
+    const activity = (): number => (channel.activity?.() ?? 0) + (isHolding ? ++holds : holds);
+    return { ...overrideChannel(channel, { frames, ...(bandwidth && { send }) }), activity };
   }
 }
 
 class SharedStore extends ReplicaStore {
+  readonly downloads: ChunkReservations;
+  readonly uploads: ChunkReservations;
+
   constructor(
-    replica: Replica,
+    private readonly shared: SharedReplica,
     checkpoints: CheckpointStore | undefined,
     private readonly lock: ReadWriteLock,
     private readonly limiter: RateLimiter,
-    private readonly shared: Pick<SharedReplica, 'announce' | 'chunkWrites'>,
   ) {
-    super(replica, checkpoints);
+    super(shared.replica, checkpoints);
+    this.downloads = shared.downloads;
+    this.uploads = shared.uploads;
   }
 
   /**
@@ -165,6 +186,10 @@ class SharedStore extends ReplicaStore {
   protected override viewUnfilled(): CapLookup | null {
     const caps = this.replica.author.joining?.caps ?? [];
     return caps.length === 0 ? null : capLookupFromChain(caps);
+  }
+
+  betweenWrites(): Promise<void> {
+    return this.lock.reading();
   }
 
   override async ingest(runs: readonly CommitRun[]): Promise<IngestResult> {

@@ -8,6 +8,12 @@ export interface Rate {
   readonly burst: number;
 }
 
+/** Limits a process's traffic. Each function resolves when so many more bytes may pass. */
+export interface Bandwidth {
+  readonly sending: (bytes: number) => Promise<void>;
+  readonly receiving: (bytes: number) => Promise<void>;
+}
+
 export class TokenBucket {
   private tokens: number;
   private atMs: number;
@@ -45,11 +51,16 @@ export class TokenBucket {
    * an amount above the burst size is delayed, not refused.
    */
   async take(amount: number): Promise<void> {
-    this.refill();
-    this.tokens -= amount;
+    this.charge(amount);
     if (this.tokens >= 0) return;
     const waitMs = (-this.tokens / this.rate.perSecond) * 1000;
     await sleep(this.clock, waitMs);
+  }
+
+  /** Like `take`, but leaves the waiting to later callers. */
+  charge(amount: number): void {
+    this.refill();
+    this.tokens -= amount;
   }
 
   private refill(): void {

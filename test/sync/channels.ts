@@ -30,7 +30,15 @@ export class TestClock implements Clock {
     return this.timers.length;
   }
 
+  /** Runs each timer at its time. */
   advance(ms: number): void {
+    const endMs = this.nowMs + ms;
+    do this.stall(Math.min(endMs, ...this.timers.map(({ atMs }) => atMs)) - this.nowMs);
+    while (this.nowMs < endMs);
+  }
+
+  /** Runs the timers late, as a process does that has computed for so long. */
+  stall(ms: number): void {
     this.nowMs += ms;
     const due = this.timers.filter((timer) => timer.atMs <= this.nowMs);
     this.timers = this.timers.filter((timer) => timer.atMs > this.nowMs);

@@ -68,6 +68,13 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   }),
   fc.constant({ type: 'ask' as const }),
   fc.constant({ type: 'keeps' as const }),
+  fc.record({ type: fc.constant('received' as const), bytes: fc.maxSafeNat() }),
+  fc.record({
+    type: fc.constant('piece' as const),
+    last: fc.boolean(),
+    bytes: fc.uint8Array({ minLength: 1 }),
+  }),
+  fc.constant({ type: 'awaited' as const, hashes: ['ab'.repeat(32)] }),
   fc.record({
     type: fc.constant('about' as const),
     program: fc.constant('1.20.3-rc.1'),
@@ -176,6 +183,9 @@ const NUMBER = {
   refused: 131,
   keeps: 132,
   about: 133,
+  received: 134,
+  piece: 135,
+  awaited: 136,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

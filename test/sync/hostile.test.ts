@@ -176,7 +176,7 @@ describe('a hostile peer', () => {
     await it.open();
     it.send({ type: 'want', hashes });
     await settle();
-    assert.equal(it.heard.filter(({ type }) => type === 'blob').length, 5, 'as far as credit goes');
+    assert.equal(it.heard.filter(({ type }) => type === 'piece').length, 4, 'one window');
     it.send({ type: 'want', hashes });
     await it.refused(/out of turn/);
   });

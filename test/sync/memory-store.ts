@@ -332,6 +332,10 @@ export class MemoryStore implements SyncStore, BundleSource {
     }
   }
 
+  holdsBlob(hashOf: string): boolean {
+    return this.chunks.has(hashOf);
+  }
+
   readBlob(hashOf: string): Uint8Array | null {
     return this.chunks.get(hashOf) ?? null;
   }

@@ -210,8 +210,8 @@ describe('chunks in a session', () => {
     const { near, far, passed } = await synced(a, b);
     assert.deepEqual([near.blobsSent, far.blobsReceived], [2, 2]);
     assert.ok(b.readBlob(first ?? '') !== null && b.readBlob(second ?? '') !== null);
-    assert.deepEqual(said(passed, 'near'), ['hello', 'have', 'runs', 'end', 'blob', 'blob']);
-    const answers = said(passed, 'far').filter((type) => type !== 'credit');
+    assert.deepEqual([...new Set(said(passed, 'near'))], ['hello', 'have', 'runs', 'end', 'piece']);
+    const answers = said(passed, 'far').filter((type) => type !== 'credit' && type !== 'received');
     assert.deepEqual(answers, ['hello', 'have', 'end', 'want', 'done']);
   });
 

@@ -35,6 +35,12 @@ class ProbeStore extends ReplicaStore implements Holdings {
     return [];
   }
 
+  /** The session asks this for chunks that are still on their way to the anchor. */
+  override holdsBlob(hash: string): false {
+    this.missingChunks.add(hash);
+    return false;
+  }
+
   override readBlob(hash: string): null {
     this.missingChunks.add(hash);
     return null;

@@ -4,13 +4,14 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { isRetryable, sleep } from '../../core/retry.js';
+import { isRetryable, requestedPauseMs, sleep } from '../../core/retry.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { claimNext, claimPath, type ClaimOptions, type ClaimResult } from './claims.js';
+import { isLastingRefusal } from '../remotes/decidingStorage.js';
 
 /**
  * The longest sleep. A waiter doesn't hear of new tasks, which are ordinary commits, nor of anything
@@ -85,15 +86,17 @@ async function claimWhenFree<T>(
     if (node === null) return sleepUntilNews();
     while (holder() !== undefined && leftMs() > 0 && !signal.aborted) await sleepUntilNews();
   };
+  const waitAfterFailure = (error: unknown): Promise<void> => {
+    const requestedMs = requestedPauseMs(error);
+    if (!isRetryable(error) || isLastingRefusal(error) || requestedMs > leftMs()) throw error;
+    return pause(Math.max(RETRY_MS, requestedMs));
+  };
   for (;;) {
     try {
       return await claim(leftMs());
     } catch (error) {
       if (leftMs() === 0 || !(isTaken(error) || isGroupAway(error))) throw error;
-      await (isTaken(error) ? waitForTurn() : pause(RETRY_MS)).catch((cause: unknown) => {
-        if (!isRetryable(cause)) throw cause;
-        return pause(RETRY_MS);
-      });
+      await (isTaken(error) ? waitForTurn().catch(waitAfterFailure) : waitAfterFailure(error));
     }
     if (signal.aborted) throw interruptedError();
   }

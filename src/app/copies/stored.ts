@@ -13,6 +13,7 @@ import {
   type KnownStorageState,
 } from '../../sync/storage/memory.js';
 import { workspaceFolderName, isSameListing, keyFilesIn } from '../../sync/storage/names.js';
+import { readAhead } from '../../sync/storage/readAhead.js';
 
 export interface WorkspaceInStorage {
   readonly workspace: WorkspaceId;
@@ -61,8 +62,9 @@ async function findWorkspaces(
     const files = await storage.list(workspace === null ? '' : workspaceFolderName(workspace));
     if (before !== null && isSameListing(before, files)) break;
     before = files;
-    for (const { name, writer: folder, tag } of keyFilesIn(files)) {
-      const bytes = await storage.get(name);
+    const keyFiles = keyFilesIn(files);
+    for await (const [file, bytes] of readAhead(keyFiles, ({ name }) => storage.get(name))) {
+      const { writer: folder, tag } = file;
       const given = bytes && unsealKeysFile(bytes, seed);
       if (bytes === null || given === null) continue;
       if ((workspace ?? given.workspace) !== given.workspace) continue;

@@ -16,6 +16,7 @@ import {
   ExchangeContext,
   type RemoteOutcome,
   type SlotExchange,
+  type Urgency,
 } from '../remotes/exchangeContext.js';
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { loadRemoteState } from '../remotes/remotes.js';
@@ -101,11 +102,12 @@ export class CommitCarrier {
     remote: Remote,
     next: SlotOptions['next'],
     requestMs: number,
+    urgency?: Urgency,
   ): Promise<SlotOutcome | null> {
     const { copy, shared } = this;
     const { strong } = copy.repository.replica;
     const indexBefore = strong.index;
-    const slots: SlotExchange = { next, requestMs, outcome: null };
+    const slots: SlotExchange = { next, requestMs, urgency, outcome: null };
     const { error } = await this.exchange(remote, 'pull', requestMs, undefined, slots);
     if (strong.index !== indexBefore) shared.announce();
     await copy.showFetched();

@@ -9,6 +9,10 @@ import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { openAtAnyAddress } from './callMember.js';
+import { sleep } from '../../core/retry.js';
+
+/** The pause while the member waits for this replica's chunks from another session. */
+const AWAITED_MS = 500;
 
 export type MemberAddress = Pick<Member, 'device' | 'address'>;
 
@@ -49,7 +53,11 @@ export async function syncWithMember(
     if (report.received + report.blobsReceived > 0) shared.announce();
     return report.error ?? report;
   };
-  const result = await run().catch(rethrowIfBug);
+  let result = await run().catch(rethrowIfBug);
+  while (!(result instanceof WnError) && result.peerAwaitsChunks) {
+    await sleep(context.clock, AWAITED_MS, signal);
+    result = await run().catch(rethrowIfBug);
+  }
   const end = result instanceof WnError ? result.message : 'ok';
   logDebug(context, 'exchange', () => `with member ${member.address}: ${end}`);
   return result;

@@ -87,7 +87,7 @@ export class LiveWorkspace {
     // Each session adds a listener, so many listeners aren't a leak.
     setMaxListeners(0, this.closing.signal);
     const { updateFiles = () => repository.own.updateFiles() } = options;
-    this.shared = options.shared ?? new SharedReplica(repository.replica, clock);
+    this.shared = options.shared ?? new SharedReplica(repository.replica, clock, context.bandwidth);
     this.problems = new LiveProblems(clock);
     const update: UpdateFiles = async () => {
       const before = newestOwnSeq(repository.replica);

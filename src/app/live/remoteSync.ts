@@ -22,12 +22,16 @@ import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { coveringRemote } from '../remotes/failover.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import { sleep } from '../../core/retry.js';
 
 /** The delay before a change is looked at, so that connected remotes get it first. */
 const CHANGE_DELAY_MS = 100;
 
 /** The interval without remotes to poll, if a notification would report a new one. */
 const IDLE_MS = 30_000;
+
+/** During a long exchange, storages are read this often for small changes. */
+const OVERTAKING_POLL_MS = 30_000;
 
 /** Stands for a remote's name if an exchange fails at this end. */
 const THIS_COPY = 'here';
@@ -114,17 +118,42 @@ export class BackgroundRemoteSync {
     const waits = await Promise.all(this.polled.map((each) => this.waitMsOf(each)));
     const due = this.polled.filter((_, index) => waits[index] === 0);
     if (due.length === 0) return Math.min(POLL_MIN_MS, ...waits);
-    const succeeded = await this.exchangeWith(
+    const over = new AbortController();
+    const overtaking = this.polled.map(({ remote }) => this.overtake(context, remote, over.signal));
+    const exchanging = this.exchangeWith(
       context,
       due.map(({ remote }) => remote),
       'sync',
-    );
+    ).finally(() => over.abort());
+    const [succeeded] = await Promise.all([exchanging, ...overtaking]);
     for (const each of due) {
       const isDone = succeeded.includes(each.remote.name);
       each.pace.exchanged(context.clock.monotonicMs(), !isDone);
       if (isDone) each.strong = replica.strong.index;
     }
     return 0;
+  }
+
+  /** Keeps small changes going through a storage until a long exchange is `over`. */
+  private async overtake(context: Context, remote: Remote, over: AbortSignal): Promise<void> {
+    const { repository, shared } = this.live;
+    const { replica, location } = repository;
+    const endpoint = endpointOf(remote, location.root);
+    const unattended = { ...context, interactive: false };
+    const options = { shared, backOffAfterRefusedLogin: true, urgency: 'overtakes' } as const;
+    const now = () => ({ ms: context.clock.monotonicMs(), commits: replica.history.commitCount() });
+    for (let last = now(); endpoint.storage !== null;) {
+      await sleep(context.clock, paceRulesOf(endpoint).pushGapMs, over);
+      if (over.aborted) return;
+      const next = now();
+      if (next.commits === last.commits && next.ms - last.ms < OVERTAKING_POLL_MS) continue;
+      last = next;
+      // The long exchange reports the remote's problems.
+      await exchangeWithRemotes(unattended, repository, [remote], 'sync', options).catch(
+        rethrowIfBug,
+      );
+      shared.announce();
+    }
   }
 
   private async waitMsOf({ remote, pace, strong }: PolledRemote): Promise<number> {

@@ -6,6 +6,7 @@ import type { SlotLogState } from '../../sync/storage/slots.js';
 import type { Repository } from '../workspace/repository.js';
 import { parseAddressOfKind } from './connect/address.js';
 import { MISSING_KEY_HINT } from './lag.js';
+import { isRefusedLogin } from './connect/logins.js';
 
 export interface StorageRemote extends Remote {
   /**
@@ -121,4 +122,20 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
 /** True if the storage answers, but can't decide for this copy until somebody acts. */
 export function isBrokenSlotLog({ details: { reason } }: WnError): boolean {
   return reason === 'slots_lost' || reason === 'slots_damaged' || reason === 'slots_locked';
+}
+
+const LASTING_REASONS: ReadonlySet<unknown> = new Set([
+  'push_refused',
+  'fetch_refused',
+  'request_refused',
+  'no_conditions',
+  'slots_lost',
+  'slots_damaged',
+]);
+
+/** True if the storage has answered, and will answer the same until a person acts. */
+export function isLastingRefusal(error: unknown): boolean {
+  if (!(error instanceof WnError)) return false;
+  const isMissing = error.cause instanceof WnError && error.cause.code === 'not_found';
+  return isMissing || LASTING_REASONS.has(error.details['reason']) || isRefusedLogin(error);
 }

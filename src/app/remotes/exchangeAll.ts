@@ -83,7 +83,7 @@ export async function exchangeWithRemotes(
   options: ExchangeOptions = {},
 ): Promise<ExchangeResult> {
   const { lan = null, withFailover = false } = options;
-  const state = new ExchangeContext(context, here, options);
+  const state = new ExchangeContext(context, here, { ...options, sharesUploads: withFailover });
   const { shared, warnings } = state;
   // Commits the earlier lines of a batch first, so that the exchange sends them.
   await here.work.flushGroup();

@@ -21,17 +21,25 @@ export interface OpenedConnection extends Connection {
   readonly hello?: Uint8Array;
 }
 
+/**
+ * An exchange with a storage may overtake one that moves large files (`storageTurn.ts`). A renewal
+ * also leaves the large files of other devices alone.
+ */
+export type Urgency = 'overtakes' | 'renewal';
+
 /** Makes an exchange with a storage one that serves a decision. */
 export interface SlotExchange {
   readonly next: SlotOptions['next'];
   /** The time for the answer to each small request, and for getting the remote's lock. */
   readonly requestMs: number;
+  readonly urgency?: Urgency | undefined;
   /** The exchange sets this. Null unless the storage decides. */
   outcome: SlotOutcome | null;
 }
 
 export interface ExchangeSettings {
   readonly slots?: SlotExchange;
+  readonly urgency?: Urgency;
   /** The time for retries after transient errors. Default: no retries. */
   readonly retryMs?: number;
   /**
@@ -45,6 +53,8 @@ export interface ExchangeSettings {
   readonly connectMs?: number;
   /** The time of silence after which a session over the network ends. Default: a minute. */
   readonly idleMs?: number;
+  /** Sends large files to only one anchor, which passes them on. */
+  readonly sharesUploads?: boolean;
   /** Set if others in this process share the replica. */
   readonly shared?: SharedReplica;
   /** An open connection to the only remote. */

@@ -4,7 +4,7 @@
  * remotes, and writes the files here.
  */
 import { WnError } from '../../core/errors.js';
-import { isTransient, retry, type RetryPolicy } from '../../core/retry.js';
+import { backOffMs, isTransient, retry, sleep, type RetryPolicy } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
@@ -33,6 +33,9 @@ export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   retryIf: isTransient,
   retriesMax: 64,
 };
+
+/** Pauses while a remote waits for this copy's chunks from another session. */
+const AWAITED_BACK_OFF = { firstMs: 250, maxMs: 5_000 };
 
 /**
  * Exchanges with one remote. Returns a `WnError` in the outcome instead of throwing it, so that one
@@ -117,6 +120,7 @@ async function trySession(
   exchange: ExchangeContext,
   endpoint: Endpoint,
   mode: SyncMode,
+  round = 1,
 ): Promise<RemoteOutcome> {
   const { name } = endpoint.remote;
   try {
@@ -126,10 +130,29 @@ async function trySession(
     const warning = forkOrRollbackWarning(report);
     if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
     const counts = { sent, received, bytes, ms: Math.round(ms) };
-    return { name, ...counts, error, holds, mailbox: false, rejected, rejectedByPeer };
+    const outcome = { name, ...counts, error, holds, mailbox: false, rejected, rejectedByPeer };
+    if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;
+    return sumRemoteOutcomes(outcome, await trySession(exchange, endpoint, mode, round + 1));
   } catch (error) {
     return failed(name, rethrowIfBug(error));
   }
+}
+
+/** Waits for the chunks that a session has left to others. False if it must be repeated for them. */
+async function haveChunksArrived(
+  { context, shared }: ExchangeContext,
+  { downloads, uploads, peerAwaitsChunks }: SyncReport,
+  round: number,
+): Promise<boolean> {
+  const { signal } = context.interruption;
+  if (peerAwaitsChunks) {
+    await sleep(context.clock, backOffMs(AWAITED_BACK_OFF, round, null), signal);
+    return false;
+  }
+  if (uploads?.hasLeftAny && !(await uploads.waitForOthers(signal))) return false;
+  if (!downloads?.hasLeftAny) return true;
+  await downloads.waitForOthers(signal);
+  return shared.read(() => shared.replica.wanted.list(1).length === 0);
 }
 
 /**
@@ -144,6 +167,7 @@ export async function runSession(
   const { remote, mailbox, checksRights } = endpoint;
   const { ports } = exchange.here.replica;
   const report = await exchangeAndRepairForks(exchange, endpoint, mode);
+  if (report.ok && report.isPartial === true) return report;
   const have = report.peerHave ?? [];
   await Promise.all([
     report.ok && saveRemoteState(ports, remote.name, have),

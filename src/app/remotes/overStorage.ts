@@ -12,12 +12,12 @@ import { isRunner, isSilentRunner } from '../../repo/introduction.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { syncWithStorage, type UnusableFileCounts } from '../../sync/storage/exchangeFiles.js';
-import { cacheFile, loadStorageState, saveStorageState } from '../../sync/storage/memory.js';
+import { loadStorageState } from '../../sync/storage/memory.js';
 import { isSlotName } from '../../sync/storage/names.js';
 import { hasLogEnded } from '../../sync/storage/goneWriters.js';
 import { devicesWithReadRight } from '../../sync/storage/keyring.js';
 import { waitAtMost } from '../../core/retry.js';
-import { waitForLock } from '../../repo/lock.js';
+import { SilenceTimer } from '../../core/silenceTimer.js';
 import type { SlotSealingInputs } from '../../sync/storage/beginSlots.js';
 import { currentKey } from '../../sync/storage/keys.js';
 import { countWithNoun } from '../results/counted.js';
@@ -28,42 +28,78 @@ import { openStorage } from './connect/openStorage.js';
 import { leadsToStorage, slotLogError, type StorageRemote } from './decidingStorage.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { saveMissingKeyState } from './remotes.js';
-import { remoteStatePath } from '../../sync/remoteFiles.js';
+import { stateForTurn, takeStorageTurn, type StorageTurn } from './storageTurn.js';
+import type { Bandwidth } from '../../sync/tokenBucket.js';
 
 export async function exchangeOverStorage(
-  { context, here, shared, warnings, settings }: ExchangeContext,
+  exchange: ExchangeContext,
   remote: StorageRemote,
   address: StorageAddress,
   mode: SyncMode,
 ): Promise<SyncReport> {
+  const { context, here, settings } = exchange;
+  const { replica } = here;
+  const { slots, urgency = slots?.urgency } = settings;
+  // Renewals of a claim take the lock often, and for a moment.
+  const lockMs = replica.strong.storage === null ? 0 : (slots?.requestMs ?? context.lockTimeoutMs);
+  const turn = await takeStorageTurn(replica, remote.name, lockMs, urgency !== undefined);
+  const { isOvertaking } = turn;
+  const needsOnlySlots = urgency === 'renewal';
+  const isPartial = isOvertaking || needsOnlySlots;
+  let opened: FileStorage | null = null;
+  let isComplete = false;
+  try {
+    // A decider waits by itself, because it knows how much time it has.
+    const use = { isOvertaking, needsOnlySlots, waitMsMax: slots && 0 };
+    opened =
+      settings.openedStorage?.take(here, remote.name) ??
+      openStorage(context, address, here, remote.name, use);
+    if (slots) opened = impatient(opened, replica.ports.clock, slots.requestMs);
+    const report = await exchangeInTurn(
+      exchange,
+      { remote, address, opened, turn, isPartial },
+      mode,
+    );
+    isComplete = report.ok;
+    return report;
+  } finally {
+    turn.release();
+    await opened?.close(isComplete);
+  }
+}
+
+interface StorageInTurn {
+  readonly remote: StorageRemote;
+  readonly address: StorageAddress;
+  readonly opened: FileStorage;
+  readonly turn: StorageTurn;
+  readonly isPartial: boolean;
+}
+
+async function exchangeInTurn(
+  { context, here, shared, warnings, settings }: ExchangeContext,
+  { remote, address, opened, turn, isPartial }: StorageInTurn,
+  mode: SyncMode,
+): Promise<SyncReport> {
   const { replica, location } = here;
-  const { clock, rng, deflate, storage: disk } = replica.ports;
+  const { clock, rng, deflate } = replica.ports;
   const startedMs = clock.monotonicMs();
   const traffic = { bytes: 0, requests: 0 };
   const { slots } = settings;
-  const opened =
-    settings.openedStorage?.take(here, remote.name) ??
-    openStorage(context, address, here, remote.name);
-  const storage = measured(slots ? impatient(opened, clock, slots.requestMs) : opened, traffic);
+  const isLimited = address.kind !== 'folder' && !isPartial && slots === undefined;
+  const storage = measured(opened, traffic, isLimited ? context.bandwidth : undefined);
   const seed = async (): Promise<Uint8Array> => (await deviceKey(context, location)).seed;
-  // Renewals of a claim take the lock often, and for a moment.
-  const lockMs = replica.strong.storage === null ? 0 : (slots?.requestMs ?? context.lockTimeoutMs);
-  const release = await waitForLock(replica.ports, lockMs, `remotes/${remote.name}.lock`).catch(
-    nullIfBusy,
-  );
-  if (release === null) {
-    throw new WnError('busy', `another wn is syncing with ${remote.name}`, {
-      hint: 'nothing was exchanged; run the command again later',
-    });
-  }
+  const state = await stateForTurn(replica, remote.name, turn);
+  // A request shows no progress while it runs, but has a time-out of its own.
+  const downloads = shared.downloads.join(Infinity);
   try {
-    let memory = await loadStorageState(disk, remote.name);
+    let { memory } = state;
     const outcome = await shared.read(() =>
       syncWithStorage(
         {
-          ...{ storage, clock, rng, deflate, memory, seed },
+          ...{ ...state, storage, clock, rng, deflate, seed, downloads },
           store: shared.store(),
-          mark: replica.author.copyMark,
+          skipsLargeFiles: isPartial,
           name: () => replica.config.name,
           readers: () => devicesWithReadRight(replica),
           searchesAll: settings.searchesAll === true,
@@ -71,11 +107,7 @@ export async function exchangeOverStorage(
           isRunner: isRunner(replica),
           hasEnded: (span) => hasLogEnded(replica, span),
           signer: async () => signerFromSeed(await seed()),
-          own: cacheFile(disk, remoteStatePath(remote.name, 'segments')),
-          keep: (now) => {
-            memory = now;
-            return saveStorageState(disk, remote.name, now);
-          },
+          keep: (now) => state.keep((memory = now)),
           signal: context.interruption.signal,
           slots: {
             isThisStorage: (url) =>
@@ -109,19 +141,13 @@ export async function exchangeOverStorage(
       ...{ peer: null, error, sent, heldBack: 0, received: added, pending, rejected },
       ...{ blobsSent: 0, blobsReceived: chunks.size, blobsAbsent: 0, forksProven: forks },
       ...{ wentBack: false, peerHave: have, ok: error === null, forks: [], rejectedByPeer: [] },
-      keepsAllVersions: true,
+      ...{ keepsAllVersions: true, isPartial, downloads },
       ...(memory.absent.length > 0 && { peerLacksChunks: true }),
       ...{ bytes: traffic.bytes, frames: traffic.requests, ms: clock.monotonicMs() - startedMs },
     };
   } finally {
-    release();
-    await storage.close();
+    downloads.end(false);
   }
-}
-
-function nullIfBusy(error: unknown): null {
-  if (error instanceof WnError && error.code === 'busy') return null;
-  throw error;
 }
 
 /** What `beginSlotLog` needs. Call it after a sync with the remote, which has shared a key. */
@@ -137,20 +163,20 @@ export async function slotSealingInputs(
   return { workspace: replica.ws, key: fromHex(key.key), clock, rng, deflate };
 }
 
-/** Gives up the requests of a decision after `ms`. Segments and packs may be large, and take their time. */
+/** Gives up the requests of a decision after `ms` of silence. Segments and packs may be large, and take their time. */
 function impatient(storage: FileStorage, clock: Clock, ms: number): FileStorage {
   const { conditional } = storage;
   const limited = <T>(request: Promise<T>): Promise<T> =>
     new Promise((resolve, reject) => {
-      const cancel = clock.after(ms, () =>
+      const giveUp = (): void =>
         reject(
           new WnError('unreachable', 'no answer in time', {
-            hint: 'nothing is lost; if much has to be fetched, run wn sync first, or wait longer: --timeout 30s',
+            hint: 'nothing is lost; on a slow link, wait longer: --timeout 30s',
             details: { reason: 'no_answer' },
           }),
-        ),
-      );
-      void request.then(resolve, reject).finally(cancel);
+        );
+      const timer = new SilenceTimer(clock, ms, giveUp, () => storage.activity?.() ?? 0);
+      void request.then(resolve, reject).finally(() => timer.stop());
     });
   return {
     list: (prefix) => limited(storage.list(prefix)),
@@ -165,12 +191,16 @@ function impatient(storage: FileStorage, clock: Clock, ms: number): FileStorage 
         timeMs: () => limited(conditional.timeMs()),
       },
     }),
-    close: () => waitAtMost(clock, ms, storage.close()),
+    close: (isComplete) => waitAtMost(clock, ms, storage.close(isComplete)),
   };
 }
 
-/** Adds up requests and the size of all files that are read and written. */
-function measured(storage: FileStorage, traffic: { bytes: number; requests: number }): FileStorage {
+/** Adds up requests and the size of all files that are read and written, and limits their rate. */
+function measured(
+  storage: FileStorage,
+  traffic: { bytes: number; requests: number },
+  bandwidth: Bandwidth | undefined,
+): FileStorage {
   const count = <T>(request: Promise<T>): Promise<T> => {
     traffic.requests += 1;
     return request;
@@ -180,11 +210,14 @@ function measured(storage: FileStorage, traffic: { bytes: number; requests: numb
     get: async (name) => {
       const bytes = await count(storage.get(name));
       traffic.bytes += bytes?.byteLength ?? 0;
+      await bandwidth?.receiving(bytes?.byteLength ?? 0);
       return bytes;
     },
     put: async (files) => {
+      const size = files.reduce((sum, [, bytes]) => sum + bytes.byteLength, 0);
+      await bandwidth?.sending(size);
       await count(storage.put(files));
-      for (const [, bytes] of files) traffic.bytes += bytes.byteLength;
+      traffic.bytes += size;
     },
     delete: (names, when) => count(storage.delete(names, when)),
     deletesOnlyAsListed: storage.deletesOnlyAsListed === true,

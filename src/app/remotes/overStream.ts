@@ -24,7 +24,7 @@ export async function exchangeOverStream(
   mode: SyncMode,
 ): Promise<SyncReport> {
   const { context, here, shared, logins, warnings } = exchange;
-  const { idleMs } = exchange.settings;
+  const { idleMs, sharesUploads = false } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
   const checkpoints = new CheckpointStore(storage, () =>
     remoteStatePath(remote.name, 'checkpoint'),
@@ -42,6 +42,7 @@ export async function exchangeOverStream(
           { clock, rng },
           {
             mode,
+            sharesUploads,
             about: () => aboutThisSide(clock),
             likely: lastDeviceAtRemote(storage, remote.name),
             ...(hello !== undefined && { hello }),

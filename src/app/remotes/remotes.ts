@@ -18,6 +18,7 @@ import {
   writeJsonCache,
   remoteStatePath,
   REMOTE_STATE_EXTENSIONS,
+  remoteDownloadsPath,
 } from '../../sync/remoteFiles.js';
 import { countCommitsBeyond, includes } from '../../repo/history/frontier.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
@@ -253,6 +254,8 @@ export async function dropRemote(replica: Replica, name: string): Promise<void> 
 export async function deleteRemoteState({ ports }: Replica, name: string): Promise<void> {
   for (const file of REMOTE_STATE_EXTENSIONS)
     await ports.storage.remove(remoteStatePath(name, file));
+  for (const file of await ports.storage.list(remoteDownloadsPath(name)))
+    await ports.storage.remove(file);
 }
 
 async function changeRemotes(

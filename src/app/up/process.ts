@@ -34,6 +34,7 @@ import {
 } from './registry.js';
 import { limitServiceLog, untilUpgrade, withLoginVariables } from './service.js';
 import { UpWorkspace } from './upWorkspace.js';
+import { bandwidthOfUp } from './bandwidth.js';
 
 /** Interval of the checks for sleep, a change of network, and workspaces that are gone or back. */
 const CHECK_MS = 5_000;
@@ -78,7 +79,8 @@ export async function runUpProcess(context: Context, options: UpProcessOptions):
       hint: 'to add this workspace to that process, run: wn up',
     });
   });
-  await new UpProcess(context, registry, options).run().finally(unlock);
+  const limited = { ...context, bandwidth: bandwidthOfUp(context) };
+  await new UpProcess(limited, registry, options).run().finally(unlock);
 }
 
 /** Ends with an error after an upgrade, so that the system starts the new program. */

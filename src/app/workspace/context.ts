@@ -6,6 +6,7 @@ import type { WnError } from '../../core/errors.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
 import type { World } from '../../node/world/world.js';
 import type { ProgressPort } from '../../core/progress.js';
+import type { Bandwidth } from '../../sync/tokenBucket.js';
 
 /**
  * An open repository. A single command closes it at its end. A batch keeps it open, and holds back
@@ -91,6 +92,8 @@ export interface Context extends World {
   readonly earlyLogin?: PrestartedSsh | null;
   /** The time after which an unused connection is closed, if not the usual half minute. */
   readonly linkIdleMs?: number;
+  /** Set in the process of `wn up`. */
+  readonly bandwidth?: Bandwidth;
   readonly shared: ProcessState;
 }
 

@@ -1,16 +1,37 @@
-/** A buffer for a long response. Beyond a size limit, it moves its bytes to a temporary file. */
+/** A buffer for a long response. Beyond a size limit, it moves its bytes to a file. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { SPOOL_MEMORY_BYTES_MAX } from '../../core/limits.js';
 import { withFileErrors } from './faults.js';
+import { orNull } from '../../core/errors.js';
+
+/** A kill loses at most this much of a buffer that is to be kept. */
+const KEPT_MEMORY_BYTES_MAX = 1024 * 1024;
+
+interface SpillFile {
+  readonly fd: number;
+  /** The temporary folder, which goes with the file. */
+  readonly folder?: string;
+}
 
 export class SpillBuffer {
   #size = 0;
   /** The bytes that haven't been written to the temporary file. */
   #pieces: Buffer[] = [];
   #waiting = 0;
-  #file: ReturnType<typeof newFile> | null = null;
+  #file: SpillFile | null = null;
+
+  /** The file at `keptPath` stays after `close`. Without it, the file is a temporary one. */
+  constructor(private readonly keptPath: string | null = null) {}
+
+  /** Opens a file that was kept, for reading. */
+  static of(keptPath: string): SpillBuffer {
+    const buffer = new SpillBuffer(keptPath);
+    buffer.#file = { fd: fs.openSync(keptPath, 'r') };
+    buffer.#size = fs.fstatSync(buffer.#file.fd).size;
+    return buffer;
+  }
 
   get size(): number {
     return this.#size;
@@ -20,7 +41,8 @@ export class SpillBuffer {
     this.#pieces.push(piece);
     this.#size += piece.byteLength;
     this.#waiting += piece.byteLength;
-    if (this.#waiting > SPOOL_MEMORY_BYTES_MAX) this.#flush();
+    const bytesMax = this.keptPath === null ? SPOOL_MEMORY_BYTES_MAX : KEPT_MEMORY_BYTES_MAX;
+    if (this.#waiting > bytesMax) this.#flush();
   }
 
   /** Reads `length` bytes, or up to the end. */
@@ -40,21 +62,32 @@ export class SpillBuffer {
   close(): void {
     if (this.#file === null) return;
     fs.closeSync(this.#file.fd);
-    fs.rmSync(this.#file.folder, { recursive: true, force: true });
+    if (this.#file.folder !== undefined)
+      fs.rmSync(this.#file.folder, { recursive: true, force: true });
     this.#file = null;
     [this.#pieces, this.#size] = [[], 0];
   }
 
   #flush(): void {
-    withFileErrors(tmpdir(), () => {
-      const { fd } = (this.#file ??= newFile());
+    withFileErrors(this.keptPath ?? tmpdir(), () => {
+      const { fd } = (this.#file ??= newKeptFile(this.keptPath) ?? newFile());
       for (const piece of this.#pieces) fs.writeSync(fd, piece);
     });
     [this.#pieces, this.#waiting] = [[], 0];
   }
 }
 
-function newFile() {
+/** Null if the file can't be made, as in a home folder that is read-only. */
+function newKeptFile(path: string | null): SpillFile | null {
+  if (path === null) return null;
+  const make = (): SpillFile => {
+    fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    return { fd: fs.openSync(path, 'wx+', 0o600) };
+  };
+  return orNull(() => withFileErrors(path, make));
+}
+
+function newFile(): SpillFile {
   const folder = fs.mkdtempSync(join(tmpdir(), 'wn-spool-'));
   return { fd: fs.openSync(join(folder, 'bytes'), 'w+', 0o600), folder };
 }

@@ -32,8 +32,10 @@ import {
   StreamReader,
   type StreamRecord,
 } from '../../core/recordStream.js';
+import { SilenceTimer } from '../../core/silenceTimer.js';
+import { nodeClock } from '../clock.js';
 
-/** A connection is closed after the peer has read nothing for this long. */
+/** A connection is closed after the peer has neither read nor sent anything for this long. */
 const CHANNEL_STALL_MS = 30_000;
 
 const MAGIC = Buffer.from('wn-frames/1\n');
@@ -72,6 +74,7 @@ export class FramedChannel implements SecureChannel {
   /** Extra credit to add to the next grant, once the peer has said that it accepts wide credit. */
   private more = 0;
   private wide = false;
+  private arrivedBytes = 0;
   private state: 'open' | 'ended' | 'closed' | 'broken' = 'open';
   /** Whether the peer has sent its end. */
   private peerEnded = false;
@@ -110,6 +113,10 @@ export class FramedChannel implements SecureChannel {
     return this.reader.opened;
   }
 
+  activity(): number {
+    return this.arrivedBytes;
+  }
+
   async *frames(): AsyncGenerator<Uint8Array> {
     for (;;) {
       const frame = this.arrived.shift();
@@ -141,9 +148,10 @@ export class FramedChannel implements SecureChannel {
   /** Waits for a slow reader, but gives up on one that doesn't read at all. */
   private async while(blocked: () => boolean): Promise<void> {
     if (!this.isOpen() || !blocked()) return;
-    const timer = setTimeout(() => this.breakOff('the other side does not read'), CHANNEL_STALL_MS);
+    const giveUp = (): void => this.breakOff('the other side does not read');
+    const timer = new SilenceTimer(nodeClock, CHANNEL_STALL_MS, giveUp, () => this.arrivedBytes);
     while (this.isOpen() && blocked()) await this.change();
-    clearTimeout(timer);
+    timer.stop();
   }
 
   close(): Promise<void> {
@@ -210,6 +218,7 @@ export class FramedChannel implements SecureChannel {
 
   private take(bytes: Buffer): void {
     if (this.state !== 'open' && this.state !== 'closed') return;
+    this.arrivedBytes += bytes.byteLength;
     try {
       for (const record of this.reader.take(bytes)) if (record !== null) this.onRecord(record);
     } catch (error) {

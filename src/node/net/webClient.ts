@@ -20,11 +20,10 @@ import {
 } from './proxy.js';
 import type { HostPort } from './tcp.js';
 import { startTlsClient, type TlsClientOptions } from './tls.js';
+import { RequestPause } from './requestPause.js';
 
 /** Time without a byte after which a request is given up. */
 const WEB_IDLE_MS = 60_000;
-/** A request waits this long in all if a service asks for it (`Retry-After`). Then it fails. */
-const RETRY_AFTER_MS_MAX = 30_000;
 /** Amazon and Backblaze fail some requests in normal operation, and expect clients to repeat them. */
 const RETRIES = { backOff: { firstMs: 200, maxMs: 2_000 }, retriesMax: 4, forMs: 30_000 } as const;
 
@@ -60,7 +59,13 @@ export class WebClient {
   /** The last `Date` header, less the monotonic time of its arrival. */
   private dateOffsetMs = NaN;
 
-  constructor(route: WebRoute = {}) {
+  /** Bytes of all answers so far. */
+  arrivedBytes = 0;
+
+  constructor(
+    route: WebRoute = {},
+    private readonly pause = new RequestPause(),
+  ) {
     const dial = (place: HostPort, isTls: boolean): Promise<Socket> =>
       dialViaProxyIfSet(place, isTls, {}, route.proxy);
     this.agents = {
@@ -89,14 +94,24 @@ export class WebClient {
   }
 
   private async sendWithinRateLimit(request: WebRequest): Promise<WebResponse> {
-    for (let leftMs = RETRY_AFTER_MS_MAX; ;) {
+    const { pause } = this;
+    for (let leftMs = pause.waitMsMax; ;) {
+      const pauseMs = await pause.leftMs();
+      if (pauseMs > leftMs) throw rateLimited(request.url, pauseMs);
+      if (pauseMs > 0) {
+        leftMs -= pauseMs;
+        await sleep(nodeClock, pauseMs);
+        continue;
+      }
       const answer = await this.sendOnce(request);
       const waitMs = retryAfterMs(answer);
-      const isBusy = BUSY.has(answer.status) || request.isBusy?.(answer) === true;
-      if (waitMs === null && !isBusy) return answer;
-      if (waitMs === null || waitMs > leftMs) throw overloaded(request.url, answer.status, waitMs);
-      leftMs -= Math.max(waitMs, PAUSE_MS_MIN);
-      await sleep(nodeClock, waitMs);
+      if (waitMs === null) {
+        if (!BUSY.has(answer.status) && request.isBusy?.(answer) !== true) return answer;
+        throw overloaded(request.url, answer.status);
+      }
+      await pause.begin(waitMs);
+      if (waitMs > leftMs) throw rateLimited(request.url, waitMs);
+      leftMs -= Math.max(0, PAUSE_MS_MIN - waitMs);
     }
   }
 
@@ -117,8 +132,10 @@ export class WebClient {
     for (;;) {
       const outgoing = this.start(request);
       let isAnswered = false;
-      outgoing.once('response', ({ headers }) => {
+      outgoing.once('response', (answer) => {
+        const { headers } = answer;
         isAnswered = true;
+        answer.on('data', ({ byteLength }: Buffer) => (this.arrivedBytes += byteLength));
         this.dateOffsetMs = Date.parse(headers.date ?? '') - nodeClock.monotonicMs();
       });
       try {
@@ -256,14 +273,15 @@ function retryAfterMs({ status, headers }: WebResponse): number | null {
   return Number.isNaN(ms) ? null : Math.max(0, ms);
 }
 
-function overloaded({ host }: URL, status: number, waitMs: number | null): WnError {
+function overloaded({ host }: URL, status: number): WnError {
   const statusLine = `${status} ${STATUS_CODES[status] ?? ''}`.trimEnd();
-  if (waitMs === null) {
-    return new WnError('unreachable', `${host} can’t answer now (${statusLine})`, {
-      hint: 'nothing is lost; run the same command again in a few minutes',
-      details: { host, reason: 'unavailable' },
-    });
-  }
+  return new WnError('unreachable', `${host} can’t answer now (${statusLine})`, {
+    hint: 'nothing is lost; run the same command again in a few minutes',
+    details: { host, reason: 'unavailable' },
+  });
+}
+
+function rateLimited({ host }: URL, waitMs: number): WnError {
   const minutes = Math.ceil(waitMs / 60_000);
   return new WnError('unreachable', `${host} limits requests, and asks to wait ${minutes} min`, {
     hint: 'nothing is lost; run the same command again after that time',

@@ -9,7 +9,7 @@
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { CacheFile, ConditionalWrites, FileStorage, StoredFile } from '../../core/ports.js';
-import { SpillBuffer } from '../disk/spool.js';
+import { GitDownloads } from './git/gitDownloads.js';
 import {
   branchIn,
   decodeBranches,
@@ -53,6 +53,16 @@ const HEADS = 'refs/heads/';
 /** Leaves out a person's branch, such as `wn/fix-login`, which a clone would fetch whole. */
 const FOLDER = /^[\w.-]+\/[\w.-]+$/;
 
+export interface GitFetchOptions {
+  /** The folder that keeps a large download until an exchange is complete. */
+  readonly downloads?: string | undefined;
+  /**
+   * Git sends a branch's new files with its list, however large they are. If this is set, `list`
+   * shows only the chosen folders as they are now, and the others as they were last fetched.
+   */
+  readonly isFetched?: ((folder: string) => boolean) | undefined;
+}
+
 export class GitStorage implements FileStorage {
   readonly deletesOnlyAsListed = true;
   readonly conditional: ConditionalWrites = {
@@ -70,7 +80,8 @@ export class GitStorage implements FileStorage {
   /** A branch that is in the way: a branch `wn` keeps Git from making any branch `wn/…`. */
   #blocking: string | null = null;
   readonly #fetched = new Map<ObjectId, PackedObject>();
-  readonly #packs: SpillBuffer[] = [];
+  readonly #downloads: GitDownloads;
+  #arrivedBytes = 0;
   /** The next fetch of whole branches, which further folders can still join. */
   #nextFetch: { readonly folders: Set<string>; readonly done: Promise<void> } | null = null;
   #lastFetch: Promise<unknown> = Promise.resolve();
@@ -81,11 +92,18 @@ export class GitStorage implements FileStorage {
     private readonly transport: GitTransport,
     private readonly cache: CacheFile | null = null,
     private readonly branchPrefix = DEFAULT_BRANCH_PREFIX,
-  ) {}
+    private readonly options: GitFetchOptions = {},
+  ) {
+    this.#downloads = new GitDownloads(options.downloads ?? null);
+  }
+
+  activity(): number {
+    return this.#arrivedBytes;
+  }
 
   async list(prefix: string): Promise<readonly StoredFile[]> {
     if (prefix !== '') checkStoredName(prefix);
-    await this.#refresh(prefix);
+    await this.#refresh(prefix, this.options.isFetched);
     const branches = [...this.#branches].filter(([folder]) => isWithin(folder, prefix));
     for (const folder of this.#listed.keys())
       if (isWithin(folder, prefix)) this.#listed.delete(folder);
@@ -128,6 +146,8 @@ export class GitStorage implements FileStorage {
       }
       await this.#add(added);
     }
+    // Otherwise an exchange that overtakes this one, or follows a crash, would fetch these files.
+    await this.cache?.save(encodeBranches(this.#branches));
   }
 
   /** One push that names the listed commit as the branch's old one. It is never forced. */
@@ -169,18 +189,19 @@ export class GitStorage implements FileStorage {
     }
   }
 
-  async close(): Promise<void> {
-    // Saves the cache only now, so that after a crash, fetched but unread files are fetched again.
+  async close(isComplete = false): Promise<void> {
+    // Doesn't save the cache after a fetch, so that after a crash, fetched but unread files are fetched again.
     if (this.#tips !== null) await this.cache?.save(encodeBranches(this.#branches));
-    for (const pack of this.#packs) pack.close();
+    this.#downloads.close(isComplete);
     await this.transport.close();
   }
 
   /** Learns all branches, and fetches those below `prefix` that have changed. */
-  async #refresh(prefix: string): Promise<void> {
+  async #refresh(prefix: string, isFetched = (_folder: string): boolean => true): Promise<void> {
     await this.#readTips();
     await this.#fetchChosen(
-      (folder, tip) => isWithin(folder, prefix) && this.#branches.get(folder)?.tip !== tip,
+      (folder, tip) =>
+        isWithin(folder, prefix) && isFetched(folder) && this.#branches.get(folder)?.tip !== tip,
       true,
     );
   }
@@ -248,7 +269,9 @@ export class GitStorage implements FileStorage {
       } catch (error) {
         if (!isRefusedFetch(error) || tries === GIT_FETCH_TRIES_MAX) throw error;
         tips = await this.#readTips();
-        if (wanted.every(([folder, tip]) => tips.get(folder) === tip)) throw error;
+        if (wanted.some(([folder, tip]) => tips.get(folder) !== tip)) continue;
+        if (this.#downloads.salvaged().size === 0) throw error;
+        this.#downloads.forgetSalvaged();
       }
     }
   }
@@ -260,17 +283,21 @@ export class GitStorage implements FileStorage {
   ): Promise<void> {
     const wants = wanted.map(([, tip]) => tip);
     const known = wanted.flatMap(([folder]) => this.#branches.get(folder)?.tip ?? []);
+    const salvaged = this.#downloads.salvaged();
     const request = encodeFetchRequest(
       this.#capabilities,
       [...new Set(wants)],
       newOnly ? known : [],
+      [...salvaged.keys()],
     );
-    const pack = new SpillBuffer();
-    this.#packs.push(pack);
+    const pack = this.#downloads.newPack();
     const answer = new FetchResponseParser(pack);
-    await this.transport.fetch(request, (piece) => answer.add(piece));
+    await this.transport.fetch(request, (piece) => {
+      this.#arrivedBytes += piece.byteLength;
+      answer.add(piece);
+    });
     answer.end();
-    const objects = readPack(pack, STORED_FILE_BYTES_MAX);
+    const objects = new Map([...salvaged, ...readPack(pack, STORED_FILE_BYTES_MAX)]);
     for (const [id, object] of objects) if (object.kind === 'blob') this.#fetched.set(id, object);
     const incomplete = wanted.filter(([folder, tip]) => {
       const branch = branchIn(objects, tip, this.#branches.get(folder));

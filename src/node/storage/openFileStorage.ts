@@ -4,7 +4,7 @@ import type { SshLocation } from '../ssh/systemSsh.js';
 import { readAwsConfig } from './awsConfig.js';
 import { FolderStorage } from './folderStorage.js';
 import { openGitTransport, type GitTransportOptions } from './git/openGitTransport.js';
-import { GitStorage } from './gitStorage.js';
+import { GitStorage, type GitFetchOptions } from './gitStorage.js';
 import { S3Storage, type S3Location } from './s3Storage.js';
 import { SftpStorage } from './sftpStorage.js';
 
@@ -38,7 +38,7 @@ export type StorageAddress =
       GitBranchPrefix)
   | ({ readonly kind: 'sftp' } & SshLocation);
 
-export interface StorageOptions extends GitTransportOptions {
+export interface StorageOptions extends GitTransportOptions, GitFetchOptions {
   /** Null if nothing can be kept between runs. Then more is requested. */
   readonly cache: CacheFile | null;
 }
@@ -51,15 +51,20 @@ export function openFileStorage(address: StorageAddress, options: StorageOptions
   if (address.kind === 's3') {
     const { endpoint, region } = address;
     const config = readAwsConfig(env);
-    return new S3Storage(address, {
-      ...config,
-      region: region ?? config.region,
-      endpoint: endpoint ?? config.endpoint,
-    });
+    return new S3Storage(
+      address,
+      {
+        ...config,
+        region: region ?? config.region,
+        endpoint: endpoint ?? config.endpoint,
+      },
+      options.pause,
+    );
   }
   return new GitStorage(
     openGitTransport(address.url, options),
     options.cache,
     address.branchPrefix,
+    options,
   );
 }

@@ -11,6 +11,8 @@ import type { AwsConfig, AwsCredentials } from './awsConfig.js';
 import { checkStoredName, foldersOf } from './names.js';
 import { encodePath, encodeQuery, signAws } from './signAws.js';
 import { mapConcurrent } from '../../core/pool.js';
+import type { RequestPause } from '../net/requestPause.js';
+import { serverWords } from '../net/serverWords.js';
 
 /** Most files that a request may delete ("DeleteObjects"). */
 const S3_DELETED_FILES_MAX = 1_000;
@@ -53,11 +55,16 @@ export class S3Storage implements FileStorage {
   constructor(
     private readonly place: S3Location,
     private readonly config: AwsConfig,
+    pause?: RequestPause,
   ) {
     this.root = place.folder === '' ? '' : `${place.folder}/`;
     this.region = config.region ?? 'us-east-1';
     const authorityHint = 'AWS_CA_BUNDLE=FILE';
-    this.web = new WebClient({ tls: { authorities: config.authorities(), authorityHint } });
+    this.web = new WebClient({ tls: { authorities: config.authorities(), authorityHint } }, pause);
+  }
+
+  activity(): number {
+    return this.web.arrivedBytes;
   }
 
   /** A request lists at most 1,000 files. */
@@ -249,17 +256,19 @@ export class S3Storage implements FileStorage {
         details: { host },
       });
     }
+    const said = serverWords(element(answer.body.toString('utf8', 0, 4_096), 'Message') ?? '');
+    const why = said === '' ? code : `${code} (${said})`;
     if (LOGIN_FAULTS.test(code)) {
-      return new WnError('denied', `${host} refuses the AWS credentials for ${bucket}: ${code}`, {
+      return new WnError('denied', `${host} refuses the AWS credentials for ${bucket}: ${why}`, {
         hint: /Token|KeyId|Signature/.test(code)
           ? 'nothing is lost; the keys are wrong or have expired: run aws configure, or log in again'
           : 'nothing is lost; they need s3:ListBucket, GetObject, PutObject and DeleteObject there',
         details: { host, reason: LOGIN_REFUSED_REASON },
       });
     }
-    return new WnError('unreachable', `${host} refuses a request for ${bucket}: ${code}`, {
+    return new WnError('unreachable', `${host} refuses a request for ${bucket}: ${why}`, {
       hint: 'nothing is lost; run the same command again, and check the endpoint if it goes on',
-      details: { host },
+      details: { host, reason: 'request_refused' },
     });
   }
 }

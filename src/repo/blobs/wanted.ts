@@ -21,6 +21,10 @@ const CHUNK = Uint8Array.of(0);
 /** A chunk that lists the chunks of a file. */
 const LIST = Uint8Array.of(1);
 
+/** Files of up to about 16 MB are fetched before larger ones, the smallest first. */
+const SMALL_FILE_CHUNKS_MAX = 128;
+const SMALL_CHUNKS_REMEMBERED_MAX = 1_024;
+
 /** A blob that became the content of a worknode. */
 export interface BlobWrite {
   readonly node: NodeId;
@@ -55,6 +59,8 @@ interface Source {
 
 export class MissingChunkTracker {
   private readonly requests = new Set<ChunkRequest>();
+  /** Wanted chunks of small files that this process has seen, each with its file's number of chunks. */
+  private readonly small = new Map<string, number>();
 
   constructor(
     private readonly tables: Tables,
@@ -81,7 +87,7 @@ export class MissingChunkTracker {
   }
 
   private wantList(hash: string, isPart = false): void {
-    if (!this.blobs.holds(hash)) return this.tables.put(key.blob(hash), LIST);
+    if (!this.blobs.holds(hash)) return this.mark(hash, LIST, 1);
     const list = this.blobs.listAt(hash);
     if (list !== null && 'chunks' in list) this.wantChunks(list.chunks);
     else if (!isPart) for (const part of new Set(list?.parts)) this.wantList(part, true);
@@ -89,8 +95,20 @@ export class MissingChunkTracker {
 
   private wantChunks(chunks: readonly string[]): void {
     for (const chunk of chunks) {
-      if (!this.blobs.holds(chunk)) this.tables.put(key.blob(chunk), CHUNK);
+      if (!this.blobs.holds(chunk)) this.mark(chunk, CHUNK, chunks.length);
     }
+  }
+
+  private mark(hash: string, kind: Uint8Array, fileChunks: number): void {
+    this.tables.put(key.blob(hash), kind);
+    if (fileChunks <= SMALL_FILE_CHUNKS_MAX && this.small.size < SMALL_CHUNKS_REMEMBERED_MAX)
+      this.small.set(hash, fileChunks);
+  }
+
+  /** The wanted chunks that shouldn't wait for a large file. */
+  listSmall(): readonly string[] {
+    for (const hash of this.small.keys()) if (!this.has(hash)) this.small.delete(hash);
+    return [...this.small].sort((a, b) => a[1] - b[1]).map(([hash]) => hash);
   }
 
   /** Adds a request to the syncs of this process while `work` runs. */
@@ -115,6 +133,7 @@ export class MissingChunkTracker {
 
   private *all(): Generator<string> {
     for (const request of this.requests) yield* request.hashes();
+    yield* this.listSmall();
     for (const [at] of this.tables.prefix(key.table('blob'))) yield at.slice(2);
     yield* missingChunkHashes(this.blobs, this.oldBlobsThatShow());
   }

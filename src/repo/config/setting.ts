@@ -53,6 +53,17 @@ const size = [
   },
 ] as const;
 
+/** At a lower rate, peers would take the pause between two messages for a lost connection. */
+const BYTES_PER_SECOND_MIN = 20_000;
+
+const rate = [
+  'a size of at least 20KB, such as 500KB, or 0 for no limit',
+  (given: string) => {
+    const bytes = parseSize(given);
+    return bytes === 0 || (bytes ?? 0) >= BYTES_PER_SECOND_MIN ? bytes : null;
+  },
+] as const;
+
 const folders = [
   'paths from the top of the workspace, such as videos,photos/raw',
   (given: string) => {
@@ -136,13 +147,18 @@ export const SETTINGS = {
     'Autosaves take password databases, and any file up to 2 GB. wn up turns this on.',
     boolean,
   ),
+  'up.bytesPerSecondMax': spec(
+    0,
+    'Limits the rate of wn up in each direction; 0 is no limit. For all workspaces.',
+    rate,
+  ),
 } satisfies Readonly<Record<string, SettingSpec<SettingValue>>>;
 
 export type SettingName = keyof typeof SETTINGS;
 
 /** True for a setting that the device's home holds instead of the repository. */
 export function isDeviceSetting(name: SettingName): boolean {
-  return name === 'discovery.internet' || name === 'discovery.relay';
+  return ['discovery.internet', 'discovery.relay', 'up.bytesPerSecondMax'].includes(name);
 }
 
 /** The value of a setting, or its default. */

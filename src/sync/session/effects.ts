@@ -40,6 +40,10 @@ export type SyncEvent =
   | { readonly on: 'news' }
   /** Nothing has been sent for a while. */
   | { readonly on: 'quiet' }
+  /** Comes every second while chunks are on their way here. */
+  | { readonly on: 'tick' }
+  /** The driver has found a violation of the protocol, or couldn't read a chunk. */
+  | { readonly on: 'fault'; readonly error: WnError }
   | { readonly on: 'abort' };
 
 export type SyncEffect =
@@ -106,6 +110,8 @@ export interface SyncOutcome {
   readonly keepsAllVersions?: true;
   /** Set if the peer wants chunks that this side doesn't hold either. */
   readonly peerLacksChunks?: true;
+  /** Set if the peer still waits for chunks from another session, and this side holds some of them. */
+  readonly peerAwaitsChunks?: true;
   /** The version of the peer's program, if the peer has named it. */
   readonly peerProgram?: string;
   readonly blobsSent: number;

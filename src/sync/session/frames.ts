@@ -22,6 +22,9 @@
  * 131 REFUSED [[[device, epoch, from, to, seq, id | null], reason]…]    before DONE
  * 132 KEEPS   (an anchor never drops old versions)    before its first BLOB
  * 133 ABOUT   program version, wall clock, disk full?    once the peer is admitted
+ * 134 RECEIVED bytes                 of BLOB frames so far; also a sign of life (`chunkFlow.ts`)
+ * 135 PIECE   last?, bytes of a BLOB frame
+ * 136 AWAITED [hash…]                lacking, but on their way in another session; before DONE
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -81,11 +84,13 @@ import type { CommitRun } from './store.js';
  * Changes by version:
  * - 2 allows more credit once chunks are requested, and 3 twice as much.
  * - 4 supports groups that were recovered, and 5 those in which a storage has decided.
+ * - 7 paces chunks, and allows a WANT while another is open. Anchors pass chunks on to each other.
  */
-export const SYNC_VERSIONS: readonly number[] = [1, 2, 3, 4, 5, 6];
+export const SYNC_VERSIONS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 export const FIRST_VERSION_WITH_RECOVERY = 4;
 export const FIRST_VERSION_WITH_MOVES = 5;
 export const FIRST_VERSION_WITH_PURGES = 6;
+export const FIRST_VERSION_WITH_PACING = 7;
 
 /** Returns the largest credit in a protocol version. */
 export function creditMax(version: number): number {
@@ -281,6 +286,9 @@ const ADVISORIES = {
   refused: { runs: list('refused runs', REFUSED_RUN, SYNC_REFUSED_NAMED_MAX) },
   keeps: {},
   about: { program: PROGRAM_VERSION, wallMs: uint('time'), isDiskFull: YES_NO },
+  received: { bytes: uint('bytes') },
+  piece: { last: YES_NO, bytes: filled('piece') },
+  awaited: MESSAGES.want,
 };
 
 const MESSAGE = union('message', 'type', MESSAGES);
@@ -306,6 +314,18 @@ export function isStrongLogMessage(message: SyncMessage): message is StrongLogMe
 
 function isAdvisory(message: SyncMessage): message is Advisory {
   return message.type in ADVISORIES;
+}
+
+const [MESSAGE_TYPES, ADVISORY_TYPES] = [Object.keys(MESSAGES), Object.keys(ADVISORIES)];
+/** In CBOR, this byte says that the next one holds a number from 24 to 255. */
+const ONE_BYTE_UINT = 0x18;
+
+/** The type that a frame claims to have, without decoding or checking it. */
+export function peekMessageType(frame: Uint8Array): SyncMessage['type'] | undefined {
+  const [, first = -1, second = -1] = frame;
+  const type =
+    first === ONE_BYTE_UINT ? ADVISORY_TYPES[second - FIRST_IGNORABLE_TYPE] : MESSAGE_TYPES[first];
+  return type as SyncMessage['type'] | undefined;
 }
 
 export function encodeMessage(message: SyncMessage): Uint8Array {
@@ -338,9 +358,9 @@ export function decodeMessage(
   checkCborItemCount(encoded, SYNC_MESSAGE_ITEMS_MAX);
   const value: Canonical = decodeCanonicalNoCopy(encoded, bytesMax);
   const type = asUint(asArray(value, 'message')[0], 'type of message');
-  if (type < Object.keys(MESSAGES).length) return MESSAGE.decode(value);
+  if (type < MESSAGE_TYPES.length) return MESSAGE.decode(value);
   if (type < FIRST_IGNORABLE_TYPE) throw bad(`a message of unknown type ${type}`);
-  const isKnown = type < FIRST_IGNORABLE_TYPE + Object.keys(ADVISORIES).length;
+  const isKnown = type < FIRST_IGNORABLE_TYPE + ADVISORY_TYPES.length;
   return isKnown ? ADVISORY.decode(value) : null;
 }
 

@@ -22,9 +22,17 @@ import { PartAssembler, countCommitsInRuns } from './pack.js';
 import { refusalError } from './refusal.js';
 import type { Chunk, IngestResult, RejectedRun, CommitRun, SyncStoreQueries } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
+import { FEW_CHUNKS, type ChunkShare } from './chunkReservations.js';
+import { OPEN_WANTS_MAX } from './chunkQueue.js';
 
 export interface IncomingConfig {
-  readonly store: Pick<SyncStoreQueries, 'blobsWanted'>;
+  readonly store: Pick<SyncStoreQueries, 'blobsWanted' | 'smallBlobsWanted'>;
+  /** Set if chunks may be left to other exchanges. */
+  readonly share?: ChunkShare | undefined;
+  /** True if the peer should learn which chunks were left so. */
+  readonly namesAwaited?: boolean;
+  /** True if the session will follow, and the peer can then send commits and chunks side by side. */
+  readonly interleaves?: boolean;
   /** False if the session's mode excludes this direction. */
   readonly receiving: boolean;
   /** If false, chunks are fetched only when needed. */
@@ -52,7 +60,11 @@ export class IncomingStream {
   private runsWaiting = 0;
   private chunksWaiting = 0;
   private storing = 0;
-  private keeping = 0;
+  private keeping: readonly string[] = [];
+  /** Wanted chunks that were left to other exchanges when chunks were last requested. */
+  private awaited: readonly string[] = [];
+  /** True if the exchange has left large files to the time after it. */
+  private hasPostponed = false;
   private falseBlobs = 0;
   private digest: Uint8Array = INITIAL_DIGEST;
   private commits = 0;
@@ -121,6 +133,7 @@ export class IncomingStream {
     if (!this.asked.delete(blob.hash)) throw new WnError('invalid', 'a blob that nobody asked for');
     if (blob.bytes === null) {
       this.absent.add(blob.hash);
+      this.config.share?.release(blob.hash);
       this.owed += bytes;
       return;
     }
@@ -154,7 +167,9 @@ export class IncomingStream {
   kept(refused: number): void {
     this.stored();
     this.unasked = true;
-    this.blobs += this.keeping - refused;
+    this.blobs += this.keeping.length - refused;
+    for (const hash of this.keeping) this.config.share?.release(hash);
+    this.keeping = [];
     this.falseBlobs += refused;
     if (this.live) this.askAgain();
   }
@@ -199,6 +214,15 @@ export class IncomingStream {
     return !this.busy && this.idle && this.asked.size === 0;
   }
 
+  /** True while this session or another one fetches chunks that are wanted here. */
+  get expectsChunks(): boolean {
+    return this.asked.size + this.awaited.length > 0;
+  }
+
+  get hasStoredAllCommits(): boolean {
+    return this.storedCommits === this.commits;
+  }
+
   private get idle(): boolean {
     return this.runsWaiting === 0 && this.chunksWaiting === 0;
   }
@@ -206,7 +230,7 @@ export class IncomingStream {
   /** Switches to receiving commits as they are made (see `live.ts`). */
   follow(): void {
     this.live = true;
-    this.unasked = false;
+    this.unasked = this.hasPostponed || this.awaited.length > 0;
     this.rejectedBefore = this.rejected.length;
   }
 
@@ -218,6 +242,17 @@ export class IncomingStream {
     return [...effects, ...this.ask(this.wants())];
   }
 
+  /** Requests the chunks of small files, even while a large one arrives. Call it between writes. */
+  askForSmallFiles(): readonly SyncEffect[] {
+    const { store, share, interleaves, wantsBlobs } = this.config;
+    if (!this.live || interleaves !== true || !wantsBlobs || this.asked.size === 0) return [];
+    const arrived = new Set(this.chunks.map(({ hash }) => hash));
+    const isOpen = (hash: string): boolean =>
+      ![this.asked, this.absent, arrived].some((set) => set.has(hash)) && !share?.leaves(hash);
+    const small = (store.smallBlobsWanted?.() ?? []).filter(isOpen);
+    return this.ask(small.slice(0, OPEN_WANTS_MAX - this.asked.size));
+  }
+
   /** Checks for missing chunks again, after something else arrived that may refer to some. */
   recheckMissingChunks(): void {
     this.unasked = true;
@@ -225,6 +260,12 @@ export class IncomingStream {
 
   /** Requests absent chunks again, since the peer may hold them by now. */
   askAgain(): void {
+    if (this.absent.size > SYNC_BLOBS_REQUESTED_AGAIN_MAX) {
+      // Others may have brought most of them, and those must not take the places.
+      const wanted = new Set(this.config.store.blobsWanted(SYNC_WANTS_PER_PAGE + this.absent.size));
+      for (const hash of this.absent) if (!wanted.has(hash)) this.absent.delete(hash);
+      this.unasked = true;
+    }
     const again = [...this.absent].slice(0, SYNC_BLOBS_REQUESTED_AGAIN_MAX);
     for (const hash of again) this.absent.delete(hash);
     this.unasked ||= again.length > 0;
@@ -252,15 +293,17 @@ export class IncomingStream {
     }
     this.storing = this.chunksWaiting;
     this.chunksWaiting = 0;
-    this.keeping = this.chunks.length;
+    this.keeping = this.chunks.map(({ hash }) => hash);
     return [{ do: 'keep', chunks: this.chunks.splice(0) }];
   }
 
   private wantOrSettle(end: EndMessage, greetings: readonly Uint8Array[]): readonly SyncEffect[] {
     const hasGrown = this.config.strong?.isPeerWaiting === true;
     const nothingDue = this.satisfied && end.commits === 0 && !hasGrown;
-    const wanted = this.ask(nothingDue ? [] : this.wants());
-    if (wanted.length > 0) return wanted;
+    const wanted = nothingDue ? [] : this.wants();
+    // No new commit can travel until the exchange is over.
+    this.hasPostponed = this.config.interleaves === true && wanted.length > FEW_CHUNKS;
+    if (wanted.length > 0 && !this.hasPostponed) return this.ask(wanted);
     this.done = true;
     if (nothingDue) return [];
     const frame = encodeMessage({
@@ -270,7 +313,18 @@ export class IncomingStream {
       heldBack: this.heldBack,
       digest: digestWithGreetings(greetings, this.digest),
     });
-    return [...this.nameRefused(), { do: 'send', frame }];
+    return [...this.nameRefused(), ...this.nameAwaited(), { do: 'send', frame }];
+  }
+
+  /** The other session may still fail, so a peer that holds these chunks must not go away yet. */
+  private nameAwaited(): readonly SyncEffect[] {
+    const effects: SyncEffect[] = [];
+    const awaited = this.config.namesAwaited === true ? this.awaited : [];
+    for (let at = 0; at < awaited.length; at += SYNC_WANTS_PER_PAGE) {
+      const hashes = awaited.slice(at, at + SYNC_WANTS_PER_PAGE);
+      effects.push({ do: 'send', frame: encodeMessage({ type: 'awaited', hashes }) });
+    }
+    return effects;
   }
 
   /**
@@ -288,6 +342,7 @@ export class IncomingStream {
   private ask(hashes: readonly string[]): readonly SyncEffect[] {
     if (hashes.length === 0) return [];
     for (const hash of hashes) this.asked.add(hash);
+    if (hashes.length > FEW_CHUNKS) this.config.share?.reserve(hashes);
     return [...this.widen(), { do: 'send', frame: encodeMessage({ type: 'want', hashes }) }];
   }
 
@@ -311,11 +366,18 @@ export class IncomingStream {
     return this.pending + this.rejected.length;
   }
 
-  /** Returns the next page of wanted chunks, without those that the peer lacks, too. */
+  /** Returns the next page of wanted chunks, without those that the peer lacks or others fetch. */
   private wants(): readonly string[] {
-    const { receiving, wantsBlobs, store } = this.config;
-    if (!receiving || !wantsBlobs || this.absent.size >= SYNC_ABSENT_BLOBS_MAX) return [];
-    const wanted = new Set(store.blobsWanted(SYNC_WANTS_PER_PAGE + this.absent.size));
-    return [...wanted].filter((hash) => !this.absent.has(hash)).slice(0, SYNC_WANTS_PER_PAGE);
+    const { receiving, wantsBlobs, store, share } = this.config;
+    if (!receiving || !wantsBlobs) return [];
+    const skipped = this.absent.size + (share?.reservedByOthers ?? 0);
+    const all =
+      this.absent.size < SYNC_ABSENT_BLOBS_MAX
+        ? store.blobsWanted(SYNC_WANTS_PER_PAGE + skipped)
+        : (store.smallBlobsWanted?.() ?? []);
+    const wanted = new Set(all.filter((hash) => !this.absent.has(hash)));
+    this.awaited = [...wanted].filter((hash) => share?.leaves(hash));
+    for (const hash of this.awaited) wanted.delete(hash);
+    return [...wanted].slice(0, SYNC_WANTS_PER_PAGE);
   }
 }

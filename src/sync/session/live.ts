@@ -16,9 +16,10 @@ import { vectorEntries, logKey, type HeadsVector } from './have.js';
 import type { IncomingStream } from './incoming.js';
 import type { AdmittedPeer } from './handshake.js';
 import type { OutgoingStream } from './outgoing.js';
-import { packBlobs, packRuns, type PackedFrame } from './pack.js';
+import { packRuns } from './pack.js';
 import { refusalError } from './refusal.js';
 import type { AdvertisedLogHead, CommitRun, SyncStoreQueries } from './store.js';
+import type { ChunkQueue } from './chunkQueue.js';
 
 const RIGHT_ENDED = 'your right to this workspace has ended';
 const REPAIRING = 'a device was restored or cloned, so the sync begins again';
@@ -28,6 +29,7 @@ export interface FollowPhaseConfig {
   readonly peer: AdmittedPeer;
   readonly out: OutgoingStream;
   readonly incoming: IncomingStream;
+  readonly chunks: ChunkQueue;
   /** The vector that both sides hold after the exchange. */
   readonly both: HeadsVector;
   /** The keys of logs that are forked, or of which the peer has refused commits. */
@@ -55,12 +57,14 @@ export class FollowPhase {
   private hasNews = true;
   /** The strong log's last index when commits were last queued, and the time before. */
   private strongIndexes = { queued: 0, sent: 0 };
-  private answering = false;
+  /** True once chunks take so long that commits and entries no longer wait for them. */
+  private isTransferLong = false;
+  private isChunkReportDue = false;
   private confirmedStored: number;
   private reportedCommits: number;
   private reportedBlobs: number;
   /**
-   * The value of `out.absent` when this side last sent STORED to make the peer request missing
+   * The value of `chunks.absent` when this side last sent STORED to make the peer request missing
    * chunks again.
    */
   private reportedAbsent = 0;
@@ -103,6 +107,18 @@ export class FollowPhase {
     this.config.incoming.recheckMissingChunks();
   }
 
+  /** Call this every second while chunks are expected. */
+  tick(): void {
+    this.isTransferLong = this.isChunkReportDue = true;
+    this.config.incoming.recheckMissingChunks();
+  }
+
+  /** True if the received commits are stored, with their chunks unless those take long. */
+  get isReadyForEntries(): boolean {
+    const { incoming } = this.config;
+    return incoming.quiet || (this.isTransferLong && incoming.hasStoredAllCommits);
+  }
+
   /** Throws `invalid` for a violation of the protocol. */
   take(message: SyncMessage, frame: Uint8Array): void {
     const { incoming, out } = this.config;
@@ -116,8 +132,7 @@ export class FollowPhase {
         out.grant(message.bytes, creditMax(this.config.peer.version));
         return;
       case 'want':
-        if (this.answering) throw new WnError('invalid', 'a WANT out of turn');
-        out.add(this.answer(message.hashes));
+        this.config.chunks.add(message.hashes);
         return;
       case 'stored':
         if (message.commits < this.acknowledged || message.commits > out.commits) {
@@ -135,24 +150,27 @@ export class FollowPhase {
 
   /** Returns the next steps. Throws `denied` once the peer has lost its right. */
   effects(): readonly SyncEffect[] {
-    const { incoming, out } = this.config;
+    const { incoming, out, chunks } = this.config;
     const news = this.sendNews();
     const effects: SyncEffect[] = out.frames().map((frame) => ({ do: 'send', frame }));
     effects.push(...incoming.effectsLive());
-    const found = news && out.absent > this.reportedAbsent;
-    if (found) this.reportedAbsent = out.absent;
+    const found = news && chunks.absent > this.reportedAbsent;
+    if (found) this.reportedAbsent = chunks.absent;
     if (found || incoming.storedCommits > this.confirmedStored) effects.push(this.stored());
     return [...effects, ...this.progress()];
   }
 
   /**
    * Reports progress since the last report. Received commits count once their chunks are stored,
-   * too.
+   * too, unless that takes long.
    */
   private progress(): readonly SyncEffect[] {
     const { incoming } = this.config;
-    const received = incoming.quiet ? incoming.storedCommits - this.reportedCommits : 0;
-    const chunks = incoming.quiet ? incoming.blobs - this.reportedBlobs : 0;
+    const { quiet, storedCommits, blobs } = incoming;
+    const received = quiet || this.isTransferLong ? storedCommits - this.reportedCommits : 0;
+    const chunks = quiet || this.isChunkReportDue ? blobs - this.reportedBlobs : 0;
+    this.isTransferLong &&= !quiet;
+    this.isChunkReportDue = false;
     const acknowledged = this.acknowledged - this.reportedAcknowledged;
     if (received === 0 && chunks === 0 && acknowledged === 0 && !this.allConfirmed) return [];
     this.allConfirmed = false;
@@ -201,11 +219,5 @@ export class FollowPhase {
     const seq = firstSeq + payloads.length - 1;
     if ((this.peerHolds.get(key)?.seq ?? -1) < seq)
       this.peerHolds.set(key, { dev, epoch, seq, head });
-  }
-
-  private *answer(hashes: readonly string[]): Generator<PackedFrame> {
-    this.answering = true;
-    yield* packBlobs(this.config.store, hashes);
-    this.answering = false;
   }
 }

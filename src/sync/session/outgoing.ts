@@ -1,23 +1,23 @@
 /**
  * The sending half of a session. Frames are read from their sources only as the peer's credit
- * allows. The credit is `SYNC_CREDIT_BYTES` until the peer grants more.
+ * allows. The credit is `SYNC_CREDIT_BYTES` until the peer grants more. Commits go before chunks.
  */
 import { WnError } from '../../core/errors.js';
 import { SYNC_CREDIT_BYTES } from '../../core/limits.js';
 import { extendDigest, INITIAL_DIGEST } from './digest.js';
 import type { PackedFrame } from './pack.js';
+import type { ChunkQueue } from './chunkQueue.js';
 
 export class OutgoingStream {
   private readonly sources: Iterator<PackedFrame>[] = [];
   private ready: PackedFrame | null = null;
+  private readyChunk: PackedFrame | null = null;
   private credit = SYNC_CREDIT_BYTES;
 
   /** Digest of all frames sent, with marks in place of blobs. */
   digest: Uint8Array = INITIAL_DIGEST;
   commits = 0;
   blobs = 0;
-  /** Number of requested chunks that aren't held here. */
-  absent = 0;
   /** Most frames to return at a time. If there are `more`, the caller has to continue. */
   framesPerCallMax = Infinity;
 
@@ -40,15 +40,27 @@ export class OutgoingStream {
     while (frames.length < this.framesPerCallMax && this.more) {
       const next = this.peek();
       if (next === null) break;
-      this.credit -= next.frame.byteLength;
-      this.digest = extendDigest(this.digest, next.mark ?? next.frame);
-      this.commits += next.commits;
-      this.blobs += next.blobs;
-      if (next.mark !== undefined && next.blobs === 0) this.absent += 1;
       this.ready = null;
-      frames.push(next.frame);
+      frames.push(this.charge(next));
     }
     return frames;
+  }
+
+  /** The next BLOB frame of `queue`, or null if none can be sent now. */
+  nextChunk(queue: ChunkQueue): Uint8Array | null {
+    if (!this.drained) return null;
+    const next = (this.readyChunk ??= queue.next());
+    if (next === null || next.frame.byteLength > this.credit) return null;
+    this.readyChunk = null;
+    return this.charge(next);
+  }
+
+  private charge({ frame, mark, commits, blobs }: PackedFrame): Uint8Array {
+    this.credit -= frame.byteLength;
+    this.digest = extendDigest(this.digest, mark ?? frame);
+    this.commits += commits;
+    this.blobs += blobs;
+    return frame;
   }
 
   /** True if another frame can be sent now. */
@@ -57,7 +69,7 @@ export class OutgoingStream {
     return next !== null && next.frame.byteLength <= this.credit;
   }
 
-  /** True if nothing is left to send. */
+  /** True if no commit is left to send. */
   get drained(): boolean {
     return this.peek() === null;
   }

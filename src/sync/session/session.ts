@@ -22,6 +22,7 @@ import type { SyncEffect, SyncEvent, SyncOutcome } from './effects.js';
 import {
   decodeMessage,
   creditMax,
+  FIRST_VERSION_WITH_PACING,
   isChannelPurpose,
   encodeMessage,
   type AboutMessage,
@@ -50,7 +51,7 @@ import {
   checkpointAfterSession,
 } from './handshake.js';
 import { OutgoingStream } from './outgoing.js';
-import { packBlobs, packRuns } from './pack.js';
+import { packRuns } from './pack.js';
 import {
   connectionLostError,
   RESUME_HINT,
@@ -63,6 +64,8 @@ import {
 import type { AdvertisedLogHead, RejectedRun } from './store.js';
 import { StrongLogTransfer } from './strong.js';
 import { forkedRanges } from '../../repo/history/transfer.js';
+import type { ChunkShare } from './chunkReservations.js';
+import { ChunkQueue } from './chunkQueue.js';
 
 export interface SessionConfig extends HandshakeConfig {
   /** If false, chunks are fetched only when needed. */
@@ -70,6 +73,8 @@ export interface SessionConfig extends HandshakeConfig {
   /** True if the session may continue after the exchange, as with `follow`. */
   readonly mayFollow: boolean;
   readonly withoutStrongLog?: boolean;
+  readonly downloads?: ChunkShare | undefined;
+  readonly uploads?: ChunkShare | undefined;
   /** Describes this side to an admitted peer. */
   readonly about?: (() => AboutMessage) | undefined;
 }
@@ -78,6 +83,7 @@ export interface SessionConfig extends HandshakeConfig {
 interface Halves {
   readonly peer: AdmittedPeer;
   readonly incoming: IncomingStream;
+  readonly chunks: ChunkQueue;
 }
 
 export class SyncSession {
@@ -95,6 +101,7 @@ export class SyncSession {
   /** Whether the peer has sent KEEPS, and whether the time for this side's KEEPS has passed. */
   private peerKeepsAll = false;
   private hasPromised = false;
+  private peerAwaitsChunks = false;
   private peerProgram: string | null = null;
   /** Reason for an early end, kept while the store finishes. */
   private failure: WnError | null = null;
@@ -119,6 +126,24 @@ export class SyncSession {
     return this.live !== null && !this.ending && !this.ended;
   }
 
+  get hasFollowed(): boolean {
+    return this.live !== null;
+  }
+
+  /** True if the peer confirms the bytes of chunks, and knows the other messages of that version. */
+  get isPaced(): boolean {
+    return (this.opening.peer?.version ?? 0) >= FIRST_VERSION_WITH_PACING;
+  }
+
+  get expectsChunks(): boolean {
+    return this.halves?.incoming.expectsChunks === true;
+  }
+
+  /** The next BLOB frame, or null. The driver asks when it has room. Throws errors of the store. */
+  nextChunk(): Uint8Array | null {
+    return this.halves === null || this.ending ? null : this.out.nextChunk(this.halves.chunks);
+  }
+
   handle(event: SyncEvent): readonly SyncEffect[] {
     if (this.ended) return [];
     try {
@@ -140,7 +165,7 @@ export class SyncSession {
       case 'kept':
         this.settle(event);
         this.halves?.incoming.checkStored();
-        return this.advance();
+        return [...(this.halves?.incoming.askForSmallFiles() ?? []), ...this.advance()];
       case 'strongRead':
       case 'tookStrong':
       case 'strongFailed':
@@ -157,6 +182,11 @@ export class SyncSession {
         return this.advance();
       case 'quiet':
         return this.live === null ? [] : [this.live.stored()];
+      case 'tick':
+        this.live?.tick();
+        return this.advance();
+      case 'fault':
+        throw event.error;
       case 'timeout':
         return this.timeout();
       case 'abort':
@@ -219,12 +249,21 @@ export class SyncSession {
     const flight = this.opening.greet(hello, frame);
     const { peer } = this.opening;
     assert(peer !== null, 'the peer must be known once its greeting is accepted');
-    const { store, wantsBlobs, about } = this.config;
+    const { store, wantsBlobs, about, mode, downloads, uploads } = this.config;
+    const { isPaced } = this;
+    const follows = hello.mode === 'follow';
+    // A caller that leaves after DONE relies on this side to have its chunks, unless it gets AWAITED.
+    const isReliedOn = mode === 'answer' && !follows;
+    const sharesUploads = isPaced && !store.keepsAllVersions && store.isAnchor?.(hello.device);
     this.strong.setPeerVersion(peer.version);
     this.halves = {
       peer,
+      chunks: new ChunkQueue(store, sharesUploads ? uploads : undefined),
       incoming: new IncomingStream({
         store,
+        share: isReliedOn && !isPaced ? undefined : downloads,
+        namesAwaited: isReliedOn,
+        interleaves: follows && isPaced,
         receiving: peer.receiving,
         wantsBlobs,
         creditMax: creditMax(peer.version),
@@ -235,7 +274,7 @@ export class SyncSession {
   }
 
   private onMessage(
-    { peer, incoming }: Halves,
+    { peer, incoming, chunks }: Halves,
     message: SyncMessage,
     frame: Uint8Array,
   ): readonly SyncEffect[] {
@@ -258,7 +297,10 @@ export class SyncSession {
         incoming.takeEnd(message, peer.greetings);
         return this.advance();
       case 'want':
-        return this.onWant(peer, message.hashes);
+        return this.onWant(peer, chunks, message.hashes);
+      case 'awaited':
+        this.peerAwaitsChunks ||= message.hashes.some((hash) => this.config.store.holdsBlob(hash));
+        return [];
       case 'refused':
         if (this.rejectedByPeer.length > 0) throw new WnError('invalid', 'a second REFUSED');
         this.rejectedByPeer = message.runs;
@@ -300,13 +342,17 @@ export class SyncSession {
     return [...reports, ...flight, ...this.advance()];
   }
 
-  private onWant(peer: AdmittedPeer, hashes: readonly string[]): readonly SyncEffect[] {
-    const inTurn = this.endSent && peer.sending && this.out.drained && this.receipt === null;
+  private onWant(
+    peer: AdmittedPeer,
+    chunks: ChunkQueue,
+    hashes: readonly string[],
+  ): readonly SyncEffect[] {
+    const inTurn = this.endSent && peer.sending && chunks.length === 0 && this.receipt === null;
     if (!inTurn) throw new WnError('invalid', 'a WANT out of turn');
     const { store } = this.config;
     const promises = store.keepsAllVersions === true && !this.hasPromised;
     this.hasPromised = true;
-    this.out.add(packBlobs(store, hashes));
+    chunks.add(hashes);
     return [...sends(promises ? [encodeMessage({ type: 'keeps' })] : []), ...this.advance()];
   }
 
@@ -314,7 +360,7 @@ export class SyncSession {
     const { out } = this;
     const same =
       this.endSent &&
-      out.drained &&
+      this.halves?.chunks.length === 0 &&
       done.commits === out.commits &&
       done.blobs === out.blobs &&
       equalBytes(done.digest, digestWithGreetings(peer.greetings, out.digest));
@@ -329,7 +375,7 @@ export class SyncSession {
   private advance(): readonly SyncEffect[] {
     const { halves, live, out, strong } = this;
     if (live !== null) {
-      const stored = halves?.incoming.quiet === true ? strong.storeArrived(false) : [];
+      const stored = live.isReadyForEntries ? strong.storeArrived(false) : [];
       return [...stored, ...live.effects(), ...strong.effects(live.coveredStrongIndex)];
     }
     const { compared } = this.opening;
@@ -356,10 +402,7 @@ export class SyncSession {
     return effects;
   }
 
-  private stay(
-    { peer, incoming }: Halves,
-    { ours, theirs }: VectorComparison,
-  ): readonly SyncEffect[] {
+  private stay(halves: Halves, { ours, theirs }: VectorComparison): readonly SyncEffect[] {
     const both = mergeVectors(ours, theirs);
     const refused = this.rejectedByPeer.flatMap(({ commits }) => (commits ? logKey(commits) : []));
     const disputed = new Set([...refused, ...this.forkedLogs()]);
@@ -368,7 +411,7 @@ export class SyncSession {
       out,
       repairStage,
     } = this;
-    this.live = new FollowPhase({ store, peer, out, incoming, both, disputed, repairStage });
+    this.live = new FollowPhase({ ...halves, store, out, both, disputed, repairStage });
     return [this.live.settled(this.outcome(null)), ...this.live.effects()];
   }
 
@@ -472,6 +515,13 @@ export class SyncSession {
     return { do: 'end', outcome: this.outcome(error) };
   }
 
+  private chunksAtPeer(): Pick<SyncOutcome, 'peerLacksChunks' | 'peerAwaitsChunks'> {
+    return {
+      ...((this.halves?.chunks.absent ?? 0) > 0 && { peerLacksChunks: true }),
+      ...(this.peerAwaitsChunks && { peerAwaitsChunks: true }),
+    };
+  }
+
   private outcome(error: WnError | null): SyncOutcome {
     const { compared } = this.opening;
     const incoming = this.halves?.incoming;
@@ -485,7 +535,7 @@ export class SyncSession {
       rejected: incoming?.rejected ?? [],
       rejectedByPeer: this.rejectedByPeer,
       ...(this.peerKeepsAll && { keepsAllVersions: true }),
-      ...(this.out.absent > 0 && { peerLacksChunks: true }),
+      ...this.chunksAtPeer(),
       ...(this.peerProgram !== null && { peerProgram: this.peerProgram }),
       blobsSent: this.out.blobs,
       blobsReceived: incoming?.blobs ?? 0,

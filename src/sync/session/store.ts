@@ -13,6 +13,7 @@ import type {
   CommitRun,
 } from '../../repo/history/transfer.js';
 import type { ForkRepair } from '../../repo/forkRepair.js';
+import type { ChunkReservations } from './chunkReservations.js';
 
 export type { StrongRecordBatch, Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
 
@@ -90,7 +91,12 @@ export interface SyncStoreQueries {
    * are missing.
    */
   blobsWanted(limit: number): readonly string[];
+  /** Those of the wanted chunks that shouldn't wait for a large file. */
+  smallBlobsWanted?(): readonly string[];
   readBlob(hash: string): Uint8Array | null;
+  holdsBlob(hash: string): boolean;
+  /** True for a peer that gets all chunks from the other anchors, too. */
+  isAnchor?(peer: DeviceId): boolean;
   /** Returns the credential of this device: its capability's id and chain. */
   credential(): Uint8Array;
   /** Checks a peer's credential. `device` is the one proven by the transport, or null. */
@@ -100,6 +106,11 @@ export interface SyncStoreQueries {
 }
 
 export interface SyncStore extends SyncStoreQueries {
+  /** Set if several exchanges share the replica. */
+  readonly downloads?: ChunkReservations;
+  readonly uploads?: ChunkReservations;
+  /** Resolves when no other exchange writes, so that the queries show only what is on disk. */
+  betweenWrites?(): Promise<void>;
   /**
    * Verifies and stores runs; durable when resolved. Throws only for faults of this side, such as a
    * full disk.

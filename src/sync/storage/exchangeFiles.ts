@@ -5,7 +5,7 @@
  */
 import { toHex } from '../../core/bytes.js';
 import type { WnError } from '../../core/errors.js';
-import { STORAGE_LISTINGS_MAX } from '../../core/limits.js';
+import { STORAGE_LISTINGS_MAX, STORED_SMALL_SEGMENT_BYTES } from '../../core/limits.js';
 import type { StoredFile } from '../../core/ports.js';
 import { logKey, vectorHash, vectorOf } from '../session/have.js';
 import type { AdvertisedLogHead } from '../session/store.js';
@@ -13,6 +13,7 @@ import { eraseInStorage, noteOwnSegmentsErased } from './erase.js';
 import { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import {
+  isDeviceFolder,
   isSameListing,
   isSameSegmentRange,
   segmentsInListing,
@@ -131,15 +132,17 @@ class Exchange {
       await this.readListed(files, keyring, 'sync');
       this.slotOutcome = await finish();
     }
-    if (mode !== 'push') {
+    const { skipsLargeFiles = false } = session.given;
+    if (mode !== 'push' && !skipsLargeFiles) {
       for (const [part, failure] of await fetchWantedChunks(session, this.intake))
         this.noteFailure(part, failure);
     }
+    session.given.downloads?.releaseAll();
     const listed = segmentsInListing(files);
     const filter = (await session.given.store.purgeFilter?.()) ?? null;
     if (this.intake.chunks.size > 0) await filter?.dropStrayChunks(this.intake.chunks);
     if (mode === 'pull' || session.given.readers().length === 0) return;
-    if (filter !== null) await eraseInStorage(session, keyring, listed, filter);
+    if (filter !== null && !skipsLargeFiles) await eraseInStorage(session, keyring, listed, filter);
     const { next } = session.memory;
     this.sent = await uploadSegments(session, keyring, listed);
     await noteOwnSegmentsErased(session, next);
@@ -186,7 +189,13 @@ class Exchange {
     const segments = found.known.filter(({ goneMs }) => !isStrict || goneMs === undefined);
     session.memory = { ...session.memory, segments };
     if (found.gone.length > 0) await this.noteLostChunks(found.gone);
-    const unread = await this.readCatalogues(found.unread, listed);
+    const isSkipped = ({ writer, size }: ListedSegment): boolean =>
+      session.given.skipsLargeFiles === true &&
+      isDeviceFolder(writer) &&
+      size >= STORED_SMALL_SEGMENT_BYTES;
+    const unread = (await this.readCatalogues(found.unread, listed)).filter(
+      (part) => !isSkipped(part),
+    );
     const takes = isTaking || (await this.readHeaders(unread));
     // Repeats, because new commits may complete segments that couldn't be stored before.
     for (let next = takes ? unread : []; next.length > 0;) {

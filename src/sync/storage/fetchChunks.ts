@@ -5,10 +5,11 @@ import { type FrameImporter, MessageAssemblers } from '../intake.js';
 import { decodeMessage } from '../session/frames.js';
 import type { KnownSegment } from './memory.js';
 import { isSameSegmentRange } from './names.js';
-import type { SegmentFailure, SegmentOrFailure } from './reading.js';
+import type { SegmentFailure } from './reading.js';
 import type { Segment } from './segment.js';
 import type { StorageSession } from './session.js';
-import { chunkHashIn, chunkIdOf, chunkIdsIn, eachChunkId } from './storedChunks.js';
+import { chunkHashIn, chunkIdOf, chunkIdsIn, eachChunkId, holdsChunkTest } from './storedChunks.js';
+import { readAhead } from './readAhead.js';
 
 /** Returns the segments that couldn't be read, each with the reason. */
 export async function fetchWantedChunks(
@@ -26,38 +27,41 @@ class ChunkFetcher {
   /** Chunk ids. */
   private wanted = new Set<string>();
   private readonly seen = new Set<string>();
+  private readonly isStored: (hash: string) => boolean;
 
   constructor(
     private readonly session: StorageSession,
     private readonly intake: FrameImporter,
-  ) {}
+  ) {
+    this.isStored = holdsChunkTest(session.memory.segments);
+  }
 
   /** Returns true if it has found chunks. */
   async round(): Promise<boolean> {
     const { session, seen } = this;
-    const ids = session.given.store.blobsWanted(Infinity).map(chunkIdOf);
-    this.wanted = new Set(ids.filter((id) => !seen.has(id)));
-    const before = seen.size;
     const { segments } = session.memory;
-    // The next segment is on its way while this one is stored.
-    const ahead = new Map<KnownSegment, Promise<SegmentOrFailure>>();
-    let searched = 0;
-    for (const [at, part] of segments.entries()) {
-      if (!ahead.has(part) && !this.isUseful(part)) continue;
-      const opened = await (ahead.get(part) ?? session.fetch(part));
-      ahead.delete(part);
-      for (searched = Math.max(searched, at + 1); searched < segments.length; searched++) {
-        const next = segments[searched]!;
-        if (ahead.size > 0) break;
-        if (!this.isUseful(next)) continue;
-        ahead.set(next, session.fetch(next));
-        // Prevents an unhandled rejection. The error is thrown when the segment is awaited.
-        ahead.get(next)?.catch(() => undefined);
-      }
+    this.wanted = new Set();
+    this.want(session.given.store.blobsWanted(Infinity));
+    const before = seen.size;
+    const fetch = (part: KnownSegment) => session.fetch(part);
+    for await (const [part, opened] of readAhead(this.useful(segments), fetch)) {
       if (typeof opened === 'string') this.failures.set(part, opened);
       else await this.take(part, opened);
     }
     return seen.size > before;
+  }
+
+  private want(hashes: readonly string[]): void {
+    const { downloads } = this.session.given;
+    const open = hashes.filter(
+      (hash) => !this.seen.has(chunkIdOf(hash)) && !downloads?.leaves(hash),
+    );
+    for (const hash of open) this.wanted.add(chunkIdOf(hash));
+    downloads?.reserve(open.filter(this.isStored));
+  }
+
+  private *useful(segments: readonly KnownSegment[]): Generator<KnownSegment> {
+    for (const part of segments) if (this.isUseful(part)) yield part;
   }
 
   private isUseful(part: KnownSegment): boolean {
@@ -78,10 +82,8 @@ class ChunkFetcher {
       seen.add(id);
       intake.gather(message, parts, frame.byteLength);
       // The chunks of a list usually follow it, so they come without a second download.
-      for (const hash of hashesInList(decodeChunkList(message.bytes))) {
-        if (!seen.has(chunkIdOf(hash)) && !session.given.store.holdsBlob(hash))
-          wanted.add(chunkIdOf(hash));
-      }
+      const listed = [...hashesInList(decodeChunkList(message.bytes))];
+      this.want(listed.filter((hash) => !session.given.store.holdsBlob(hash)));
     }
     await intake.flush();
     const chunks = chunkIdsIn(frames);

@@ -84,12 +84,15 @@ export interface ListedKeysFile {
   readonly writer: string;
   readonly name: string;
   readonly tag: string;
+  readonly size: number;
 }
 
 export function keyFilesIn(files: readonly StoredFile[]): readonly ListedKeysFile[] {
-  return files.flatMap(({ name, tag }) => {
+  return files.flatMap(({ name, tag, size }) => {
     const [, folder, writer] = KEYS.exec(name) ?? [];
-    return folder === undefined || writer === undefined ? [] : [{ folder, writer, name, tag }];
+    return folder === undefined || writer === undefined
+      ? []
+      : [{ folder, writer, name, tag, size }];
   });
 }
 

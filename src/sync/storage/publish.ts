@@ -54,7 +54,8 @@ export async function uploadSegments(
   if (session.given.isSilent === true && !publisher.hasWritten) return 0;
   await keyring.share();
   if (publisher.hasWritten) await publisher.merge();
-  await cleanUpStorage(session, keyring, listed, publisher.hasWritten);
+  if (!session.given.skipsLargeFiles)
+    await cleanUpStorage(session, keyring, listed, publisher.hasWritten);
   return publisher.sent;
 }
 
@@ -79,6 +80,7 @@ class Publisher {
       ...memory,
       have: vectorHeldByStorage(memory.segments, given.store),
       strong: await this.usableEntries(branch),
+      withoutChunks: given.skipsLargeFiles,
     };
     // An interrupted upload may have left large segments without a catalogue.
     let uncatalogued = uncataloguedSegments(this.ownSegments()).filter(
@@ -94,7 +96,7 @@ class Publisher {
     }
     if (uncatalogued > 0) await this.addCatalogue();
     await this.put();
-    if (memory.lostChunks) await session.keep({ lostChunks: '' });
+    if (memory.lostChunks && !given.skipsLargeFiles) await session.keep({ lostChunks: '' });
   }
 
   /**

@@ -20,6 +20,7 @@ import { logKey } from '../session/have.js';
 import { PartAssembler } from '../session/pack.js';
 import type { CommitRun } from '../session/store.js';
 import { chunkHashIn, chunkIdsIn, type ChunkIds } from './storedChunks.js';
+import { readAhead } from './readAhead.js';
 
 /**
  * A decrypted segment, or why there is none. `missing`: listed, but the file isn't there. `locked`:
@@ -92,7 +93,7 @@ export function summaryOf(opened: SegmentOrFailure): SegmentSummary | SegmentFai
 
 /**
  * Stores the content of these segments, which are in the order of their numbers. Fetches the next
- * one of each writer ahead. If `fetch` fails, returns its error with all that was read before.
+ * ones of each writer ahead. If `fetch` fails, returns its error with all that was read before.
  */
 export async function importSegments(
   parts: readonly ListedSegment[],
@@ -143,13 +144,7 @@ async function* framesOf(
   fetch: (part: ListedSegment) => Promise<SegmentOrFailure>,
   read: SegmentReadResult[],
 ): AsyncGenerator<TimedFrame, void, undefined> {
-  let ahead: Promise<SegmentOrFailure> | null = null;
-  for (const [at, part] of parts.entries()) {
-    const opened = await (ahead ?? fetch(part));
-    const following = parts[at + 1];
-    ahead = following === undefined ? null : fetch(following);
-    // Prevents an unhandled rejection. The error is thrown later, when the segment is awaited.
-    ahead?.catch(() => undefined);
+  for await (const [part, opened] of readAhead(parts, fetch)) {
     if (typeof opened !== 'string') yield* opened.frames;
     read.push([part, summaryOf(opened)]);
   }

@@ -12,10 +12,11 @@ import type { SlotOptions } from './slots.js';
 import type { StorageSyncReplica } from './writing.js';
 import { semaphore } from '../../core/pool.js';
 import { chunkIdsIn } from './storedChunks.js';
+import type { ChunkShare } from '../session/chunkReservations.js';
 
 /** A file that can't be opened is read again this often. Afterwards, only once it has changed. */
 const STORED_FILE_TRIES_MAX = 5;
-const STORAGE_REQUESTS_AT_ONCE_MAX = 8;
+const STORAGE_REQUESTS_AT_ONCE_MAX = 16;
 
 export interface StorageSyncInputs {
   readonly storage: FileStorage;
@@ -34,6 +35,10 @@ export interface StorageSyncInputs {
   readonly isRunner?: boolean;
   /** Whether to look for wanted chunks even in segments whose chunks aren't known. */
   readonly searchesAll?: boolean;
+  /** Moves no chunks, and reads no large segment. Commits then name their chunks as absent. */
+  readonly skipsLargeFiles?: boolean;
+  /** Set if other exchanges may be fetching chunks. */
+  readonly downloads?: ChunkShare;
   /** Whether the log of these commits will probably get no more. */
   readonly hasEnded: (span: CommitSpan) => boolean;
   readonly seed: () => Promise<Uint8Array>;

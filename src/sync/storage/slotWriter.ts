@@ -107,7 +107,7 @@ export class SlotWriter {
     if (strongIndexHeldByStorage(memory.segments, branch) < after) return this.upload();
     if (!withCommits) return null;
     const have = vectorHeldByStorage(memory.segments, given.store);
-    const coverage = { ...memory, have, strong: after };
+    const coverage = { ...memory, have, strong: after, withoutChunks: given.skipsLargeFiles };
     for await (const segment of buildMissingSegments(coverage, given.store, branch)) {
       const bytes = segment.frames.reduce((sum, { frame }) => sum + frame.byteLength, 0);
       return bytes <= SLOT_COMMIT_BYTES_MAX ? segment : this.upload();

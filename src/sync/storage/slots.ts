@@ -139,7 +139,9 @@ export class SlotLog {
     for (const [, result] of own) if (typeof result === 'string') this.failures.add(result);
     // Commits may be in a segment that the listing has missed. But if a second whole reading
     // doesn't bring them either, holding the entries back would stop this copy for good.
-    const isWhole = confirmed.every(([, result]) => typeof result !== 'string');
+    const isWhole =
+      session.given.skipsLargeFiles !== true &&
+      confirmed.every(([, result]) => typeof result !== 'string');
     const wasTried = (part: SegmentRange): boolean =>
       this.triedBefore.some((each) => isSameSegmentRange(each, part));
     const slots = own.flatMap(([part, result]) => (typeof result === 'string' ? [] : [part]));

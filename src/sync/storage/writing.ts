@@ -28,7 +28,6 @@ export interface StorageSyncReplica extends SyncStore {
   blobsSince(have: readonly AdvertisedLogHead[], strongAfter?: number): AsyncIterable<string>;
   /** Like `blobsSince`, with the chunks that aren't held here. */
   blobsNamedSince(have: readonly AdvertisedLogHead[], strongAfter?: number): AsyncIterable<string>;
-  holdsBlob(hash: string): boolean;
 }
 
 /** The parts of the workspace that the storage holds. */
@@ -38,6 +37,8 @@ export interface StorageCoverage extends Pick<
 > {
   readonly have: readonly AdvertisedLogHead[];
   readonly strong: number;
+  /** Names the missing chunks as absent, which leaves them to another upload. */
+  readonly withoutChunks?: boolean | undefined;
 }
 
 export interface NewSegment extends Segment {
@@ -60,20 +61,25 @@ export async function* buildMissingSegments(
   let hasOwnSegments = false;
   // Chunks go first. A later sync finds chunks to upload only through commits that the storage
   // lacks, so it would miss them after an interruption.
-  for await (const hash of chunksToStore(covered, store, isStored)) {
-    if (isStored(hash) || sent.has(hash)) continue;
-    if (!store.holdsBlob(hash)) {
-      if (lacking.size < STORED_ABSENT_CHUNKS_MAX) lacking.add(hash);
-      continue;
+  // Commits that are made during a long upload go with it, so their chunks need another pass.
+  const history = (): string => JSON.stringify([store.have(), store.strong?.index()]);
+  for (let passed = ''; passed !== history();) {
+    passed = history();
+    for await (const hash of chunksToStore(covered, store, isStored)) {
+      if (isStored(hash) || sent.has(hash)) continue;
+      if (covered.withoutChunks === true || !store.holdsBlob(hash)) {
+        if (lacking.size < STORED_ABSENT_CHUNKS_MAX) lacking.add(hash);
+        continue;
+      }
+      sent.add(hash);
+      for (const { frame } of packBlobs(store, [hash])) draft.add({ time: 0n, frame });
+      if (draft.bytes < CHUNK_SEGMENT_BYTES_TARGET) continue;
+      hasOwnSegments = true;
+      yield draft.finish([], true);
     }
-    sent.add(hash);
-    for (const { frame } of packBlobs(store, [hash])) draft.add({ time: 0n, frame });
-    if (draft.bytes < CHUNK_SEGMENT_BYTES_TARGET) continue;
-    hasOwnSegments = true;
-    yield draft.finish([], true);
+    if (draft.bytes >= (hasOwnSegments ? 1 : STORED_SMALL_SEGMENT_BYTES))
+      yield draft.finish([], true);
   }
-  if (draft.bytes >= (hasOwnSegments ? 1 : STORED_SMALL_SEGMENT_BYTES))
-    yield draft.finish([], true);
   const absent = [...lacking];
   for (const { frames, spans } of batches(store.since(covered.have))) {
     for (const frame of frames) draft.add(frame);

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -296,6 +303,34 @@ describe('Git by HTTP', () => {
     const error = await failure(storage.list('w'));
     assert.equal(error.code, 'unreachable');
     assert.match(error.message, /wait 30 min/);
+    const { length } = server.requests;
+    assert.match((await failure(storage.list('w'))).message, /wait 30 min/);
+    assert.equal(server.requests.length, length);
+  });
+
+  it('shows the host’s reason for a refusal', async () => {
+    instead = (_request, response) =>
+      Boolean(response.writeHead(403, { 'Content-Type': 'text/plain' }).end('Use\u001b\nSSO.\n'));
+    assert.match((await failure(open(address, env).list('w'))).message, /: Use SSO\.$/);
+  });
+
+  it('fetches only the files that a broken download lacks', async () => {
+    const files = [1, 2, 3].map((n) => [`w/a/${n}`, randomBytes(500_000)] as const);
+    await open(address, env).put(files);
+    const downloads = join(folder, 'downloads');
+    const fetch = async (): Promise<FileStorage> => {
+      const options = { ...storageOptions(env), downloads };
+      const storage = openFileStorage({ kind: 'git-https', url: address }, options);
+      await storage.list('w');
+      return storage;
+    };
+    await (await fetch()).close();
+    truncateSync(join(downloads, readdirSync(downloads)[0]!), 1_200_000);
+    const again = await fetch();
+    for (const [name, content] of files) assert.ok(content.equals((await again.get(name))!));
+    assert.ok(again.activity!() < 600_000, `${again.activity!()} bytes`);
+    await again.close(true);
+    assert.ok(!existsSync(downloads));
   });
 
   it('says what is wrong with a login or an address, and tells no password', async () => {

@@ -1,4 +1,7 @@
 /** A bucket that can’t be reached, or refuses. The hints lead to an exchange. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { STORED_FILE_BYTES_MAX } from '../../../src/core/limits.js';
@@ -88,7 +91,15 @@ describe('a hint on a bucket', () => {
           refusal(503, 'SlowDown'),
           ['sync', /again in a few minutes/, accept],
           refusal(503, 'SlowDown', { 'Retry-After': 90 }),
-          ['sync', /again after that time/, accept],
+          [
+            'sync',
+            /again after that time/,
+            async () => {
+              accept();
+              assert.notEqual((await desk.run('sync')).exit, 0, 'the pause holds for all commands');
+              writeFileSync(join(desk.folder, '.wn/remotes/bucket.pause'), String(Date.now()));
+            },
+          ],
           () => void (bucket.refuse = (response) => response.destroy()),
           ['sync', /run the same command again/, accept],
           refusal(403, 'AccessDenied'),

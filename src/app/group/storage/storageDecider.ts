@@ -15,13 +15,16 @@ import {
 } from '../../../consensus/driver/decider.js';
 import { recordsOfRun, runForStorage, type Appender } from '../../../consensus/ledger/appender.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
-import { isRefusedRecordsError, type CertifiedRun } from '../../../consensus/ledger/stagedAppend.js';
+import {
+  isRefusedRecordsError,
+  type CertifiedRun,
+} from '../../../consensus/ledger/stagedAppend.js';
 import { STRONG_TIMEOUT_MS } from '../../../consensus/limits.js';
-import { basisOfEntryData } from '../../../consensus/strong/basis.js';
+import { basisOfEntryData, basisOfRequest } from '../../../consensus/strong/basis.js';
 import { sameConfiguration, STORAGE_DEVICE } from '../../../consensus/strong/configuration.js';
 import { provesRight } from '../../../consensus/strong/deviceProof.js';
 import { whyInadmissible } from '../../../consensus/strong/evaluate.js';
-import { requestId } from '../../../consensus/strong/request.js';
+import { parseSignedRequest, requestId } from '../../../consensus/strong/request.js';
 import type {
   Attestation,
   FreshnessInquiry,
@@ -30,7 +33,13 @@ import type {
 import { toHex } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
 import { hlcFromMs, showTime } from '../../../core/model/hlc.js';
-import { backOffMs, isRetryable, randomBelow, sleep } from '../../../core/retry.js';
+import {
+  backOffMs,
+  isRetryable,
+  randomBelow,
+  requestedPauseMs,
+  sleep,
+} from '../../../core/retry.js';
 import type { Remote } from '../../../repo/config/configFiles.js';
 import { commitDeviceIntroduction } from '../../../repo/introduction.js';
 import type { SlotOptions, SlotOutcome } from '../../../sync/storage/slots.js';
@@ -51,6 +60,8 @@ import { checkRequestsNotRevoked, entitledSigner } from '../requests/rights.js';
 import { refusalFor } from '../requests/refusals.js';
 import { expiredClaims, watchLeases } from './storageLeases.js';
 import { StoragePace } from './storagePace.js';
+import type { Urgency } from '../../remotes/exchangeContext.js';
+import { refersToChunks } from '../requests/basisHere.js';
 
 const DAY_MS = 86_400_000;
 /**
@@ -90,6 +101,7 @@ interface SlotCarrier {
     remote: Remote,
     next: SlotOptions['next'],
     requestMs: number,
+    urgency?: Urgency,
   ): Promise<SlotOutcome | null>;
 }
 
@@ -208,6 +220,8 @@ export class StorageDecider extends DeciderWrapper {
       (ledger, now) => this.runFor(ledger, requests.filter(isOpen(ledger)), now),
       requests.length === 0 ? null : isDone,
       timeoutMs,
+      undefined,
+      urgencyOf(requests),
     );
     const ledger = await copy.open();
     await watchLeases(replica.ports, ledger);
@@ -281,6 +295,7 @@ export class StorageDecider extends DeciderWrapper {
     isDone: ((ledger: Ledger) => boolean) | null,
     timeoutMs: number,
     renamed?: StorageRemote,
+    urgency?: Urgency,
   ): Promise<void> {
     const { context, copy } = this;
     const { clock, rng } = context;
@@ -291,7 +306,10 @@ export class StorageDecider extends DeciderWrapper {
     for (let remote = this.remote(renamed); remote !== null; remote = this.remote(renamed)) {
       const [triedMs, sentBefore] = [clock.monotonicMs(), sentAfter];
       const next = this.slotMaker(make, (after) => (sentAfter = after));
-      const outcome = await this.carrier.exchangeSlots(remote, next, timeoutMs).catch(rethrowIfBug);
+      const outcome = await this.carrier
+        .exchangeSlots(remote, next, timeoutMs, urgency)
+        .catch(rethrowIfBug);
+      urgency = afterReading(urgency, outcome);
       const ledger = await copy.open();
       if (isDone?.(ledger) === true) return;
       const nowMs = clock.monotonicMs();
@@ -314,12 +332,15 @@ export class StorageDecider extends DeciderWrapper {
       if (hadNoEffect(error)) sentAfter = sentBefore;
       const isUnsure = isDone !== null && sentAfter === ledger.head().index;
       // A slot that was just sent gets one more reading, even if the time is over.
-      const hasTime = nowMs - tries.failingSinceMs < timeoutMs || sentAfter !== sentBefore;
+      const pauseMs = requestedPauseMs(error);
+      const hasTime =
+        nowMs + pauseMs - tries.failingSinceMs < timeoutMs || sentAfter !== sentBefore;
       const isFinal = isBrokenSlotLog(error) && ++tries.badListings >= BAD_LISTINGS_MAX;
       if (isRead || isFinal || !hasTime || !isRetryable(error) || isRefusedPush(error, tries))
         throw isUnsure ? unknownOutcome(remote.name, error) : asGroupError(remote.name, error);
       logDebug(context, 'retry', () => `${remote.name} gave no decision: ${error.message}`);
-      await sleep(clock, backOffMs(FAILURE_BACK_OFF, ++tries.failures, rng));
+      const delayMs = backOffMs(FAILURE_BACK_OFF, ++tries.failures, rng);
+      await sleep(clock, Math.max(delayMs, Math.min(pauseMs, timeoutMs)));
     }
   }
 
@@ -339,6 +360,27 @@ export class StorageDecider extends DeciderWrapper {
       return { records: recordsOfRun(run), after, upTo: last.index, head, withCommits };
     };
   }
+}
+
+/** Other requests hand in work, so they must wait for the upload of its files. */
+function urgencyOf(requests: readonly SignedRequest[]): Urgency | undefined {
+  const parsed = requests.map((signed) => parseSignedRequest(signed).request);
+  const others = parsed.filter(
+    (one) => basisOfRequest(one).size > 0 || one?.actions.some(({ action }) => action !== 'renew'),
+  );
+  if (parsed.length > 0 && others.length === 0) return 'renewal';
+  const areClaims = others.every((one) => one?.actions.some(({ action }) => action === 'claim'));
+  return areClaims && !requests.some(refersToChunks) ? 'overtakes' : undefined;
+}
+
+/** If the slots couldn't be taken, they may rest on a file that a renewal has left out. */
+function afterReading(
+  urgency: Urgency | undefined,
+  outcome: SlotOutcome | WnError | null,
+): Urgency | undefined {
+  return outcome instanceof WnError || outcome?.state === 'current'
+    ? urgency
+    : urgency && 'overtakes';
 }
 
 function isPlausible({ timeMs, isStorageTime }: Clocked, { state }: Ledger): boolean {

@@ -1,28 +1,51 @@
 /** Opens a storage with the user's environment and settings. */
 import { existsSync, mkdirSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { WnError } from '../../../core/errors.js';
 import type { CacheFile, FileStorage } from '../../../core/ports.js';
-import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
-import { remoteStatePath } from '../../../sync/remoteFiles.js';
+import type { StorageAddress, StorageOptions } from '../../../node/storage/openFileStorage.js';
+import { remoteDownloadsPath, remoteStatePath } from '../../../sync/remoteFiles.js';
 import { cacheFile } from '../../../sync/storage/memory.js';
 import { withFileErrors } from '../../../node/disk/faults.js';
 import type { Context } from '../../workspace/context.js';
 import { logDebug } from '../../workspace/debugLog.js';
 import type { Repository } from '../../workspace/repository.js';
 import { sshCommand } from './sshCall.js';
+import { createHash } from 'node:crypto';
+import { deviceHomeFolder } from '../../../node/home.js';
+import { RequestPause } from '../../../node/net/requestPause.js';
+import { isSlotWriter } from '../../../sync/storage/names.js';
 
 type Copy = Pick<Repository, 'replica' | 'location'>;
 
-/** With `here`, the adapter caches what it has read, under the name of the `remote`. */
+interface StorageUse {
+  readonly isCached?: boolean;
+  /** See `storageTurn.ts`. */
+  readonly isOvertaking?: boolean;
+  readonly needsOnlySlots?: boolean;
+  /** How long a request may wait if the service asks for a pause. */
+  readonly waitMsMax?: number | undefined;
+}
+
+/** The adapter caches what it has read, under the name of the `remote`. */
 export function openStorage(
   context: Context,
   address: StorageAddress,
-  here?: Copy,
-  remote = '',
-  { isCached = true } = {},
+  here: Copy,
+  remote: string,
+  { isCached = true, isOvertaking = false, needsOnlySlots = false, waitMsMax }: StorageUse = {},
 ): FileStorage {
-  return openWithCache(context, address, here, here && isCached ? cacheOf(here, remote) : null);
+  const cache = isCached ? cacheOf(here, remote) : null;
+  const downloads = join(here.location.data, remoteDownloadsPath(remote));
+  const pause = cacheFile(here.replica.ports.storage, remoteStatePath(remote, 'pause'));
+  // An overtaking exchange must not begin the download that it overtakes once more.
+  const onlySlots = needsOnlySlots || (isOvertaking && existsSync(downloads));
+  return openWith(context, address, here, {
+    cache: cache && isOvertaking ? { ...cache, save: () => Promise.resolve() } : cache,
+    downloads: isOvertaking || onlySlots ? undefined : downloads,
+    isFetched: onlySlots ? (folder) => folder.split('/').some(isSlotWriter) : undefined,
+    pause: new RequestPause(pause, waitMsMax),
+  });
 }
 
 /**
@@ -34,9 +57,11 @@ export class OpenedStorage {
   private cache: CacheFile | null = null;
 
   constructor(context: Context, address: StorageAddress) {
-    this.storage = openWithCache(context, address, undefined, {
-      load: async () => null,
-      save: async (bytes) => this.cache?.save(bytes),
+    const name = createHash('sha256').update(JSON.stringify(address)).digest('hex').slice(0, 32);
+    this.storage = openWith(context, address, undefined, {
+      cache: { load: async () => null, save: async (bytes) => this.cache?.save(bytes) },
+      // A clone that fails leaves no folder, so its download waits in the device's home.
+      downloads: join(deviceHomeFolder(context.env), 'downloads', name),
     });
   }
 
@@ -56,17 +81,17 @@ function cacheOf({ replica }: Copy, remote: string): CacheFile {
   return cacheFile(replica.ports.storage, remoteStatePath(remote, 'stored'));
 }
 
-function openWithCache(
+function openWith(
   context: Context,
   address: StorageAddress,
   here: Copy | undefined,
-  cache: CacheFile | null,
+  options: Pick<StorageOptions, 'cache' | 'downloads' | 'isFetched' | 'pause'>,
 ): FileStorage {
   const { env, interactive } = context;
   const folder = here?.location.root ?? context.cwd;
   const ssh = sshCommand(context, here?.replica.config ?? null);
   logDebug(context, 'connection', () => `opening ${describeStorage(address)}`);
-  return context.network.openStorage(address, { env, folder, interactive, ssh, cache });
+  return context.network.openStorage(address, { env, folder, interactive, ssh, ...options });
 }
 
 function describeStorage(address: StorageAddress): string {

@@ -6,6 +6,8 @@ import { isTrue, type GitConfig } from './gitConfig.js';
 import { GitCredentials, type GitLogin } from './gitCredentials.js';
 import { GitHttpSettings } from './gitHttpSettings.js';
 import { parseAdvertisement, type GitService, type GitTransport } from './gitProtocol.js';
+import type { RequestPause } from '../../net/requestPause.js';
+import { serverWords } from '../../net/serverWords.js';
 
 /** Largest answer to a fetch. A first clone gets all files in one, through a temporary file. */
 const GIT_FETCH_BYTES_MAX = 2_048 * 1024 * 1024;
@@ -28,8 +30,9 @@ export class GitHttpsTransport implements GitTransport {
     private readonly url: URL,
     private readonly config: GitConfig,
     private readonly interactive: boolean,
+    private readonly pause?: RequestPause,
   ) {
-    this.repository = new HttpRepository(url, config, { interactive, isRedirected: false });
+    this.repository = new HttpRepository(url, config, { interactive, isRedirected: false }, pause);
   }
 
   async advertisement(isKnown: boolean): Promise<Buffer> {
@@ -74,7 +77,12 @@ export class GitHttpsTransport implements GitTransport {
       // Another port may be another service. Only the default ports of HTTP and HTTPS count as one.
       const isRedirected = moved.host !== url.host;
       if (!isRedirected) Object.assign(moved, { username: url.username, password: url.password });
-      this.repository = new HttpRepository(moved, config, { interactive, isRedirected });
+      this.repository = new HttpRepository(
+        moved,
+        config,
+        { interactive, isRedirected },
+        this.pause,
+      );
       this.repository.inheritLogin(repository);
       repository.close();
     }
@@ -111,6 +119,7 @@ class HttpRepository {
     private readonly url: URL,
     config: GitConfig,
     private readonly options: { readonly interactive: boolean; readonly isRedirected: boolean },
+    private readonly pause?: RequestPause,
   ) {
     this.base = `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
     this.settings = new GitHttpSettings(config, url);
@@ -196,7 +205,7 @@ class HttpRepository {
       ...settings.headers(this.options.isRedirected),
       ...request.headers,
     };
-    this.client ??= new WebClient(settings.route());
+    this.client ??= new WebClient(settings.route(), this.pause);
     const url = new URL(`${this.base}${path}`);
     try {
       return await this.client.send({
@@ -231,13 +240,17 @@ class HttpRepository {
   }
 
   /** Returns the body of a 200 response. Throws a matching error for any other status. */
-  accepted({ status, body }: WebResponse): Buffer {
+  accepted({ status, headers, body }: WebResponse): Buffer {
     if (status === 200) return body;
     const { host } = this.url;
+    // As Git does, shows a plain text, but no web page.
+    const isText = /^text\/plain/i.test(headers['content-type'] ?? '');
+    const said = isText ? serverWords(body.toString('utf8', 0, 4_096)) : '';
+    const why = said && `: ${said}`;
     if (status === 403) {
-      const remedy = 'give its access token the right to read and write contents';
+      const remedy = `${said && 'do what the host says, or '}give its access token the right to read and write contents`;
       throw this.withUnsupportedSettings(
-        new WnError('denied', `${host} doesn’t let this login use ${this.base}`, {
+        new WnError('denied', `${host} doesn’t let this login use ${this.base}${why}`, {
           hint: `nothing was changed; ${remedy}`,
           details: { host, reason: LOGIN_REFUSED_REASON },
         }),
@@ -253,9 +266,9 @@ class HttpRepository {
         hint: 'nothing is lost; let its web server accept larger requests (nginx: client_max_body_size)',
       });
     }
-    throw new WnError('unreachable', `${host} answers ${status} where a Git server should`, {
+    throw new WnError('unreachable', `${host} answers ${status} where a Git server should${why}`, {
       hint: 'nothing was exchanged; copy the repository’s address from the web page of its host',
-      details: { host },
+      details: { host, reason: 'request_refused' },
     });
   }
 

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
-import { WnError } from '../../../core/errors.js';
+import { orNull, WnError } from '../../../core/errors.js';
 import type { SpillBuffer } from '../../disk/spool.js';
 import type { ObjectId } from './gitProtocol.js';
 import type { Inflated } from '../../deflate.js';
@@ -131,21 +131,11 @@ export function readPack(pack: SpillBuffer, bytesMax: number): ReadonlyMap<Objec
     hashOf(pack, end).equals(pack.read(end, ID_BYTES));
   if (!isWhole) throw damaged();
   let deltas: { readonly base: ObjectId; readonly delta: Buffer }[] = [];
-  let at = HEAD_BYTES;
-  for (let left = head.readUInt32BE(8); left > 0; left--) {
-    const start = pack.read(at, OBJECT_HEAD_BYTES_MAX);
-    const { size, end: headEnd } = readSize(start, 0, 4);
-    const kind = (start[0]! >> 4) & 7;
-    if (size > bytesMax) throw tooLarge(size);
-    const base = kind === REF_DELTA ? start.toString('hex', headEnd, headEnd + ID_BYTES) : null;
-    const from = at + headEnd + (base === null ? 0 : ID_BYTES);
-    const { bytes, taken } = inflate(pack, from, size);
-    at = from + taken;
+  for (const { kind, base, bytes, read } of packEntries(pack, bytesMax)) {
     const [name] = Object.entries(KINDS).find(([, number]) => number === kind) ?? [];
     if (base !== null) deltas.push({ base, delta: bytes });
-    else if (name === 'blob') {
-      add(makeGitObject(name, bytes), () => inflate(pack, from, size).bytes);
-    } else if (name !== undefined) add(makeGitObject(name as Kind, bytes));
+    else if (name === 'blob') add(makeGitObject(name, bytes), read);
+    else if (name !== undefined) add(makeGitObject(name as Kind, bytes));
     // Kind 4 is a tag, which is skipped.
     else if (kind !== 4) throw damaged();
   }
@@ -162,6 +152,46 @@ export function readPack(pack: SpillBuffer, bytesMax: number): ReadonlyMap<Objec
     deltas = waiting;
   }
   return objects;
+}
+
+/** The blobs in a pack up to where it broke off. Their ids come from their content, so damage is harmless. */
+export function salvageBlobs(
+  pack: SpillBuffer,
+  bytesMax: number,
+): (readonly [ObjectId, PackedObject])[] {
+  const blobs: (readonly [ObjectId, PackedObject])[] = [];
+  orNull(() => {
+    for (const { kind, bytes, read } of packEntries(pack, bytesMax)) {
+      if (kind !== KINDS.blob) continue;
+      blobs.push([makeGitObject('blob', bytes).id, { kind: 'blob', size: bytes.byteLength, read }]);
+    }
+  });
+  return blobs;
+}
+
+interface PackEntry {
+  readonly kind: number;
+  /** Set for a delta. */
+  readonly base: ObjectId | null;
+  readonly bytes: Buffer;
+  /** Reads `bytes` again, so that they needn't stay in memory. */
+  readonly read: () => Buffer;
+}
+
+function* packEntries(pack: SpillBuffer, bytesMax: number): Generator<PackEntry> {
+  if (pack.size < HEAD_BYTES) throw damaged();
+  let at = HEAD_BYTES;
+  for (let left = pack.read(0, HEAD_BYTES).readUInt32BE(8); left > 0; left--) {
+    const start = pack.read(at, OBJECT_HEAD_BYTES_MAX);
+    const { size, end: headEnd } = readSize(start, 0, 4);
+    const kind = (start[0]! >> 4) & 7;
+    if (size > bytesMax) throw tooLarge(size);
+    const base = kind === REF_DELTA ? start.toString('hex', headEnd, headEnd + ID_BYTES) : null;
+    const from = at + headEnd + (base === null ? 0 : ID_BYTES);
+    const { bytes, taken } = inflate(pack, from, size);
+    at = from + taken;
+    yield { kind, base, bytes, read: () => inflate(pack, from, size).bytes };
+  }
 }
 
 /** A number in pieces of seven bits, the lowest first. The first byte has `firstBits`. */

@@ -8,6 +8,7 @@
  */
 import { WnError } from '../../../core/errors.js';
 import type { SpillBuffer } from '../../disk/spool.js';
+import { serverWords } from '../../net/serverWords.js';
 
 /** A commit, tree or blob: 40 hexadecimal digits. */
 export type ObjectId = string;
@@ -109,12 +110,13 @@ export function parseAdvertisement(bytes: Buffer): RefAdvertisement {
 
 /**
  * Asks for all objects of `wants` that aren't reachable from `haves`. Without `haves`, asks for the
- * newest commits alone, without those before them.
+ * newest commits alone, without those before them. Git also leaves out `heldBlobs`.
  */
 export function encodeFetchRequest(
   capabilities: readonly string[],
   wants: readonly ObjectId[],
   haves: readonly ObjectId[],
+  heldBlobs: readonly ObjectId[] = [],
 ): Buffer {
   // Azure DevOps and AWS CodeCommit refuse clients without `multi_ack`. Its answers are skipped.
   const known = ['multi_ack_detailed', 'side-band-64k', 'no-progress', 'shallow'];
@@ -124,7 +126,7 @@ export function encodeFetchRequest(
     ...wants.map((id, index) => packet(`want ${id}${index === 0 ? ` ${used}` : ''}\n`)),
     ...(isShallow ? [packet('deepen 1\n')] : []),
     FLUSH,
-    ...haves.map((id) => packet(`have ${id}\n`)),
+    ...[...haves, ...heldBlobs].map((id) => packet(`have ${id}\n`)),
     packet('done\n'),
   ]);
 }
@@ -203,21 +205,10 @@ export function parsePushRefusals(
   const reasons = results
     .filter((line) => !line.startsWith('ok '))
     .map((line) => line.replace(/^ng \S+ /, ''));
-  const why = shown([isUnpacked ? '' : unpacked, ...new Set(reasons), serverText].join('\n'));
+  const why = serverWords([isUnpacked ? '' : unpacked, ...new Set(reasons), serverText].join('\n'));
   return new Map(
     updates.filter(({ ref }) => !accepted.has(`ok ${ref}`)).map(({ ref }) => [ref, why]),
   );
-}
-
-const SAID_CHARS_MAX = 500;
-
-/** A server's message in one line. */
-function shown(text: string): string {
-  const lines = text.split(/[\r\n]+/).map((line) => line.trim());
-  return lines
-    .filter((line) => line !== '')
-    .join(' ')
-    .slice(0, SAID_CHARS_MAX);
 }
 
 function cutShort(): WnError {
@@ -234,7 +225,7 @@ function notGit(): WnError {
 }
 
 function refused(serverText: string): WnError {
-  return new WnError('unreachable', `the Git server refuses: ${shown(serverText)}`, {
+  return new WnError('unreachable', `the Git server refuses: ${serverWords(serverText)}`, {
     hint: 'nothing is lost; see what it says',
     details: { reason: 'fetch_refused' },
   });

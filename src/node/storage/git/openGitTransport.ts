@@ -13,6 +13,7 @@ import { GitHttpsTransport } from './gitHttps.js';
 import { GitProgramTransport } from './gitProgram.js';
 import type { GitTransport } from './gitProtocol.js';
 import { gitSshCommand } from './gitSshCommand.js';
+import type { RequestPause } from '../../net/requestPause.js';
 
 export interface GitTransportOptions {
   /** The user's `ssh`. */
@@ -22,6 +23,7 @@ export interface GitTransportOptions {
   readonly folder: string;
   /** Whether the user can be asked for a password. */
   readonly interactive: boolean;
+  readonly pause?: RequestPause;
 }
 
 /** Throws `invalid` if Git's settings can't be read, or lead where `wn` can't follow. */
@@ -54,10 +56,12 @@ export function openGitTransport(url: string, options: GitTransportOptions): Git
 function transportTo(
   url: string,
   config: GitConfig,
-  { ssh, interactive }: GitTransportOptions,
+  { ssh, interactive, pause }: GitTransportOptions,
 ): GitTransport | null {
   if (/^https?:\/\//i.test(url))
-    return URL.canParse(url) ? new GitHttpsTransport(new URL(url), config, interactive) : null;
+    return URL.canParse(url)
+      ? new GitHttpsTransport(new URL(url), config, interactive, pause)
+      : null;
   const folder = localFolder(url);
   if (folder !== null) {
     const { cwd, env } = config.place;
