@@ -126,6 +126,8 @@ describe('wn anchors remove of an anchor with last copies', () => {
       const back = await world.machine('anchor').serveAnchor();
       for (const line of warning.split(/: wn | && wn /).slice(1)) await ann.ok(...line.split(' '));
       await back.command.kill();
+      // The sync gave the large file to one anchor, which passes it on.
+      await world.advance(2_000);
       assert.deepEqual(await lags(ann), [undefined, undefined]);
       await assertRestores(ann, commit);
     }));

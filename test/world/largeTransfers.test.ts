@@ -123,11 +123,12 @@ describe('a large file', function () {
       await world.advance(6_000);
       await ben.run('sync');
       assert.deepEqual([has(ben, 'note.md'), has(ben, 'video.mp4')], [true, false]);
-      await ann.ok('claim', 'lock.md');
-      await ann.ok('renew', 'lock.md');
+      await ann.ok('claim', 'lock.md', '--for', '10s');
+      await ann.ok('renew', 'lock.md', '--for', '5m');
       await world.advance(60_000);
       await ben.ok('sync');
       assertHasVideo(ben);
       assert.ok(has(ben, 'photo.jpg'));
+      await ann.ok('release', 'lock.md');
     }));
 });

@@ -36,6 +36,7 @@ import { holderName, isClaimedHere, noteWorktreeOfClaim } from './worktreeClaims
 import { tokenFromFlagOrEnv } from './token.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { acceptedEarlierRelease, noteUnansweredRelease } from './repeatRelease.js';
+import { hasChunksToHandIn } from '../group/requests/basisHere.js';
 
 export interface ClaimResult {
   readonly path: string;
@@ -203,11 +204,20 @@ export async function renewClaim(
   const sinceMs = replica.ports.clock.wallMs();
   const node = await requireClaimedNode(group, token, timeoutMs);
   const actions = [{ action: 'renew', node, token, leaseMs } as const];
-  await sendStrongRequest(
-    group,
-    { actions, handsIn, about: lastKnownPath(replica.view, node) },
-    timeoutMs,
-  );
+  const about = lastKnownPath(replica.view, node);
+  // Otherwise the lease could end during the upload.
+  const isRenewedFirst = handsIn && hasChunksToHandIn(replica);
+  if (isRenewedFirst) await sendStrongRequest(group, { actions, about }, timeoutMs);
+  await sendStrongRequest(group, { actions, handsIn, about }, timeoutMs).catch((error: unknown) => {
+    if (!isRenewedFirst || !(error instanceof WnError) || error.code !== 'busy') throw error;
+    throw new WnError(
+      'busy',
+      `the claim is renewed, but your commits weren’t sent: ${error.message}`,
+      {
+        hint: 'nothing is lost; the next wn renew or wn release sends them',
+      },
+    );
+  });
   const claim = claimOn(replica, node);
   // A short lease can end while the answer is fetched, and somebody else may have the task by now.
   if (!claimMatchesToken(claim, token)) {

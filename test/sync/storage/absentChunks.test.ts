@@ -16,6 +16,7 @@ describe('absent chunks', () => {
       blobsWanted: () => [],
       holdsBlob: () => true,
       readBlob: () => Uint8Array.of(1),
+      have: () => [],
       since: () => [],
       async *blobsNamedSince(_have, strongAfter = 0) {
         if (strongAfter === 0) yield* hashes;

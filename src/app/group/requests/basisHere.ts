@@ -5,8 +5,9 @@ import type { Action, SignedRequest } from '../../../consensus/strong/types.js';
 import type { Hlc } from '../../../core/model/hlc.js';
 import { ATTRIBUTE } from '../../../core/model/op.js';
 import { decodeBlobRef } from '../../../repo/blobs/blobs.js';
-import { frontierAtTime } from '../../../repo/history/frontier.js';
+import { commitsBeyond, frontierAtTime, frontierNow } from '../../../repo/history/frontier.js';
 import type { Replica } from '../../../repo/replica.js';
+import { blobRefsInOps } from '../../../repo/blobs/wanted.js';
 
 /**
  * False for requests that change nothing that anybody reads. A renewal must not wait for a large
@@ -34,6 +35,28 @@ export function basisForRequest({ history, strong }: Replica, hlc: Hlc): Basis {
 export function commitsToHandIn({ strong }: Replica, requests: readonly SignedRequest[]): Basis {
   const bases = requests.map((signed) => basisOfRequest(parseSignedRequest(signed).request));
   return strong.handedIn.beyond(mergeBases(bases));
+}
+
+/** True if the commits that weren't handed in refer to chunks, whose upload may take long. */
+export function hasChunksToHandIn({ history, strong, fold }: Replica): boolean {
+  for (const ref of commitsBeyond(history, frontierNow(history), strong.handedIn.frontier)) {
+    const [blob] = blobRefsInOps(fold.groups.of(history.commit(ref)));
+    if (blob !== undefined) return true;
+  }
+  return false;
+}
+
+/** True for renewals that hand in nothing. They need no file's content. */
+export function arePlainRenewals(requests: readonly SignedRequest[]): boolean {
+  const isPlain = (signed: SignedRequest): boolean => {
+    const { request } = parseSignedRequest(signed);
+    return basisOfRequest(request).size === 0 && hasAction(signed, 'renew');
+  };
+  return requests.length > 0 && requests.every(isPlain);
+}
+
+export function hasAction(signed: SignedRequest, kind: Action['action']): boolean {
+  return (parseSignedRequest(signed).request?.actions ?? []).some(({ action }) => action === kind);
 }
 
 /** True if a request writes a file that is too long for it, so that it only refers to the chunks. */

@@ -20,11 +20,11 @@ import {
   type CertifiedRun,
 } from '../../../consensus/ledger/stagedAppend.js';
 import { STRONG_TIMEOUT_MS } from '../../../consensus/limits.js';
-import { basisOfEntryData, basisOfRequest } from '../../../consensus/strong/basis.js';
+import { basisOfEntryData } from '../../../consensus/strong/basis.js';
 import { sameConfiguration, STORAGE_DEVICE } from '../../../consensus/strong/configuration.js';
 import { provesRight } from '../../../consensus/strong/deviceProof.js';
 import { whyInadmissible } from '../../../consensus/strong/evaluate.js';
-import { parseSignedRequest, requestId } from '../../../consensus/strong/request.js';
+import { requestId } from '../../../consensus/strong/request.js';
 import type {
   Attestation,
   FreshnessInquiry,
@@ -61,7 +61,12 @@ import { refusalFor } from '../requests/refusals.js';
 import { expiredClaims, watchLeases } from './storageLeases.js';
 import { StoragePace } from './storagePace.js';
 import type { Urgency } from '../../remotes/exchangeContext.js';
-import { refersToChunks } from '../requests/basisHere.js';
+import {
+  arePlainRenewals,
+  hasAction,
+  hasChunksToHandIn,
+  refersToChunks,
+} from '../requests/basisHere.js';
 
 const DAY_MS = 86_400_000;
 /**
@@ -221,7 +226,7 @@ export class StorageDecider extends DeciderWrapper {
       requests.length === 0 ? null : isDone,
       timeoutMs,
       undefined,
-      urgencyOf(requests),
+      urgencyOf(copy.repository, requests),
     );
     const ledger = await copy.open();
     await watchLeases(replica.ports, ledger);
@@ -362,15 +367,16 @@ export class StorageDecider extends DeciderWrapper {
   }
 }
 
-/** Other requests hand in work, so they must wait for the upload of its files. */
-function urgencyOf(requests: readonly SignedRequest[]): Urgency | undefined {
-  const parsed = requests.map((signed) => parseSignedRequest(signed).request);
-  const others = parsed.filter(
-    (one) => basisOfRequest(one).size > 0 || one?.actions.some(({ action }) => action !== 'renew'),
-  );
-  if (parsed.length > 0 && others.length === 0) return 'renewal';
-  const areClaims = others.every((one) => one?.actions.some(({ action }) => action === 'claim'));
-  return areClaims && !requests.some(refersToChunks) ? 'overtakes' : undefined;
+/** Undefined for requests that hand in work, which must wait for the upload of its files. */
+function urgencyOf(
+  { replica }: Repository,
+  requests: readonly SignedRequest[],
+): Urgency | undefined {
+  if (requests.some(refersToChunks)) return undefined;
+  if (arePlainRenewals(requests)) return 'renewal';
+  const mayOvertake = (signed: SignedRequest): boolean =>
+    hasAction(signed, 'claim') || (hasAction(signed, 'renew') && !hasChunksToHandIn(replica));
+  return requests.every(mayOvertake) ? 'overtakes' : undefined;
 }
 
 /** If the slots couldn't be taken, they may rest on a file that a renewal has left out. */
