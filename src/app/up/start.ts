@@ -31,7 +31,7 @@ import { forgetUpState } from './state.js';
 import { previewFolder } from './allFiles.js';
 
 const LOOK_MS = 50;
-/** After a reboot, opening a large workspace includes rebuilding its index. */
+/** After an upgrade, opening a large workspace may include rebuilding its index. */
 const OPEN_MS = 120_000;
 /** A process that hasn't appeared by now is started once more: the last one may just have ended. */
 const START_MS = 10_000;
