@@ -1,6 +1,6 @@
 /**
  * One seeded run of the whole application. First people type random commands while networks are cut,
- * processes die and clocks are wrong. After each step, every copy must have properties 1 to 8. Then
+ * processes die, machines reboot and clocks are wrong. After each step, every copy must have properties 1 to 8. Then
  * the faults end. `wn` must now recover by itself (9 and 10), and have kept all that it promised.
  * `npm run soak -- application` runs many seeds.
  *
@@ -193,6 +193,13 @@ class Run {
       killService: () =>
         services.length === 0 ? 'nothing to kill' : kill(random.pick(services).command),
       killCommand: () => (typed.length === 0 ? 'nothing to kill' : kill(random.pick(typed))),
+      reboot: async () => {
+        const machine = random.pick([...devices, ...hosts]);
+        await machine.reboot();
+        // An observer can't restore the index, because no time passes while it reads.
+        if (devices.includes(machine)) await machine.ok('status');
+        return `reboot ${machine.name}`;
+      },
       suspend: () => {
         if (servers.length === 0) return 'nothing to suspend';
         const { command } = random.pick(servers);

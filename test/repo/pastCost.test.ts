@@ -1,0 +1,59 @@
+/** Questions about the past read few commits, however many others there are. */
+import assert from 'node:assert/strict';
+import { timeline } from '../../src/app/results/timeline.js';
+import { AUTOSAVE_MESSAGE } from '../../src/repo/history/autosave.js';
+import { frontierNow, type Frontier } from '../../src/repo/history/frontier.js';
+import { currentStateOf, possiblyDifferingNodes, stateAtFrontier } from '../../src/repo/past.js';
+import type { Replica } from '../../src/repo/replica.js';
+import { World } from '../simulation/world.js';
+
+const [RUNS, SAVES] = [2, 40];
+
+describe('the past behind many autosaves', () => {
+  let replica: Replica;
+  let then: Frontier;
+  const read = new Set<number>();
+
+  before(async () => {
+    const { first: ann } = await World.begin(1, 1);
+    const save = async (path: string, text: string, message: string): Promise<void> => {
+      ann.clock.jump(2_000);
+      ann.files.save(path, Buffer.from(text));
+      await ann.work.commit({ message });
+    };
+    await save('note.txt', 'First.', 'start');
+    then = frontierNow(ann.replica.history);
+    for (let run = 0; run < RUNS; run++) {
+      for (let n = 0; n < SAVES; n++) await save(`${n % 3}.txt`, `${run} ${n}`, AUTOSAVE_MESSAGE);
+      ann.clock.jump(600_000);
+    }
+    await save('note.txt', 'Second.', 'end');
+    replica = ann.replica;
+    const commit = replica.history.commit.bind(replica.history);
+    replica.history.commit = (ref) => (read.add(ref.seq), commit(ref));
+  });
+
+  beforeEach(() => read.clear());
+
+  it('shows and compares a file by its own commits', () => {
+    const past = stateAtFrontier(replica, then);
+    const { node } = past.view.entry('note.txt')!;
+    assert.equal(past.view.text(node), 'First.');
+    const changed = possiblyDifferingNodes(replica, past, currentStateOf(replica), ['note.txt']);
+    assert.deepEqual([[...changed], read.size], [[node], 1]);
+  });
+
+  it('sums up runs page by page, without reading their commits', () => {
+    const saves: number[] = [];
+    for (let after: string | undefined; saves.length === 0 || after !== undefined;) {
+      const { items, next } = timeline(replica, { limit: 1, after, foldsRuns: true });
+      saves.push(...items.map((item) => ('at' in item ? 0 : (item.autosaves?.saves ?? 0))));
+      after = next ?? undefined;
+    }
+    assert.deepEqual(
+      saves.filter((count) => count > 0),
+      [SAVES, SAVES],
+    );
+    assert.equal(read.size, saves.length - RUNS);
+  });
+});
