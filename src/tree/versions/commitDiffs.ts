@@ -1,4 +1,5 @@
 /** What commits did to files, as their author saw it. Merged changes of others don't show. */
+import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import type { CommitRef } from '../../repo/history/history.js';
@@ -53,17 +54,20 @@ export function stretchesOf(
   return [...byNode.values()].flat();
 }
 
-/** Sorted by the files' present paths. Lazy, because the texts of an import may not fit into memory. */
+/** Sorted by path. Lazy, because the texts of an import may not fit into memory. */
 export function* changesIn(
   versions: Versions,
   stretches: readonly FileStretch[],
 ): Generator<DiffWithVersions> {
-  const { view } = versions.replica;
-  const files = stretches
-    .filter(({ node }) => view.typeOf(node) !== 'folder')
-    .map((stretch) => ({ ...stretch, path: lastKnownPath(view, stretch.node) }))
-    .sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path));
-  for (const { node, first, last } of files) {
+  const files = [...groupBy(stretches, ({ node }) => node)]
+    .filter(([node]) => versions.replica.view.typeOf(node) !== 'folder')
+    .map(([node, own]) => {
+      const { view } = versions.stateAt(versions.after(own.at(-1)!.last));
+      // A patch must delete a file before it adds another one at the same path.
+      return { own, order: lastKnownPath(view, node) + (view.entryOf(node) === null ? '' : '\0') };
+    })
+    .sort((a, b) => (a.order < b.order ? -1 : 1));
+  for (const { node, first, last } of files.flatMap(({ own }) => own)) {
     const after = comparedFileIn(versions.stateAt(versions.after(last)), node);
     const before = comparedFileIn(versions.stateAt(versions.before(first)), node);
     const diff = compareFiles(before, after);
