@@ -4,7 +4,7 @@
  */
 import { RIGHT_BITS, hasRights, type RightName } from '../caps/acts.js';
 import { isWithinScope } from '../caps/attenuate.js';
-import { encodeCap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
+import { encodeCap, isRunnerCap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { toHex } from '../core/bytes.js';
 import { decodeGroup, makeCommit, type Commit, type CommitKind } from '../core/model/commit.js';
 import type { Signer } from '../core/model/crypto.js';
@@ -25,6 +25,7 @@ import { newestStrongDependency } from './fold/strong.js';
 import type { CommitRef } from './history/history.js';
 import type { CommitIntake } from './intake.js';
 import type { ReplicaState } from './replicaState.js';
+import { logsToName } from './runnerDeps.js';
 import { takeFounderSeat } from './seat.js';
 import { refuseFutureGenesis } from './futureGenesis.js';
 import {
@@ -56,6 +57,8 @@ export type LastTextOps = Pick<ReadonlyMap<NodeId, TextOpId | undefined>, 'get'>
 export class CommitAuthor {
   /** Logs whose head moved since this copy's newest commit. Null if unknown. */
   private moved: Set<LogId> | null = null;
+  /** The logs that a runner has taken out of `moved` without naming them. */
+  private readonly unnamed = new Set<LogId>();
   /** The last commit that `noteWritten` recorded, so that it isn't recorded twice. */
   private noted = '';
   /** True if another process may have changed `place`. */
@@ -248,6 +251,7 @@ export class CommitAuthor {
       for (const mark of marksOfOwnChange(fold, device, draft.targets, this.tokens))
         draft.mark(mark);
     }
+    this.leaveOutOtherRunners(draft);
     const [marks = [], ...moreMarks] = draft.markGroups();
     // If one commit can't name all moved logs or all claims, several commits are needed. The first
     // carries `given`.
@@ -274,6 +278,23 @@ export class CommitAuthor {
         parts.length > 0 ? make(groups, 'part') : make([...groups, ...marks], 'change');
       yield { commit, groups };
     }
+  }
+
+  /**
+   * If each runner named all runners before it, history would grow with the square of their number.
+   * So a runner names only those that no other log has named, and those that the draft concerns.
+   */
+  private leaveOutOtherRunners(draft: Draft): void {
+    const { replica, unnamed } = this;
+    const moved = this.movedSince();
+    if (moved.size + unnamed.size === 0 || !this.held.some(({ cap }) => isRunnerCap(cap))) return;
+    if (moved.size > 0) {
+      for (const log of replica.history.runnersNamedByOthers())
+        if (moved.delete(log)) unnamed.add(log);
+    }
+    if (unnamed.size === 0) return;
+    const needed = logsToName(replica, draft);
+    for (const log of needed === 'all' ? unnamed : needed) if (unnamed.delete(log)) moved.add(log);
   }
 
   /** The first commit after new entries of the strong log names the last one. */
@@ -546,6 +567,7 @@ export class CommitAuthor {
       moved.add(other);
     }
     this.moved = moved;
+    this.unnamed.clear();
     return moved;
   }
 }

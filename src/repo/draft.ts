@@ -129,6 +129,14 @@ export class Draft implements OpSink {
     return this.size === 0 && !this.kept;
   }
 
+  /** True if it revokes a capability or settles late work. Both apply to what the author had seen. */
+  get decidesOnPast(): boolean {
+    return (
+      this.marks.some(({ kind }) => kind === 'settled') ||
+      this.control.some((ops) => ops.some(({ op }) => op === 'revoke'))
+    );
+  }
+
   /** True if folding the draft at once would take much memory. */
   get isLarge(): boolean {
     return this.fullBytes > OP_GROUP_BYTES_TARGET;

@@ -4,9 +4,10 @@
  * can't be folded yet is pending: no frontier, view or dependency includes it until it is folded.
  */
 import type { Revocation } from '../caps/revocation.js';
+import { mergeSorted } from '../core/collections.js';
 import type { Commit } from '../core/model/commit.js';
 import { hlcMs } from '../core/model/hlc.js';
-import type { LogId } from '../core/model/ids.js';
+import type { CommitId, LogId } from '../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
 import { blobWritesInOps } from './blobs/wanted.js';
 import { EntryWait } from './entryWait.js';
@@ -32,6 +33,8 @@ export class CommitIntake {
   private mayWait = true;
   /** True after `acceptUnfolded`, until `refresh`. */
   hasUnfolded = false;
+  /** For a log's first pending commit, a dep that wasn't folded. It spares reading the commit again. */
+  private readonly awaitedDeps = new Map<LogId, CommitId>();
   readonly entryWait: EntryWait;
 
   constructor(
@@ -72,6 +75,7 @@ export class CommitIntake {
     }
     this.replica.fold.groups.release(commit);
     this.mayWait = true;
+    if (history.log(commit.log)?.folded === commit.header.seq - 1) this.noteAwaitedDep(commit);
     tables.put(key.pending(history.log(commit.log)?.number ?? 0), encodeSeq(commit.header.seq));
     if (isHeldForEntry(decision)) this.entryWait.begin();
     // A restored copy gets its own commits back. They must be folded before it adds to their log.
@@ -99,8 +103,7 @@ export class CommitIntake {
     for (let progress = this.mayWait; progress;) {
       waiting = this.waitingLogs();
       this.mayWait = waiting.length > 0;
-      progress = false;
-      for (const log of waiting) if (yield* this.settleLog(log)) progress = true;
+      progress = yield* this.settleOnce(waiting);
     }
     if (waiting.some((log) => isHeldForEntry(this.nextPending(log)?.decision))) {
       this.entryWait.begin();
@@ -114,6 +117,7 @@ export class CommitIntake {
 
   refresh(): void {
     this.hasUnfolded = false;
+    this.awaitedDeps.clear();
     this.mayWait = true;
   }
 
@@ -124,22 +128,34 @@ export class CommitIntake {
     );
   }
 
-  /** Returns true if it folded a commit. */
-  private *settleLog(log: LogId): Generator<void, boolean> {
-    const { history, tables } = this.replica;
+  /**
+   * Goes through the pending commits by time, so that each comes after its past. Returns true if it
+   * folded one.
+   */
+  private *settleOnce(logs: readonly LogId[]): Generator<void, boolean> {
+    const lanes = logs.map((log) => this.pendingTimes(log));
     let progress = false;
-    for (let next = this.nextReady(log); next !== null; next = this.nextReady(log)) {
-      const { commit, state } = next;
-      history.setState({ log, seq: commit.header.seq }, state);
-      this.fold(commit, state);
+    for (const { log } of mergeSorted(lanes, (a, b) => a.hlc < b.hlc)) {
+      const next = this.nextReady(log);
+      if (next === null) continue;
+      this.replica.history.setState({ log, seq: next.commit.header.seq }, next.state);
+      this.fold(next.commit, next.state);
       progress = true;
       yield;
     }
-    const record = history.log(log);
-    if (record !== null && record.folded >= record.stored.seq) {
-      tables.remove(key.pending(record.number));
-    }
     return progress;
+  }
+
+  /** Yields the time of a log's first pending commit, until the caller leaves one unfolded. */
+  private *pendingTimes(log: LogId): Generator<{ readonly log: LogId; readonly hlc: bigint }> {
+    const { history, tables } = this.replica;
+    for (let tried = -1; ;) {
+      const record = history.log(log);
+      if (record === null || record.folded < tried) return;
+      if (record.folded >= record.stored.seq) return tables.remove(key.pending(record.number));
+      tried = record.folded + 1;
+      yield { log, hlc: history.record({ log, seq: tried })?.hlc ?? 0n };
+    }
   }
 
   /** The first pending commit of a log with its verdict. Null if it isn't ready. */
@@ -155,8 +171,17 @@ export class CommitIntake {
     const { history } = this.replica;
     const record = history.log(log);
     if (record === null || record.folded >= record.stored.seq) return null;
+    const awaited = this.awaitedDeps.get(log);
+    if (awaited !== undefined && !this.isFolded(awaited)) return null;
     const commit = history.commitOnce({ log, seq: record.folded + 1 });
+    this.noteAwaitedDep(commit);
     return { commit, decision: this.decide(commit) };
+  }
+
+  private noteAwaitedDep({ log, header }: Commit): void {
+    const dep = header.deps.find((id) => !this.isFolded(id));
+    if (dep === undefined) this.awaitedDeps.delete(log);
+    else this.awaitedDeps.set(log, dep);
   }
 
   /**
@@ -185,10 +210,13 @@ export class CommitIntake {
     if ((history.log(commit.log)?.folded ?? -1) < seq - 1) return false;
     const seen = strongIndexDeclaredIn(fold.groups.of(commit));
     if (seen > 0 && seen > strong.index && !this.entryWait.predatesRecovery(commit)) return false;
-    return deps.every((dep) => {
-      const ref = history.find(dep);
-      return ref !== null && ref.seq <= (history.log(ref.log)?.folded ?? -1);
-    });
+    return deps.every((dep) => this.isFolded(dep));
+  }
+
+  private isFolded(id: CommitId): boolean {
+    const { history } = this.replica;
+    const ref = history.find(id);
+    return ref !== null && ref.seq <= (history.log(ref.log)?.folded ?? -1);
   }
 
   /** The verdict on a commit whose past is folded. */

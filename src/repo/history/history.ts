@@ -1,12 +1,13 @@
 /**
  * The commits stored here, by id and by position, and the past of each. One lookup tells whether a
  * commit is in another's past, because `deps` name every head that moved since the previous commit,
- * not only the minimal ones.
+ * not only the minimal ones. Only a runner leaves out other runners, which `inPast` then searches for.
  */
+import { RecentCache } from '../../core/collections.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import { decodePayload, type FramePosition } from '../../core/model/frame.js';
-import type { CapId, CommitId, LogId, WorkspaceId } from '../../core/model/ids.js';
+import type { CapId, CommitId, DeviceId, LogId, WorkspaceId } from '../../core/model/ids.js';
 import {
   capCitedAt,
   lastCitedCapRange,
@@ -14,12 +15,12 @@ import {
   type CitedCapRange,
 } from '../index/citations.js';
 import { commitRecord, commitRecords, putCommitRecord } from '../index/commits.js';
+import { DepIndex, isEarlyCommit } from '../index/deps.js';
 import { CommitIdIndex } from '../index/ids.js';
 import {
   decodeLogRecord,
-  decodeSeq,
   encodeLogRecord,
-  encodeSeq,
+  PRESENCE_MARKER,
   copyLogRecordWith,
   type CommitRecord,
   type CommitState,
@@ -49,7 +50,15 @@ export interface CommitWithDiskPosition {
   readonly position: RecordPosition;
 }
 
+/** The newest seq of each log in a commit's past. It may lack commits before `since`. */
+interface SearchedPast {
+  readonly since: bigint;
+  readonly seqs: ReadonlyMap<LogNumber, number>;
+}
+
 const COMMITS_CACHED_MAX = 256;
+const IDS_CACHED = 8_192;
+const PASTS_CACHED = 16;
 
 export class History {
   /** Number of commits that became void since this object was created. */
@@ -68,6 +77,11 @@ export class History {
   private readonly lastCited = new Map<LogId, CitedCapRange | null>();
   private readonly changedLogs = new Set<LogId>();
   private readonly ids: CommitIdIndex;
+  private readonly deps: DepIndex;
+  /** Each dep is looked up several times, and many commits name the same heads. */
+  private readonly found = new RecentCache<CommitId, CommitRef>(IDS_CACHED);
+  private readonly pasts = new RecentCache<string, SearchedPast>(PASTS_CACHED);
+  private readonly runners = new Map<DeviceId, boolean>();
   private logsComplete = false;
 
   constructor(
@@ -77,6 +91,7 @@ export class History {
     readonly purges = new PurgeOrders(),
   ) {
     this.ids = new CommitIdIndex(tables);
+    this.deps = new DepIndex(tables);
   }
 
   /** Clears the caches, because another process may have changed the index. */
@@ -87,6 +102,10 @@ export class History {
     this.cached.clear();
     this.cachedRecords.clear();
     this.lastCited.clear();
+    this.deps.refresh();
+    this.found.clear();
+    this.pasts.clear();
+    this.runners.clear();
     this.logsComplete = false;
   }
 
@@ -214,7 +233,11 @@ export class History {
 
   /** Finds a stored commit by id. */
   find(id: CommitId): CommitRef | null {
-    return this.findByPrefix(id, 1)[0] ?? null;
+    const known = this.found.get(id);
+    if (known !== undefined) return known;
+    const [ref = null] = this.findByPrefix(id, 1);
+    if (ref !== null) this.found.set(id, ref);
+    return ref;
   }
 
   /** Finds at most `max` commits whose id starts with a hex prefix. */
@@ -317,15 +340,15 @@ export class History {
       log !== null && log.folded === header.seq - 1,
       () => `commits must be folded in order, got seq ${header.seq} after ${log?.folded}`,
     );
-    for (const dep of header.deps) {
+    const deps = header.deps.map((dep) => {
       const ref = this.find(dep);
       assert(
         ref !== null,
         () => `commit ${commit.id} was folded before one of its deps was stored`,
       );
-      const of = this.log(ref.log)?.number ?? 0;
-      this.tables.put(key.knowledge(log.number, of, header.seq), encodeSeq(ref.seq));
-    }
+      return { log: this.log(ref.log)?.number ?? 0, seq: ref.seq };
+    });
+    this.deps.add(log, header.seq, deps);
     if (state === 'dead') this.voided += 1;
     const held = log.held + (state === 'held' ? 1 : 0);
     this.putLog(commit.log, copyLogRecordWith(log, { folded: header.seq, held }));
@@ -372,7 +395,10 @@ export class History {
 
   // Causal past
 
-  /** The greatest seq of log `of` in the past of `at`, including `at` itself; -1 if none. */
+  /**
+   * The newest seq of log `of` that `at` or a commit before it in its log names, including `at`
+   * itself; -1 if none. The format's rules use this, so that all versions of wn get the same files.
+   */
   knows(at: CommitRef, of: LogId): number {
     let log = this.log(at.log);
     let [name, seq] = [at.log, at.seq];
@@ -380,11 +406,8 @@ export class History {
       if (name === of) return seq;
       const number = this.log(of)?.number;
       if (number === undefined) return -1;
-      const found = this.tables.floor(
-        key.knowledgeOf(log.number, number),
-        key.knowledge(log.number, number, seq),
-      );
-      if (found !== undefined) return decodeSeq(found[1]);
+      const named = this.deps.lastNamed(log, seq, number);
+      if (named !== null) return named;
       if (log.link === null) return -1;
       [name, seq] = [log.link.log, log.link.seq];
       log = this.log(name);
@@ -392,13 +415,92 @@ export class History {
     return -1;
   }
 
+  /** Like `inPast`, but by the measure of `knows`. */
+  isNamedBy(x: CommitRef, at: CommitRef): boolean {
+    return this.knows(at, x.log) >= x.seq;
+  }
+
   /** Checks whether `x` is in the past of `at`, or is `at` itself. */
   inPast(x: CommitRef, at: CommitRef): boolean {
-    return this.knows(at, x.log) >= x.seq;
+    if (this.isNamedBy(x, at)) return true;
+    if (!this.isRunnerLog(at.log) || !this.isRunnerLog(x.log)) return false;
+    const seqs = this.searchPast(at, this.lastTimeOf(x));
+    return (seqs.get(this.log(x.log)?.number ?? 0) ?? -1) >= x.seq;
   }
 
   /** The past of `at` as the newest seq of each log. Logs without a commit are left out. */
   frontierOf(at: CommitRef): ReadonlyMap<LogId, number> {
+    if (!this.isRunnerLog(at.log)) return this.namedBy(at);
+    return new Map([...this.searchPast(at, 0n)].map(([log, seq]) => [this.logOfNumber(log), seq]));
+  }
+
+  /** Those of the commits that none of the others has in its past, oldest first. */
+  newestOf(commits: ReadonlyMap<LogId, number>): readonly CommitRef[] {
+    const newestFirst = [...commits]
+      .map(([log, seq]) => ({ log, seq, hlc: this.record({ log, seq })?.hlc ?? 0n }))
+      .sort((a, b) => Number(b.hlc - a.hlc) || (a.log < b.log ? 1 : -1));
+    const newest: CommitRef[] = [];
+    for (const { log, seq } of newestFirst)
+      if (!newest.some((later) => this.inPast({ log, seq }, later))) newest.unshift({ log, seq });
+    return newest;
+  }
+
+  noteRunner(device: DeviceId): void {
+    this.tables.put(key.runner(device), PRESENCE_MARKER);
+    this.runners.set(device, true);
+  }
+
+  /** Logs of runners whose newest folded commit is a dep of another folded commit. */
+  runnersNamedByOthers(): readonly LogId[] {
+    const logs = this.allLogs();
+    const named = new Array<number>(logs.length + 1).fill(-1);
+    const note = (log: LogNumber, seq: number): void => {
+      named[log] = Math.max(named[log]!, seq);
+    };
+    for (const log of logs) this.deps.forEachEarly(log, log.folded, note);
+    return logs
+      .filter(({ number, folded }) => named[number] === folded)
+      .map((log) => this.logIdOf(log))
+      .filter((log) => this.isRunnerLog(log));
+  }
+
+  private isRunnerLog(log: LogId): boolean {
+    const device = this.log(log)?.dev;
+    if (device === undefined) return false;
+    if (!this.runners.has(device)) this.runners.set(device, this.tables.has(key.runner(device)));
+    return this.runners.get(device) === true;
+  }
+
+  /** Follows the deps of `at` back to the time `needed`, so that a recent commit is found quickly. */
+  private searchPast(at: CommitRef, needed: bigint): SearchedPast['seqs'] {
+    const known = this.pasts.get(commitKey(at));
+    if (known !== undefined && known.since <= needed) return known.seqs;
+    // A caller that goes back through history would otherwise begin a search at each step.
+    const since = known === undefined ? needed : 0n;
+    const seqs = new Map<LogNumber, number>();
+    const open = new Set<LogNumber>();
+    const reach = (log: LogNumber, seq: number): void => {
+      if (seq <= (seqs.get(log) ?? -1)) return;
+      seqs.set(log, seq);
+      open.add(log);
+    };
+    const reachById = (log: LogId, seq: number): void => reach(this.log(log)!.number, seq);
+    reachById(at.log, at.seq);
+    for (const number of open) {
+      open.delete(number);
+      const ref = { log: this.logOfNumber(number), seq: seqs.get(number)! };
+      const record = this.log(ref.log)!;
+      if (this.lastTimeOf(ref) < since) continue;
+      if (record.link !== null) reachById(record.link.log, record.link.seq);
+      if (isEarlyCommit(record, ref.seq)) this.deps.forEachEarly(record, ref.seq, reach);
+      else for (const [log, seq] of this.namedBy(ref)) reachById(log, seq);
+    }
+    // The deps of a pending commit aren't in the index yet.
+    if (at.seq <= this.log(at.log)!.folded) this.pasts.set(commitKey(at), { since, seqs });
+    return seqs;
+  }
+
+  private namedBy(at: CommitRef): ReadonlyMap<LogId, number> {
     const known = new Map<LogId, number>();
     for (const record of this.allLogs()) {
       const log = this.logIdOf(record);

@@ -56,6 +56,8 @@ const TABLE = {
   lateWork: '24',
   lateNodes: '25',
   handIn: '26',
+  earlyDeps: '2a',
+  runner: '2b',
   omitted: '2e',
   largeFile: '2f',
   summary: '30',
@@ -100,6 +102,8 @@ export const key = {
    */
   knowledge: (log: LogNumber, of: LogNumber, seq: number): Key =>
     TABLE.knowledge + uint(log, 4) + uint(of, 4) + uint(seq, SEQ_BYTES),
+  /** The deps of a log's first commits, which have no `knowledge` keys. */
+  earlyDeps: (log: LogNumber): Key => TABLE.earlyDeps + uint(log, 4),
   knowledgeOf: (log: LogNumber, of: LogNumber): Key => TABLE.knowledge + uint(log, 4) + uint(of, 4),
   /**
    * Key for the strong log index that `log`'s commit `seq` declares as seen. The value also applies
@@ -173,6 +177,8 @@ export const key = {
     TABLE.folderMove + hlcToHex(time) + uint(log, 4),
   cap: (cap: CapId): Key => TABLE.cap + cap,
   device: (device: string): Key => TABLE.device + device,
+  /** A device with a runner's capability. */
+  runner: (device: string): Key => TABLE.runner + device,
   blob: (hash: string): Key => TABLE.blob + hash,
   /** A worknode that has a large content, or had one. */
   largeFile: (node: NodeId): Key => TABLE.largeFile + node,

@@ -24,6 +24,7 @@ import { capCovers, isSignedByIssuer, verifyChain, type CapChain } from '../../c
 import { orNull } from '../../core/errors.js';
 import {
   decodeCap,
+  isRunnerCap,
   recoveryCap,
   rootCap,
   type Cap,
@@ -64,7 +65,8 @@ export type DeviceRecord = Decoded<typeof DEVICE>;
  * depend on the order of arrival.
  */
 export type CommitVerdict =
-  { readonly state: 'live' } | { readonly state: 'dead' | 'held' | null; readonly why: string };
+  | { readonly state: 'live' }
+  | { readonly state: 'dead' | 'held' | null; readonly why: string };
 
 const CREATION_CHAINS_CACHED_MAX = 4_096;
 
@@ -207,6 +209,7 @@ export class Authority implements AuthorizationLookup {
   }
 
   private holdCap({ id, cap }: SignedCap): void {
+    if (isRunnerCap(cap)) this.history.noteRunner(cap.aud);
     const device = this.deviceOf(cap.aud);
     if (!device.caps.includes(id))
       this.putDevice(cap.aud, { ...device, caps: [...device.caps, id] });

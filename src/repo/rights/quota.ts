@@ -1,4 +1,5 @@
 /** Limits on what other devices can make this copy store. */
+import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import {
@@ -29,6 +30,7 @@ interface Pending {
 /** Limits the pending commits of each device while new ones arrive. */
 export class PendingCommitQuota {
   private readonly pending = new Map<DeviceId, Pending>();
+  private logsByDevice: ReadonlyMap<DeviceId, readonly LogRecord[]> | null = null;
 
   constructor(private readonly history: History) {}
 
@@ -49,8 +51,9 @@ export class PendingCommitQuota {
 
   private lookUp(dev: DeviceId): Pending {
     const pending = { commits: 0, bytes: 0 };
-    for (const record of this.history.allLogs()) {
-      if (record.dev !== dev) continue;
+    // Commits that become pending after this go through `add`.
+    this.logsByDevice ??= groupBy(this.history.allLogs(), (log) => log.dev);
+    for (const record of this.logsByDevice.get(dev) ?? []) {
       const log = this.history.logIdOf(record);
       const waiting = this.history.records(log, record.folded + 1, record.stored.seq);
       for (const [, { position }] of waiting) {

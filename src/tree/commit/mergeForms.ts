@@ -77,7 +77,7 @@ function formMergeOf(input: FormMergeInput, node: NodeId): KeepingEdit | null {
   if (state.pathOf(node) === null || view.record(node).touches.size < 2) return null;
   const [known, path] = [state.entries.get(state.pathOf(node) ?? ''), view.pathOf(node)];
   if (known?.type !== 'file' || path === null) return null;
-  const heads = concurrentChanges(replica, node);
+  const heads = replica.history.newestOf(view.record(node).touches);
   if (heads.length < 2 || !replica.author.may(['write'], [node])) return null;
   const isEncoded = view.attribute(node, ATTRIBUTE.encoded) === true;
   if (isEncoded && (view.content(node).kind !== 'text' || hasContentConflict(replica, node))) {
@@ -86,15 +86,6 @@ function formMergeOf(input: FormMergeInput, node: NodeId): KeepingEdit | null {
   const hasArrived = (): boolean => known.path !== path || !isUpToDate(replica, known);
   if (!mayHideFieldEdits(replica, node, path, heads) || !hasArrived()) return null;
   return hiddenFieldEdits(replica, versionsAt(replica, node, path, heads));
-}
-
-/** The commits on a worknode that no other such commit has in its past, oldest first. */
-function concurrentChanges({ view, history }: Replica, node: NodeId): readonly CommitRef[] {
-  const newest = [...view.record(node).touches].map(([log, seq]) => ({ log, seq }));
-  const timeOf = (ref: CommitRef): bigint => history.record(ref)?.hlc ?? 0n;
-  return newest
-    .filter((ref) => !newest.some((other) => other !== ref && history.inPast(ref, other)))
-    .sort((a, b) => Number(timeOf(a) - timeOf(b)) || (a.log < b.log ? -1 : 1));
 }
 
 function versionsAt(

@@ -1,0 +1,67 @@
+/**
+ * Chooses the logs of other runners that a runner's change names although they are in its past
+ * anyway. Deletes, revocations and the bases of text ops count only what a log has named itself
+ * (`History.knows`), and earlier versions of wn count nothing else at all.
+ */
+import { stampLog } from '../core/model/hlc.js';
+import type { LogId, NodeId } from '../core/model/ids.js';
+import { ATTRIBUTE, targetOf, type Op } from '../core/model/op.js';
+import type { Draft } from './draft.js';
+import type { NodeRecord } from './fold/node.js';
+import type { ReplicaState } from './replicaState.js';
+
+export function logsToName(replica: ReplicaState, draft: Draft): ReadonlySet<LogId> | 'all' {
+  const { authority, fold, history, view } = replica;
+  if (draft.decidesOnPast) return 'all';
+  const logs = new Set<LogId>();
+  const folders = new Set<NodeId>(draft.parents);
+  const needAllWriters = new Set<NodeId>();
+  for (const op of draft.planned()) {
+    const node = targetOf(op);
+    if (node === null) continue;
+    // A second delete of a folder also depends on what was moved out of it since the first.
+    if (op.op === 'delete' && fold.node(node).deletes.length > 0) return 'all';
+    if (op.op === 'place') folders.add(op.parent);
+    if (!isPlainEdit(replica, node, op)) needAllWriters.add(node);
+    if (op.op !== 'text') continue;
+    for (const { log } of [...(op.base ?? []), ...(op.instead ?? [])])
+      if (log !== null) logs.add(log);
+  }
+  const targets = [...draft.targets].filter((node) => node !== null);
+  for (const node of targets) {
+    const { touches, document } = fold.node(node);
+    const needsAll = needAllWriters.has(node);
+    if (needsAll) for (const log of touches.keys()) logs.add(log);
+    else for (const { log } of history.newestOf(touches)) logs.add(log);
+    // A merge of fields with text rebuilds the author's text (`tree/commit/mergeForms.ts`).
+    const needsWholeText = needsAll || view.fields(node).size > 0;
+    for (const { log } of (needsWholeText ? document?.last.values() : document?.heads) ?? [])
+      logs.add(log);
+  }
+  const chains = [...targets, ...folders].flatMap((node) => authority.creationChainOf(node) ?? []);
+  for (const node of new Set(chains))
+    for (const log of logsThatPlaced(fold.node(node))) logs.add(log);
+  return logs;
+}
+
+/**
+ * True if it is enough to name the worknode's newest writers. That isn't so for a file in another
+ * encoding, for bytes that replace a text, or where the op may settle a conflict with the group.
+ */
+function isPlainEdit({ view }: ReplicaState, node: NodeId, op: Op): boolean {
+  const { document, strong } = view.record(node);
+  if (view.attribute(node, ATTRIBUTE.encoded) === true) return false;
+  if ([...(strong?.fields.values() ?? [])].some(({ ignored }) => ignored)) return false;
+  if (op.op !== 'field') return op.op === 'text';
+  return document === null || (op.path[0] !== ATTRIBUTE.body && op.path[0] !== ATTRIBUTE.format);
+}
+
+/** The logs that have created, moved, deleted or revived a worknode. */
+function logsThatPlaced({ created, moves, deletes, revived }: NodeRecord): readonly LogId[] {
+  const placements = created === null ? moves : [created, ...moves];
+  return [
+    ...placements.map(({ at }) => stampLog(at)),
+    ...deletes.map(({ log }) => log),
+    ...revived.keys(),
+  ];
+}
