@@ -132,6 +132,15 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     n: 300,
     run: async (seed) => void (await runApplication(seed, { shape: operatedShapeOf(seed) })),
   },
+  'application-runners': {
+    what: 'the same, while CI jobs join as runners, with purges in every fourth run',
+    n: 300,
+    run: async (seed) => {
+      const decides = seed % 3 === 0 && { anchors: 0, bucketDecides: true };
+      const shape = { ...shapeOf(seed), ...decides, hasRunners: true, hasPurges: seed % 4 === 0 };
+      await runApplication(seed, { shape: { ...shape, people: 2 } });
+    },
+  },
   'application-purge': {
     what: 'the same, while people write secrets and Ann purges them',
     n: 300,

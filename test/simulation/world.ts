@@ -79,7 +79,13 @@ export class World {
     return device;
   }
 
-  private async invite(by: Device, wished = parseRights('write')): Promise<Ticket> {
+  async admitWith(ticket: Ticket, from: Device, isRunner: boolean): Promise<Device> {
+    const device = this.addDevice();
+    await this.join(device, ticket, from, isRunner);
+    return device;
+  }
+
+  async invite(by: Device, wished = parseRights('write')): Promise<Ticket> {
     const { replica, work } = by;
     const own = replica.authority.actingCap(replica.device, by.clock.wallMs());
     const chain = own === null ? null : verifyChain(own, replica.authority);
@@ -95,9 +101,14 @@ export class World {
     return ticket;
   }
 
-  private async join(device: Device, ticket: Ticket, from: Device): Promise<void> {
+  private async join(
+    device: Device,
+    ticket: Ticket,
+    from: Device,
+    isRunner = false,
+  ): Promise<void> {
     const { publicKey } = device.signer;
-    const caps = redeemTicket(ticket, publicKey, device.clock.wallMs(), this.rng);
+    const caps = redeemTicket(ticket, publicKey, device.clock.wallMs(), this.rng, isRunner);
     const config = {
       workspace: ticket.ws,
       name: 'sim',

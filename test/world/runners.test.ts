@@ -119,6 +119,40 @@ describe('runners', function () {
       for (const file of ['large.bin', 'number.md']) assert.equal(last.read(file), desk.read(file));
     }));
 
+  it('have all earlier runners in their past, for old versions and for revocations', () =>
+    inWorld(async (world) => {
+      const { desk, cap, joined, run } = await setUp(world);
+      for (const name of ['a', 'b', 'c']) await run(name);
+      const runner = await joined('d', '--as', 'ci');
+      const { commit } = await runner.ok('rm', 'runs/b.txt');
+      await runner.ok('sync');
+      await run('e');
+      await desk.ok('sync');
+      assert.match(await desk.text('show', 'runs/a.txt', '--at', commit), /^a$/m);
+      await desk.ok('cap', 'revoke', cap, '--since', commit, '--with-invited');
+      assert.deepEqual(readdirSync(join(desk.folder, 'runs')), ['a.txt', 'c.txt', 'desk.txt']);
+    }));
+
+  it('void nothing that they had seen if one of them leaves', () =>
+    inWorld(async (world) => {
+      const { desk, joined, run } = await setUp(world);
+      const runner = await joined('a', '--as', 'ci');
+      await write(runner, 'a');
+      // A second log of the same device, which other runners then name.
+      const second = join(world.root, 'second');
+      await runner.ok('clone', '.', second);
+      await runner.ok('-C', second, 'new', 'runs/second.md');
+      await runner.ok('-C', second, 'sync');
+      await runner.ok('sync');
+      await run('b');
+      await runner.ok('sync');
+      const { items } = await runner.ok('device', 'list', '--all');
+      const own = (items as { self: boolean; device: string }[]).find(({ self }) => self)!;
+      await runner.ok('device', 'revoke', own.device, '--force');
+      await desk.ok('sync');
+      assert.deepEqual([runsAt(runner), runsAt(desk)], [4, 4]);
+    }));
+
   it('get a new key after a revocation, and the revoked device doesn’t', () =>
     inWorld(async (world) => {
       const { desk, joined, run } = await setUp(world);

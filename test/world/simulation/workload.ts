@@ -209,8 +209,9 @@ export class Person {
 
   #sync(): Action {
     const { machine, record } = this;
-    // The names of the remotes change under an operator.
-    if (this.cluster.shape.hasOperator === true) return { argv: ['sync'] };
+    // The names of the remotes change under an operator, and a runner has those of its ticket.
+    if (this.cluster.shape.hasOperator === true || !this.cluster.people.includes(machine))
+      return { argv: ['sync'] };
     const servers = this.cluster.servers.map(({ command }) => command.machine.name);
     const remote = this.random.pick([BUCKET, ...servers.filter((name) => name !== machine.name)]);
     if (this.random.chance(0.2)) return { argv: [this.random.pick(['push', 'pull']), remote] };
