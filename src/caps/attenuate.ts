@@ -121,9 +121,17 @@ export function withExtraCaps(view: CapLookup, caps: readonly ReceivedCap[]): Ca
 }
 
 const checked = new Map<string, boolean>();
+const checkedEarlier = new WeakSet<SignedCap>();
+
+/** Spares `isSignedByIssuer` the check of a capability that was stored only after passing it. */
+export function noteSignatureChecked(signed: SignedCap): void {
+  checkedEarlier.add(signed);
+}
 
 /** Checks the issuer's signature. Caches the result by id and signature. */
-export function isSignedByIssuer({ id, cap, sig }: SignedCap): boolean {
+export function isSignedByIssuer(signed: SignedCap): boolean {
+  if (checkedEarlier.has(signed)) return true;
+  const { id, cap, sig } = signed;
   if (sig === null) return false;
   const key = id + toHex(sig);
   const known = checked.get(key);

@@ -128,8 +128,9 @@ export class ReplicaStore implements SyncStore, BundleSource {
     if (isOrderLog({ dev }))
       return purges.all.flatMap(({ id }) => (seq === 0 && id.startsWith(epoch) ? [id] : []));
     const log = logId(dev, epoch);
-    const record = history.record({ log, seq });
-    return record === null || isAfterIncomplete(history, { log, seq }) ? [] : [record.id];
+    const newest = history.log(log)?.stored;
+    const id = newest?.seq === seq ? newest.id : history.record({ log, seq })?.id;
+    return !id || isAfterIncomplete(history, { log, seq }) ? [] : [id];
   }
 
   since(theirs: readonly AdvertisedLogHead[]): Iterable<RunWithEndTime> {

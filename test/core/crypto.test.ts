@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { createHash, createPrivateKey, sign } from 'node:crypto';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { fromHex } from '../../src/core/bytes.js';
-import { signerFromSeed, verify } from '../../src/core/model/crypto.js';
+import {
+  signerFromSeed,
+  verify,
+  x25519PublicFromEd25519,
+  x25519SharedSecret,
+  x25519SharedWithDevice,
+} from '../../src/core/model/crypto.js';
 import {
   DISPUTED_SIGNATURE,
   sodiumIfWorthwhile,
@@ -46,6 +52,16 @@ describe('signatures', () => {
     assert.deepEqual(signer.sign(message), sign(null, message, key));
     assert.ok(verify(signer.publicKey, message, signer.sign(message)));
     assert.ok(!verify(signer.publicKey, new Uint8Array(31), signer.sign(message)));
+  });
+
+  it('have keys that give libsodium the shared secrets of OpenSSL, odd keys too', () => {
+    const secret = new Uint8Array(32).fill(9);
+    const odd = Array.from({ length: 8 }, (_, y) => `0${y}`.padEnd(64, '0'));
+    for (const device of [signer.publicKey, ...odd]) {
+      const theirs = x25519PublicFromEd25519(device);
+      const expected = theirs && x25519SharedSecret(secret, theirs);
+      assert.equal(x25519SharedWithDevice(secret, device)?.join(), expected?.join());
+    }
   });
 
   it('that only a laxer rule accepts stay invalid', () => {

@@ -115,10 +115,13 @@ export class LedgerStore {
       const wasMovedAway = ledger.head().index === 0 && replica.strong.index > 0;
       result = await work(ledger);
       isReplaced = wasMovedAway && ledger.head().index > 0;
+      // Reads the bases now, because a checkpoint drops the new entries from memory.
+      const update = ledgerChangesAfter(ledger, replica.strong.index);
+      const changes = update.changes.map((change) => ({ ...change }));
       const items = ledger.state.nodes.size + ledger.state.answered.size;
       if (ledger.unsaved > Math.max(COMMAND_CHECKPOINT_ENTRIES_MIN, REPLAYED_SHARE * items))
         await ledger.checkpoint();
-      return ledgerChangesAfter(ledger, replica.strong.index);
+      return { ...update, changes };
     };
     await replica.takeStrong(() => this.append(lockTimeoutMs, underLocks), lockTimeoutMs);
     // The replica still has the effects of the earlier ledger, which may have had other entries.

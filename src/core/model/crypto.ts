@@ -247,23 +247,20 @@ export function whyBadPublicKey(publicKey: string): string | null {
 }
 
 const KEYS_CACHED_MAX = 1_024;
-/** By the public key in hex. Null for an unusable key. */
-const verifyingKey = memoize(KEYS_CACHED_MAX, (hex: string) =>
-  whyBadPublicKey(hex) === null ? publicKey('Ed25519', fromHex(hex)) : null,
-);
+const isUsableKey = memoize(KEYS_CACHED_MAX, (hex: string) => whyBadPublicKey(hex) === null);
+const verifyingKey = memoize(KEYS_CACHED_MAX, (hex: string) => publicKey('Ed25519', fromHex(hex)));
 
 /**
  * Checks that `signer` (a public key in hex) signed `tagged`. Returns false for an unusable key.
  */
 export function verify(signer: string, tagged: Uint8Array, signature: Uint8Array): boolean {
   if (signature.byteLength !== 64) return false;
-  const key = verifyingKey(signer);
-  if (key === null) return false;
+  if (!isUsableKey(signer)) return false;
   try {
     // libsodium refuses some signatures that OpenSSL accepts, so only its yes is final.
     const sodium = sodiumIfWorthwhile();
     if (sodium?.crypto_sign_verify_detached(signature, tagged, cachedFromHex(signer))) return true;
-    return crypto.verify(null, tagged, key, signature);
+    return crypto.verify(null, tagged, verifyingKey(signer), signature);
   } catch {
     return false; // the key is no point on the curve
   }
@@ -310,6 +307,23 @@ export function x25519SharedSecret(secret: Uint8Array, theirs: Uint8Array): Uint
   } catch {
     return null; // of small order, or not a key
   }
+}
+
+/** Like `x25519SharedSecret`, with a device's Ed25519 key (hex). Fast for thousands of devices. */
+export function x25519SharedWithDevice(secret: Uint8Array, device: string): Uint8Array | null {
+  const sodium = sodiumIfWorthwhile();
+  if (sodium !== null && isUsableKey(device)) {
+    const [converted, shared] = [new Uint8Array(32), new Uint8Array(32)];
+    try {
+      sodium.crypto_sign_ed25519_pk_to_curve25519(converted, fromHex(device));
+      sodium.crypto_scalarmult(shared, secret, converted);
+      return shared;
+    } catch {
+      // libsodium refuses some keys that OpenSSL accepts.
+    }
+  }
+  const theirs = x25519PublicFromEd25519(device);
+  return theirs && x25519SharedSecret(secret, theirs);
 }
 
 const AEAD = 'chacha20-poly1305';

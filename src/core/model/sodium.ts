@@ -9,6 +9,8 @@ import { fromHex } from '../bytes.js';
 interface Sodium {
   crypto_sign_detached(signature: Uint8Array, message: Uint8Array, secretKey: Uint8Array): void;
   crypto_sign_verify_detached(signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean;
+  crypto_sign_ed25519_pk_to_curve25519(x25519: Uint8Array, ed25519: Uint8Array): void;
+  crypto_scalarmult(shared: Uint8Array, secret: Uint8Array, theirs: Uint8Array): void;
 }
 
 export const USES_BEFORE_SODIUM = 250;
@@ -28,7 +30,7 @@ export const DISPUTED_SIGNATURE = {
 let uses = 0;
 let loaded: Sodium | null = null;
 
-/** Call this once for each signature. Null while OpenSSL should do the work. */
+/** Call this once for each signature or key agreement. Null while OpenSSL should do the work. */
 export function sodiumIfWorthwhile(): Sodium | null {
   uses += 1;
   if (uses === USES_BEFORE_SODIUM) loaded = loadSodium();

@@ -12,6 +12,9 @@ import type { RejectedRun } from './transfer.js';
 import { PRESENCE_MARKER, type LogRecord } from '../index/records.js';
 import { key, seqOfKey } from '../index/tables.js';
 
+/** Few copies ever have such a commit. Looking for this key spares the others a search in each log. */
+const HAD_ANY = key.meta('hadIncomplete');
+
 /** Why a commit's content can't be read; null if it can. Only this function decides that. */
 export function whyIncomplete({ header, groups }: Commit): string | null {
   if (groups.includes(null)) return 'its content was left out on the way';
@@ -24,6 +27,7 @@ export function noteIfIncomplete(history: History, commit: Commit): void {
   if (whyIncomplete(commit) === null) return;
   const log = history.log(commit.log)?.number ?? 0;
   history.tables.put(key.incomplete(log, commit.header.seq), PRESENCE_MARKER);
+  history.tables.put(HAD_ANY, PRESENCE_MARKER);
 }
 
 /** The stored commits that are incomplete, in the order of their logs. */
@@ -43,6 +47,7 @@ export function holdsWhole(history: History, at: CommitRef): boolean {
 
 /** True if this commit or an earlier one of its log is incomplete. */
 export function isAfterIncomplete(history: History, { log, seq }: CommitRef): boolean {
+  if (!history.tables.has(HAD_ANY)) return false;
   const number = history.log(log)?.number ?? 0;
   return history.tables.floor(key.incompleteIn(number), key.incomplete(number, seq)) !== undefined;
 }

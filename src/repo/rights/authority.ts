@@ -20,7 +20,13 @@ import {
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { Op } from '../../core/model/op.js';
 import { countRights } from '../../caps/acts.js';
-import { capCovers, isSignedByIssuer, verifyChain, type CapChain } from '../../caps/attenuate.js';
+import {
+  capCovers,
+  isSignedByIssuer,
+  noteSignatureChecked,
+  verifyChain,
+  type CapChain,
+} from '../../caps/attenuate.js';
 import { orNull } from '../../core/errors.js';
 import {
   decodeCap,
@@ -118,6 +124,7 @@ export class Authority implements AuthorizationLookup {
     if (bytes === undefined) return null;
     const [cap, sig] = asArray(decodeCanonical(bytes), 'capability', 2);
     const carried = decodeCap(asBytes(cap, 'capability'), asBytes(sig, 'signature', 64));
+    if (carried.known && carried.id === id) noteSignatureChecked(carried);
     this.caps.set(id, carried);
     return carried;
   }

@@ -17,7 +17,7 @@ import { concat, equalBytes, toHex, utf8 } from '../../core/bytes.js';
 import {
   AEAD_TAG_BYTES,
   x25519SharedSecret,
-  x25519PublicFromEd25519,
+  x25519SharedWithDevice,
   x25519PublicFromSecret,
   x25519SecretFromSeed,
   hash,
@@ -67,8 +67,7 @@ export function sealKeysFile(given: KeysFileContent, signer: Signer, rng: Rng): 
   const body = encodeCanonical(BODY.encode({ content, signature }));
   const [bodyKey, fresh] = [rng.bytes(KEY_BYTES), rng.bytes(KEY_BYTES)];
   const boxes = given.readers.flatMap((reader) => {
-    const theirs = x25519PublicFromEd25519(reader);
-    const agreed = theirs && x25519SharedSecret(fresh, theirs);
+    const agreed = x25519SharedWithDevice(fresh, reader);
     if (agreed === null) return [];
     return [hintOf(agreed), encryptWithOneTimeKey(boxKey(agreed), bodyKey)];
   });
