@@ -123,6 +123,15 @@ export async function runRunnersAtOnce(
     for (const device of [fresh, late, lap, pipeline.desk]) {
       assert.equal(runsAt(device), 1 + count + 2 * rounds, `${kind}: files of ${device.name}`);
     }
+    // A runner names few other runners. The program of `lap` must still see what it had seen.
+    await fresh.json(['rm', 'runs/run0.txt']);
+    await fresh.json(['mv', 'runs/run1.txt', 'runs/moved.txt']);
+    fresh.write('runs/run2.txt', 'edited\n');
+    await fresh.json(['sync', '-m', 'tidy']);
+    await lap.json(['sync']);
+    assert.deepEqual(readdirSync(join(lap.root, 'runs')), readdirSync(join(fresh.root, 'runs')));
+    assert.equal(readFileSync(join(lap.root, 'runs/run2.txt'), 'utf8'), 'edited\n');
+    assert.deepEqual((await lap.json(['conflicts'])).result?.['items'], []);
     const storage = service.files();
     const names = (await storage.list('')).map(({ name }) => name.replace(/[^/]*$/, ''));
     await storage.close();
