@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import type { SimCommand, SimMachine, SimWorld } from '../world.js';
 import type { Change } from './operator.js';
+import type { RunRecord } from './record.js';
 import type { Script } from './script.js';
 
 export const NOTES = ['notes/a.md', 'notes/b.md'];
@@ -67,7 +68,11 @@ export interface Cluster {
   readonly scripts: Script[];
 }
 
-export async function startCluster(world: SimWorld, shape: ClusterShape): Promise<Cluster> {
+export async function startCluster(
+  world: SimWorld,
+  shape: ClusterShape,
+  record: RunRecord,
+): Promise<Cluster> {
   const { anchors, hasWorkers } = shape;
   const people = NAMES.slice(0, shape.people).map((name) => world.machine(name));
   const unattended = hasWorkers
@@ -101,7 +106,11 @@ export async function startCluster(world: SimWorld, shape: ClusterShape): Promis
     ...workers.map((one) => one.start(...WORKER)),
   ];
   const services = { servers: running, clients: clients.map((command) => new Service(command)) };
-  return { shape, people, follower, devices, ...services, scripts: [] };
+  const cluster = { shape, people, follower, devices, ...services, scripts: [] };
+  // Imported late, because the work of runners needs the constants of this file.
+  if (shape.hasRunners === true)
+    await (await import('./runners.js')).addRunners(world, cluster, record);
+  return cluster;
 }
 
 /** Returns the workspace's id. */

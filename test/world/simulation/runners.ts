@@ -1,7 +1,7 @@
 /** CI jobs beside the people of a run. Each joins as a runner, draws a number, and works at random. */
 import { join } from 'node:path';
 import type { SimCommand, SimMachine, SimWorld } from '../world.js';
-import { startCluster, type Cluster, type ClusterShape } from './cluster.js';
+import type { Cluster } from './cluster.js';
 import type { RunRecord } from './record.js';
 import { attempt, insist, Script, waitUntil, type Steps } from './script.js';
 import { DRAW, Person } from './workload.js';
@@ -10,12 +10,11 @@ const PIPELINES = ['test', 'deploy'];
 const JOBS_PER_PIPELINE = 2;
 const COMMANDS_PER_JOB = 4;
 
-export async function startClusterWithRunners(
+export async function addRunners(
   world: SimWorld,
-  shape: ClusterShape,
+  cluster: Cluster,
   record: RunRecord,
-): Promise<Cluster> {
-  const cluster = await startCluster(world, shape);
+): Promise<void> {
   const [ann, ticket] = [cluster.people[0]!, join(world.root, 'ci.ticket')];
   await ann.ok('invite', '--act', 'write,strong', '--out', ticket);
   await ann.ok('sync');
@@ -24,7 +23,6 @@ export async function startClusterWithRunners(
       yield* job(world.machine(`${name}${number}`), ticket, cluster, record);
   }
   cluster.scripts.push(...PIPELINES.map((name) => new Script(world, pipeline(name))));
-  return cluster;
 }
 
 function* job(runner: SimMachine, ticket: string, cluster: Cluster, record: RunRecord): Steps {
