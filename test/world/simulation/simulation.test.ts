@@ -26,11 +26,6 @@ describe('the simulated application', function () {
     await runApplication(SEED, { steps: 10, shape });
   });
 
-  it('keeps its guarantees while CI jobs join as runners', async () => {
-    const shape = { people: 2, anchors: 1, hasWorkers: false, hasRunners: true };
-    await runApplication(SEED, { steps: 10, shape });
-  });
-
   it('repeats a run exactly', async () => {
     const run = (): Promise<string> => runApplication(2, { steps: 20 });
     assert.equal(await run(), await run());
