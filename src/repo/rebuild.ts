@@ -2,6 +2,7 @@
  * Builds the index from the logs. Rebuilds all of it if it is missing or invalid. After a killed
  * process, or for a restored copy of the index, adds only the commits that it lacks.
  */
+import { lowerBound } from '../core/collections.js';
 import { orNull } from '../core/errors.js';
 import { decodePayload } from '../core/model/frame.js';
 import type { Commit } from '../core/model/commit.js';
@@ -18,7 +19,7 @@ import { rankOfEpoch } from './history/movedLogs.js';
 /** A log being read, with its next commit. */
 interface LogCursor {
   readonly items: AsyncIterator<CommitWithDiskPosition>;
-  next: CommitWithDiskPosition;
+  readonly next: CommitWithDiskPosition;
 }
 
 /** Folds all commits and entries on disk that the index lacks, in causal order. */
@@ -68,11 +69,12 @@ export async function indexRestOfLog(replica: Replica, log: LogKey): Promise<voi
 async function openCursors(replica: Replica, logs: readonly LogKey[]): Promise<LogCursor[]> {
   const lanes: LogCursor[] = [];
   for (const log of logs) {
-    // A killed writer may have left unsynced data. Make it durable before building on it.
-    await replica.store.sync(log);
     const items = readLog(replica, log);
     const first = await items.next();
-    if (first.done !== true) lanes.push({ items, next: first.value });
+    if (first.done === true) continue;
+    // A killed writer may have left unsynced data. Make it durable before building on it.
+    await replica.store.sync(log);
+    lanes.push({ items, next: first.value });
   }
   return lanes;
 }
@@ -112,14 +114,18 @@ async function* readLog(replica: Replica, log: LogKey): AsyncGenerator<CommitWit
 }
 
 /** Always folds the earliest of the logs' next commits, so the order is causal. */
-async function foldCursors(replica: Replica, lanes: LogCursor[]): Promise<void> {
-  while (lanes.length > 0) {
-    const lane = lanes.reduce((first, other) =>
-      comesBefore(other.next.commit, first.next.commit) ? other : first,
-    );
+async function foldCursors(replica: Replica, lanes: readonly LogCursor[]): Promise<void> {
+  /** The earliest is last. */
+  const queue: LogCursor[] = [];
+  const enter = (lane: LogCursor): void => {
+    const isLater = (at: number): boolean => comesBefore(lane.next.commit, queue[at]!.next.commit);
+    queue.splice(lowerBound(queue.length, isLater), 0, lane);
+  };
+  lanes.forEach(enter);
+  for (let lane = queue.pop(); lane !== undefined; lane = queue.pop()) {
     const following = foldStored(replica, lane.next) ? await lane.items.next() : null;
-    if (following === null || following.done === true) lanes.splice(lanes.indexOf(lane), 1);
-    else lane.next = following.value;
+    if (following !== null && following.done !== true)
+      enter({ items: lane.items, next: following.value });
     if (replica.fold.isFull) await replica.savePart();
   }
 }

@@ -84,7 +84,7 @@ export class TextDocumentStore {
     const base = this.baseOf(node, known, op.base, at.log);
     const document = this.stale.has(node) ? undefined : this.document(node, known);
     const counts = live && this.isNeeded(op, at.log);
-    document?.add({ ...at, base, ...changeOf(op), live: counts });
+    document?.add(textOpOf(op, at, at.time, base, counts));
     this.changed.add(node);
     const head = { log: at.log, seq: at.seq, index: at.index };
     const others = known.heads.filter((other) => !base.some((one) => sameTextOpId(one, other)));
@@ -423,7 +423,7 @@ export class TextDocumentStore {
       const base = named ?? (own === undefined ? [] : [own]);
       last.set(log, head);
       byCommit.set(`${log}/${seq}`, head);
-      yield { ...head, time, base, ...changeOf(op), live: isLive && this.isNeeded(op, log) };
+      yield textOpOf(op, head, time, base, isLive && this.isNeeded(op, log));
     }
   }
 }
@@ -437,11 +437,18 @@ export function includesOp(ops: LastOps, op: TextOpId): boolean {
 }
 
 /**
- * The parts of an op that change the text. An empty `instead` list marks an op from a version of
- * `wn` that merges by units.
+ * An empty `instead` list marks an op from a version of `wn` that merges by units. Lists every
+ * property, because object spreads here took a tenth of a join.
  */
-function changeOf(op: TextOpOf): Omit<TextOp, keyof TextOpId | 'base' | 'live'> {
+function textOpOf(
+  op: TextOpOf,
+  { log, seq, index }: TextOpId,
+  time: bigint,
+  base: readonly TextOpId[],
+  live: boolean,
+): TextOp {
   const older = op.instead?.length === 0 ? MERGE_RULES.units : MERGE_RULES.characters;
   const { runs, tombstones, rules = older, ending, isLog, instead = [] } = op;
-  return { runs, tombstones, rules, ending, isLog, isSettling: instead.length > 0 };
+  const isSettling = instead.length > 0;
+  return { log, seq, index, time, base, runs, tombstones, rules, ending, isLog, isSettling, live };
 }
