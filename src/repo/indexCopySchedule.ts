@@ -8,6 +8,7 @@ import type { ReplicaState } from './replicaState.js';
 
 /** Folding this many bytes of ops takes about as long as folding one small commit. */
 const BYTES_PER_COMMIT = 1_024;
+const FILES_PER_SAVE_MAX = 16;
 /** A large index takes longer to copy, so it may lack this share of all work. */
 const UNCOPIED_SHARE = 1 / 200;
 /** A busy process copies the index at most this often, and once more when it ends. */
@@ -17,7 +18,7 @@ const PAUSE_MS = 30_000;
 export class IndexCopySchedule {
   /** True if a write of this process has found the copy too old. */
   isDue = false;
-  private unwrittenCommits = 0;
+  private unwrittenWork = 0;
   private lastMs: number;
 
   constructor(private readonly replica: ReplicaState) {
@@ -25,15 +26,23 @@ export class IndexCopySchedule {
   }
 
   noteCommit(): void {
-    this.unwrittenCommits += 1;
+    this.unwrittenWork += 1;
+  }
+
+  /**
+   * A copy from before would make commands compare these files with the disk again. A save's few files
+   * count with its commit.
+   */
+  noteFilesUpdated(count: number): void {
+    if (count > FILES_PER_SAVE_MAX) this.unwrittenWork += count;
   }
 
   /** Call this before each write of the index. */
   noteWrite(): void {
     const { tables, fold } = this.replica;
-    const added = this.unwrittenCommits + Math.floor(fold.unwrittenBytes / BYTES_PER_COMMIT);
+    const added = this.unwrittenWork + Math.floor(fold.unwrittenBytes / BYTES_PER_COMMIT);
     if (added > 0) tables.put(key.meta('work'), encodeSeq(this.read('work') + added));
-    this.unwrittenCommits = 0;
+    this.unwrittenWork = 0;
     this.isDue = this.isTooOld();
   }
 

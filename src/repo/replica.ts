@@ -568,5 +568,6 @@ export class Replica extends ReplicaState {
   markUpToDate(nodes: readonly NodeId[]): void {
     for (const node of nodes) this.tables.remove(key.dirty(node));
     this.tables.remove(key.dirty(this.root));
+    this.indexCopy.noteFilesUpdated(nodes.length);
   }
 }

@@ -100,6 +100,17 @@ describe('the copy of the index', () => {
     assert.equal(await reboot(ann), 0);
   });
 
+  it('is refreshed once the files are checked after a rebuild', async () => {
+    const ann = await begin();
+    for (let n = 0; n < 20; n++) ann.files.save(`more-${n}.txt`, Buffer.from('More.'));
+    await save(ann, 1);
+    await ann.reindex();
+    await ann.work.updateFiles();
+    await ann.reopen();
+    await reboot(ann);
+    assert.deepEqual(ann.replica.dirtyNodes(), []);
+  });
+
   it('is the old one or the new one after a power cut at each write', async () => {
     const folded = new Set<number>();
     for (let write = 1; ; write++) {
