@@ -37,6 +37,7 @@ export type Change =
 const CHANGES = 3;
 const PAUSE_MS_MAX = 1_000;
 const JOIN_AFTER_MS_MAX = 6_000;
+const DRAW_AGAIN_MS = 3_000;
 /** Just large enough for copies to leave old versions to their remotes. */
 const VIDEO_BYTES = 1_050_000;
 
@@ -129,8 +130,15 @@ class Operator {
 
   *#joinAndDraw(): Steps {
     const device = this.#world.machine(`new${++this.#newcomers}`);
+    // A CI job can't wait for other devices to sync. Without faults, it must manage alone.
+    const mustSucceed = this.record.haveFaultsEnded;
     yield* this.places.join(device, this.#world.random.pick(this.places.tickets));
-    this.record.noteDraw(yield* attempt(device, ...DRAW));
+    for (;;) {
+      const answer = yield* attempt(device, ...DRAW);
+      this.record.noteDraw(answer);
+      if (answer?.exit === 0 || !mustSucceed) return;
+      yield DRAW_AGAIN_MS;
+    }
   }
 
   *#addAnchor(machine?: SimMachine): Steps {

@@ -64,6 +64,7 @@ export class RunRecord {
   revoked: string | null = null;
   /** A version of a large file that its author has left to the remotes. */
   oldVersion: Readonly<Record<'path' | 'commit' | 'content', string>> | null = null;
+  haveFaultsEnded = false;
   /** What happened besides commands, such as faults. */
   readonly events: [atMs: number, text: string][] = [];
 

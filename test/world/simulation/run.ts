@@ -238,6 +238,7 @@ class Run {
   async repair(): Promise<void> {
     this.#endFaults();
     for (const machine of this.#clockErrorsMs.keys()) this.#setClockError(machine, 0);
+    this.record.haveFaultsEnded = true;
     await this.#finishScripts();
     await this.#eventually('all commands end', () =>
       this.#people.every((one) => one.running.length === 0),
