@@ -31,6 +31,7 @@ export type Change =
   | 'wipeStorage'
   | 'moveToAnchor'
   | 'moveToStorage'
+  | 'joinDuringMove'
   | 'moveOverFounder';
 
 /** The changes of one run. More would cost time, and find no more than further seeds do. */
@@ -123,7 +124,8 @@ class Operator {
       recoverRenamed: [anchors === 0 ? 1 : 0, () => this.#renameStorage(place, true)],
       wipeStorage: [anchors === 0 ? 1 : 0, () => this.#wipeStorage(place)],
       moveToAnchor: [anchors === 0 ? 3 : 0, () => this.#moveToAnchor()],
-      moveToStorage: [3, () => this.#moveTo(places.newStorage())],
+      moveToStorage: [2, () => this.#moveTo(places.newStorage())],
+      joinDuringMove: [1, () => this.#moveTo(places.newStorage(), true)],
       moveOverFounder: [1, () => this.#moveOverFounder()],
     };
   }
@@ -267,23 +269,24 @@ class Operator {
   *#moveOverFounder(): Steps {
     this.record.note('olga takes the decisions back');
     yield* this.#letDecide('.');
-    this.record.noteDraw(yield* attempt(this.olga, ...DRAW));
     yield* this.#world.random.bool()
       ? this.#moveToAnchor()
       : this.#moveTo(this.places.newStorage());
   }
 
   *#moveToAnchor(): Steps {
-    yield* this.#moveTo(yield* this.places.startAnchor());
+    yield* this.#moveTo(yield* this.places.startAnchor(), this.#world.random.chance(0.3));
   }
 
-  *#moveTo(place: Place): Steps {
+  *#moveTo(place: Place, hasNewcomer = false): Steps {
     const { places } = this;
     const before = places.deciding;
     this.record.note(`olga moves the decisions to ${place.name}`);
+    // So the new place gets entries of the old one before the move exists.
+    this.record.noteDraw(yield* attempt(this.olga, ...DRAW));
     yield* this.#letDecide(place.url);
     places.deciding = [place];
-    if (before.length > 0 && this.#world.random.chance(0.3)) yield* this.#joinAndDraw();
+    if (hasNewcomer) yield* this.#joinAndDraw();
     yield* this.#retire(before);
   }
 

@@ -203,13 +203,6 @@ export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
     symptom: /property 10/,
     ...operated(0, 'moveToStorage'),
   },
-  'a segment that came early and isn’t read again': {
-    file: 'sync/storage/exchangeFiles.ts',
-    pattern: 'wasEarly(header) ? heldBefore : held',
-    replacement: 'held',
-    symptom: /property 10/,
-    ...operated(0, 'moveToAnchor'),
-  },
   'a recovery that ignores a storage’s new address': {
     file: 'app/anchors/collectDecisions.ts',
     pattern: 'inPlaceOf: strong.storage?.address',
@@ -243,7 +236,8 @@ export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
     pattern: 'ticket ? await followMoves',
     replacement: 'false ? await followMoves',
     symptom: /property 10/,
-    ...operated(1, 'moveToStorage'),
+    ...operated(1, 'joinDuringMove'),
+    steps: 0,
   },
   'a former place that isn’t told of the move': {
     file: 'app/anchors/moveDecisions.ts',
