@@ -341,7 +341,7 @@ export class TextDocumentStore {
   basesOf(node: NodeId, heads: readonly TextOpId[]): readonly (readonly TextOpId[])[] {
     const previous = this.previousInLog(node, heads);
     return heads.map((head, at) => {
-      const op = readOp(this.history, this.groups, head, head.index);
+      const op = this.read(head);
       if (op?.op !== 'text') return [];
       const own = previous[at];
       if (op.base === null) return own === undefined ? [] : [own];
@@ -390,6 +390,10 @@ export class TextDocumentStore {
     return this.resolved(node, stored, NO_HEADS.last);
   }
 
+  protected read(id: TextOpId): Op | null {
+    return readOp(this.history, this.groups, id, id.index);
+  }
+
   /** Reads the text ops among `touches` that `upTo` includes and `after` doesn't. */
   private *storedOps(
     touches: Iterable<NodeOpRef>,
@@ -404,7 +408,7 @@ export class TextDocumentStore {
       if (record === null) continue;
       const head = { log, seq, index: Number(time - record.hlc) };
       if (!includesOp(upTo, head) || includesOp(after, head)) continue;
-      const op = readOp(this.history, this.groups, head, head.index);
+      const op = this.read(head);
       if (op?.op === 'text') yield { head, time, op, isLive: record.state === 'live' };
     }
   }

@@ -32,6 +32,8 @@ interface Suspect {
 }
 
 const TEXTS_CACHED_MIN = 8;
+/** While two people type at once, a long run has a stretch for each save, and is listed for each. */
+const SAVES_AT_ONCE_MAX = 128;
 
 export function blameLines(versions: Versions, node: NodeId, at: Moment): readonly BlamedLine[] {
   return new LineTracer(versions, node).trace(at);
@@ -143,13 +145,13 @@ class LineTracer {
     const run = known && isInRun(known, last) ? known : autosaveRunOf(versions.replica, last);
     this.runs.set(last.log, run);
     const saves = [last];
-    for (;;) {
-      const later = saves.at(-1)!;
-      const [earlier] = versions.of(node).newestCommits(new Map([[later.log, later.seq - 1]]));
-      const isSameRun = earlier !== undefined && run !== null && isInRun(run, earlier);
-      if (!isSameRun || !versions.areAdjacent(node, earlier, later)) return saves.reverse();
+    while (run !== null && saves.length < SAVES_AT_ONCE_MAX) {
+      const before = new Map([[last.log, saves.at(-1)!.seq - 1]]);
+      const [earlier] = versions.of(node).newestCommits(before);
+      if (earlier === undefined || !isInRun(run, earlier)) break;
       saves.push(earlier);
     }
+    return versions.lastStretch(node, saves.reverse());
   }
 
   private textAfter(commit: AnyCommit): string {

@@ -1,10 +1,8 @@
 /** What commits did to files, as their author saw it. Merged changes of others don't show. */
 import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { nodesEverBelow } from '../../repo/index/places.js';
-import { nodeOpsInCommits } from '../../repo/past.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { comparedFileIn } from '../history/changes.js';
 import { compareFiles, type ComparedFile, type FileDiff } from '../history/compare.js';
@@ -35,23 +33,28 @@ export function stretchesOf(
 ): readonly FileStretch[] {
   const { replica } = versions;
   const isFolder = (node: NodeId): boolean => replica.view.typeOf(node) === 'folder';
-  const byNode = new Map<NodeId, { node: NodeId; first: CommitRef; last: CommitRef }[]>();
-  const add = (node: NodeId, ref: CommitRef): void => {
-    if (only?.has(node) === false) return;
-    const stretches = byNode.get(node) ?? [];
-    const open = stretches.at(-1);
-    if (open && (open.last === ref || versions.areAdjacent(node, open.last, ref))) open.last = ref;
-    else stretches.push({ node, first: ref, last: ref });
-    byNode.set(node, stretches);
-  };
+  const byNode = new Map<NodeId, Set<CommitRef>>();
   for (const ref of commits) {
-    for (const { node, op } of nodeOpsInCommits(replica, [ref])) {
-      if (!isModifiedTimesOp(op)) add(node, ref);
-      if (op.op !== 'place' || !isFolder(node)) continue;
-      for (const below of nodesEverBelow(replica.tables, [node], isFolder)) add(below, ref);
+    for (const top of versions.nodesIn(ref)) {
+      const isMoved =
+        isFolder(top) &&
+        versions
+          .of(top)
+          .otherOpsIn(ref)
+          .some(({ op }) => op.op === 'place');
+      for (const node of isMoved ? nodesEverBelow(replica.tables, [top], isFolder) : [top])
+        if (only?.has(node) !== false)
+          byNode.set(node, (byNode.get(node) ?? new Set<CommitRef>()).add(ref));
     }
   }
-  return [...byNode.values()].flat();
+  return [...byNode].flatMap(([node, [...left]]) => {
+    const stretches: FileStretch[] = [];
+    while (left.length > 0) {
+      const own = left.splice(-versions.lastStretch(node, left).length);
+      stretches.push({ node, first: own[0]!, last: own.at(-1)! });
+    }
+    return stretches.reverse();
+  });
 }
 
 /** Sorted by path. Lazy, because the texts of an import may not fit into memory. */

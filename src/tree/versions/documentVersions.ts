@@ -1,17 +1,18 @@
 /**
- * The text of one document at any frontier. It works backwards from the present, and reads each
- * later op once. So recent versions are cheap, however old the document is.
+ * The text of one document at any frontier. It works backwards from the present, so recent
+ * versions are cheap, however old the document is.
  */
-import { groupBy, lowerBound } from '../../core/collections.js';
+import { groupBy, lowerBound, RecentCache } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import { TextDocumentStore } from '../../repo/fold/documents.js';
 import type { NodeRecord } from '../../repo/fold/node.js';
-import { readOp } from '../../repo/fold/ops.js';
 import { includes, type Frontier } from '../../repo/history/frontier.js';
 import type { NodeOpRef } from '../../repo/index/touches.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
+
+const OPS_CACHED_MIN = 4_096;
 
 /** The text ops of one log, oldest first. */
 interface LogEdits {
@@ -22,10 +23,25 @@ interface LogEdits {
   readonly bases: Map<number, readonly TextOpId[]>;
 }
 
+/** Each step back to an older checkpoint replays the later ops, and reading them costs the most. */
+class CachingDocumentStore extends TextDocumentStore {
+  private readonly cached = new RecentCache<string, Op>(OPS_CACHED_MIN);
+
+  override read(id: TextOpId): Op | null {
+    const op = this.cached.get(keyOf(id)) ?? super.read(id);
+    if (op !== null) this.cached.set(keyOf(id), op);
+    return op;
+  }
+}
+
+function keyOf({ log, seq, index }: TextOpId): string {
+  return `${log}/${seq}/${index}`;
+}
+
 export class DocumentVersions {
   private readonly logs = new Map<LogId, LogEdits>();
   /** Apart from the replica's, so that a long history leaves memory together with this object. */
-  private readonly store: TextDocumentStore;
+  private readonly store: CachingDocumentStore;
 
   constructor(
     private readonly replica: ReplicaState,
@@ -34,7 +50,7 @@ export class DocumentVersions {
     edits: readonly NodeOpRef[],
   ) {
     const { tables, history, fold } = replica;
-    this.store = new TextDocumentStore(tables, history, fold.groups, undefined, () => present);
+    this.store = new CachingDocumentStore(tables, history, fold.groups, undefined, () => present);
     for (const [log, touches] of groupBy(edits, (edit) => edit.log)) {
       const unread = touches.length;
       this.logs.set(history.logOfNumber(log), { touches, unread, bases: new Map() });
@@ -59,7 +75,7 @@ export class DocumentVersions {
   /** Null if there is no such op, or it isn't readable. */
   opAt(log: LogId, position: number): Extract<Op, { op: 'text' }> | null {
     const [id] = this.idsAt(log, position);
-    const op = id && readOp(this.replica.history, this.replica.fold.groups, id, id.index);
+    const op = id && this.store.read(id);
     return op?.op === 'text' ? op : null;
   }
 
@@ -79,7 +95,7 @@ export class DocumentVersions {
         found.push(...this.idsAt(log, count - 1));
     }
     const within = found.filter((id) => includes(frontier, id));
-    return [...new Map(within.map((id) => [`${id.log}/${id.seq}/${id.index}`, id])).values()];
+    return [...new Map(within.map((id) => [keyOf(id), id])).values()];
   }
 
   private readBases(log: LogId, edits: LogEdits, from: number): void {

@@ -8,7 +8,7 @@ import { copyNodeWith, EMPTY_NODE, type NodeRecord } from '../../repo/fold/node.
 import { strongIndexSeenAt } from '../../repo/fold/seen.js';
 import { applyStrongChanges, ordinaryWriteCounts } from '../../repo/fold/strong.js';
 import { includes, type Frontier } from '../../repo/history/frontier.js';
-import type { CommitRef } from '../../repo/history/history.js';
+import { commitKey, type CommitRef } from '../../repo/history/history.js';
 import { opRefsOfNode, type NodeOpRef } from '../../repo/index/touches.js';
 import { liveOpsAmong, type NodeOp } from '../../repo/nodeOps.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
@@ -21,6 +21,7 @@ export class NodeVersions {
   readonly document: DocumentVersions;
   /** The live ops other than text ops, oldest first. */
   private readonly ops: readonly NodeOp[];
+  private opsByCommit: ReadonlyMap<string, readonly NodeOp[]> | undefined;
   private readonly touches: ReadonlyMap<LogId, readonly NodeOpRef[]>;
   /** Element n is the record after n strong writes, without ordinary ops. */
   private readonly strongRecords: NodeRecord[];
@@ -42,6 +43,12 @@ export class NodeVersions {
     this.touches = groupBy(all, ({ log }) => replica.history.logOfNumber(log));
     for (const change of this.present.strong === null ? [] : replica.strong.history.changesOf(node))
       if (change.effects.some(isWriteEffect)) this.strongWrites.push(change);
+  }
+
+  /** A commit's live ops on the worknode, other than text ops. */
+  otherOpsIn(ref: CommitRef): readonly NodeOp[] {
+    this.opsByCommit ??= groupBy(this.ops, (op) => commitKey(op.ref));
+    return this.opsByCommit.get(commitKey(ref)) ?? [];
   }
 
   /** The newest live commit on the worknode in each log. */

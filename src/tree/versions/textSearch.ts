@@ -1,16 +1,15 @@
 /** Finds the commits that changed how often a text occurs in a file, like `git log -S`. */
 import type { LogId, NodeId } from '../../core/model/ids.js';
-import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import type { TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import { TextBuffer } from '../../crdt/text/buffer.js';
 import { measureTextRuns } from '../../crdt/text/op.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { nodeOpsInCommits, type Moment } from '../../repo/past.js';
+import type { Moment } from '../../repo/past.js';
 import type { StrongCommit } from '../../repo/strongHistory.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import type { DocumentVersions } from './documentVersions.js';
-import { textIn, type AnyCommit, type Versions } from './versions.js';
+import { textIn, type Versions } from './versions.js';
 
 export interface TextMatch {
   readonly node: NodeId;
@@ -42,26 +41,14 @@ export class TextSearch {
   }
 
   /** Fastest if it is called for the newest commit first. */
-  matchesIn(ref: CommitRef | StrongCommit): readonly TextMatch[] {
-    if ('writes' in ref)
-      return this.matchesInFiles(
-        ref,
-        ref.writes.map(({ node }) => node),
-      );
-    const nodes: NodeId[] = [];
-    for (const { node, op } of nodeOpsInCommits(this.versions.replica, [ref])) {
-      if (this.only?.has(node) === false || isModifiedTimesOp(op) || nodes.at(-1) === node)
-        continue;
-      if (op.op !== 'text' || this.mayEditsMatch(node, ref)) nodes.push(node);
-    }
-    return this.matchesInFiles(ref, nodes);
-  }
-
-  /** Compares the whole texts before and after a commit. */
-  private matchesInFiles(commit: AnyCommit, nodes: readonly NodeId[]): readonly TextMatch[] {
+  matchesIn(commit: CommitRef | StrongCommit): readonly TextMatch[] {
     const { versions } = this;
-    return [...new Set(nodes)].flatMap((node) => {
-      if (this.only?.has(node) === false) return [];
+    const isStrong = 'writes' in commit;
+    const nodes = isStrong
+      ? new Set(commit.writes.map(({ node }) => node))
+      : versions.nodesIn(commit);
+    return [...nodes].flatMap((node) => {
+      if (this.only?.has(node) === false || !(isStrong || this.mayMatch(node, commit))) return [];
       const after = versions.after(commit);
       const growth = this.countAt(node, after) - this.countAt(node, versions.before(commit));
       if (growth === 0) return [];
@@ -76,8 +63,10 @@ export class TextSearch {
   }
 
   /** Spares most autosaves the comparison of whole texts. */
-  private mayEditsMatch(node: NodeId, { log, seq }: CommitRef): boolean {
-    const { document, present } = this.versions.of(node);
+  private mayMatch(node: NodeId, { log, seq }: CommitRef): boolean {
+    const file = this.versions.of(node);
+    const { document, present } = file;
+    if (file.otherOpsIn({ log, seq }).length > 0) return true;
     // After a void op, positions count text that doesn't show.
     if (present.document?.whiteout !== false) return true;
     const byLog = this.replayed.get(document) ?? new Map<LogId, ReplayedOps>();

@@ -3,13 +3,14 @@
  * again for each moment, so a walk through its history would take quadratic time there.
  */
 import { lowerBound, RecentCache } from '../../core/collections.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { Fold } from '../../repo/fold/fold.js';
 import type { NodeRecord } from '../../repo/fold/node.js';
 import { frontierAtTime, type Frontier } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { strongIndexAt, type FoldedState, type Moment } from '../../repo/past.js';
+import { autosavesNear, type Autosave } from '../../repo/index/autosaves.js';
+import { nodeOpsInCommits, strongIndexAt, type FoldedState, type Moment } from '../../repo/past.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
 import { View, type ViewEntry } from '../../repo/view.js';
 import { lastKnownPath } from '../paths/lastPath.js';
@@ -26,6 +27,8 @@ const NODES_CACHED_MIN = 64;
 /** All commits made here must be flushed first. */
 export class Versions {
   private readonly nodes = new RecentCache<NodeId, NodeVersions>(NODES_CACHED_MIN);
+  /** The block that was last read of each log. */
+  private readonly autosaves = new Map<LogId, ReadonlyMap<number, Autosave>>();
 
   constructor(readonly replica: ReplicaState) {}
 
@@ -67,13 +70,33 @@ export class Versions {
     return frontier;
   }
 
-  /** Checks that nothing else changed a worknode between two commits, as their author saw it. */
-  areAdjacent(node: NodeId, earlier: CommitRef, later: CommitRef): boolean {
+  /**
+   * Of some commits of one log, oldest first, returns the last ones between which their author
+   * received no change of a worknode.
+   */
+  lastStretch(node: NodeId, commits: readonly CommitRef[]): readonly CommitRef[] {
+    if (commits.length < 2) return commits;
     const versions = this.of(node);
-    const keyAt = (moment: Moment): string =>
-      JSON.stringify(versions.newestCommits(moment.frontier)) +
-      versions.strongWritesAt(moment).length;
-    return keyAt(this.after(earlier)) === keyAt(this.before(later));
+    const receivedBy = (ref: CommitRef): string => {
+      const moment = this.after(ref);
+      const others = versions.newestCommits(moment.frontier).filter(({ log }) => log !== ref.log);
+      return JSON.stringify([others, versions.strongWritesAt(moment).length]);
+    };
+    const all = receivedBy(commits.at(-1)!);
+    const isEarlier = (at: number): boolean => receivedBy(commits[at]!) !== all;
+    return isEarlier(0) ? commits.slice(lowerBound(commits.length, isEarlier)) : commits;
+  }
+
+  /** The worknodes that a commit has ops on. For most autosaves, it needn't read the commit. */
+  nodesIn(ref: CommitRef): ReadonlySet<NodeId> {
+    const { tables, history } = this.replica;
+    const { log, seq } = ref;
+    if (this.autosaves.get(log)?.has(seq) !== true)
+      this.autosaves.set(log, autosavesNear(tables, history.log(log)?.number ?? 0, seq));
+    const indexed = this.autosaves.get(log)?.get(seq)?.nodes;
+    return new Set(
+      indexed ?? Array.from(nodeOpsInCommits(this.replica, [ref]), ({ node }) => node),
+    );
   }
 
   /** Read worknodes from it by their ids. Its look-ups by path and its listings are today's. */
