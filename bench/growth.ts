@@ -7,6 +7,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { InProcessDevice } from '../test/support/inProcessDevice.js';
+import { addBuilds } from './earlierBuilds.js';
 import { growHistory, makeCopies, PLAN, planText, wnIn, type Copy } from './longHistory.js';
 import { medianSample, run, type Sample } from './measure.js';
 import { writeSection } from './results.js';
@@ -96,6 +97,13 @@ const DIMENSIONS: Readonly<Record<string, Dimension>> = {
       }
     },
     linear: ['sync', 'clone'],
+  },
+  runners: {
+    unit: 'CI builds',
+    small: 30,
+    grow: ([desk], count) => addBuilds(desk, join(desk.root, '../ticket'), count),
+    // An exchange compares the heads of all logs, and each build has a log.
+    linear: ['sync', 'claim', 'release', 'clone'],
   },
   size: {
     unit: 'kB in the file',
