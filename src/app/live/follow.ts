@@ -1,6 +1,7 @@
 /**
- * `wn sync --follow`: stays connected to all configured remotes, including those that are added or
- * removed meanwhile. Gives up a remote only if it refuses this device or can't be followed.
+ * The supervisor of remotes, for `wn sync --follow` and every background process. Keeps a follower or
+ * a poller for each remote, including those that are added or removed meanwhile. Gives up a remote
+ * only if it refuses this device or can't be followed.
  */
 import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
@@ -11,6 +12,8 @@ import type { Context } from '../workspace/context.js';
 import { rethrowIfBug, toWnError } from '../workspace/failure.js';
 import { RemoteFollower, type FollowerOptions, type FollowReport } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
+import { RemotePoller } from './poller.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
 
 /** Interval for reading the list of remotes again, and for saving their states. */
 const REFRESH_MS = 500;
@@ -25,6 +28,11 @@ const REMOVED = 'this is no longer a remote, so wn has stopped syncing with it';
 export interface FollowOptions extends FollowerOptions {
   /** True for a remote with which the caller syncs in another way for now. */
   readonly isPaused?: (remote: Remote) => boolean;
+  /**
+   * Syncs once with a remote that can't be followed; true if that has succeeded. Background processes
+   * set this. Their supervisor goes on even after all followers have failed.
+   */
+  readonly poll?: (remote: Remote) => Promise<boolean>;
 }
 
 /**
@@ -38,11 +46,12 @@ export function followRemotes(
   report: (report: FollowReport) => Promise<void>,
   options: FollowOptions = {},
 ): Promise<void> {
-  return new FollowerSet(context, live, remotes, report, options).run();
+  return new RemoteSupervisor(context, live, remotes, report, options).run();
 }
 
-class FollowerSet {
+class RemoteSupervisor {
   private readonly followers = new Map<string, RemoteFollower>();
+  private pollers: readonly RemotePoller[] = [];
   /** Remotes that were given up, with the errors. */
   private readonly failures = new Map<string, WnError>();
   /** The monotonic times at which learned remotes that have failed get another try. */
@@ -84,7 +93,7 @@ class FollowerSet {
       await live.poll();
     } finally {
       for (const stop of stops) stop();
-      for (const follower of this.followers.values()) follower.stop();
+      for (const each of [...this.followers.values(), ...this.pollers]) each.stop();
       await Promise.all(this.running);
     }
     await this.saveStates();
@@ -92,15 +101,31 @@ class FollowerSet {
   }
 
   private get allFailed(): boolean {
+    if (this.options.poll !== undefined) return false;
     return this.failures.size > 0 && this.failures.size === this.followers.size;
   }
 
   private async refresh(): Promise<void> {
     const remotes = await this.remotes().catch(rethrowIfBug);
     // The configuration may be unreadable while somebody edits it.
-    if (!(remotes instanceof WnError)) await this.followOnly(remotes);
+    if (!(remotes instanceof WnError)) await this.followOnly(this.pollSome(remotes));
     if (await this.live.shared.settle()) this.live.files.schedule();
     await this.saveStates();
+  }
+
+  /** Keeps a poller for each remote that needs one, and returns the other remotes. */
+  private pollSome(remotes: readonly Remote[]): readonly Remote[] {
+    const { live, pollers: before } = this;
+    const { poll } = this.options;
+    if (poll === undefined) return remotes;
+    const { root } = live.repository.location;
+    const polled = remotes.filter((remote) => endpointOrNull(remote, root)?.canFollow === false);
+    this.pollers = polled.map(
+      (remote) =>
+        before.find((each) => isSame(each.remote, remote)) ?? new RemotePoller(live, remote, poll),
+    );
+    for (const poller of before) if (!this.pollers.includes(poller)) poller.stop();
+    return remotes.filter((remote) => !polled.includes(remote));
   }
 
   /** Stops following removed remotes, and starts following new or changed ones. */
@@ -142,7 +167,7 @@ class FollowerSet {
       this.failures.set(name, failure);
       if (this.allFailed) this.lastFailed.abort();
       // With a single remote, the command itself ends with this error.
-      if (this.followers.size < 2) return;
+      if (this.followers.size < 2 && this.allFailed) return;
       const { message, hint = 'see: wn sync' } = failure;
       if (this.hasAlternative(name)) {
         this.retryAtMs.set(follower, this.context.clock.monotonicMs() + REFUSED_ANCHOR_PAUSE_MS);

@@ -5,7 +5,6 @@
  */
 import { fromHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isTransient, retry } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
@@ -14,7 +13,7 @@ import { ALL_INTERFACES_HOST } from '../../node/net/listen.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import { wrapTlsPsk } from '../../node/relay/tlsPsk.js';
 import { acceptSshChannel, startSshClientChannel } from '../../node/ssh/secureSsh.js';
-import { createAnnouncement, lanHandshakeKey } from '../../sync/lan/announcement.js';
+import { lanHandshakeKey } from '../../sync/lan/announcement.js';
 import { searchLan } from '../../sync/lan/browse.js';
 import { callListener, isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { callerKey, listenerKey, listenerName, relayHandshakeKey } from '../../sync/relay/proof.js';
@@ -23,6 +22,7 @@ import { openRelayPipe } from '../remotes/connect/dialRelay.js';
 import { RelayListener } from '../remotes/connect/relayListener.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
+import { listenInLan } from '../remotes/connect/lanListener.js';
 
 /** What the inviter gives each way. */
 export interface MeetingHost {
@@ -77,25 +77,25 @@ export function wayFailureText({ description }: MeetingWay, { message }: WnError
 }
 
 export function meetInLan(context: Context): MeetingWay {
-  const { network, clock, rng } = context;
+  const { network, clock } = context;
   return {
     name: 'lan',
     description: 'the local network',
     relay: null,
     async listen({ place, seed, answer }) {
-      const listener = await network.listen({
+      const listener = await listenInLan(context, {
         place: { host: ALL_INTERFACES_HOST, port: 0 },
         seed,
-        sharedKey: lanHandshakeKey(fromHex(place), place),
+        key: fromHex(place),
+        device: place,
         serve: answer,
         failed: () => undefined,
       });
       try {
-        const next = () => createAnnouncement(fromHex(place), place, listener.place.port, rng);
-        const stop = await (await network.lan()).announce(next);
-        return () => stop().finally(() => listener.close(SERVE_DRAIN_MS));
+        await listener.announce();
+        return () => listener.close();
       } catch (error) {
-        await listener.close(0);
+        await listener.close();
         throw error;
       }
     },
@@ -181,12 +181,8 @@ export function meetAtRelay(context: Context, relay: RelayLocation): MeetingWay 
       const options = { ...names, seed, answer, backOff: AGAIN, onError: rethrowIfBug };
       const listener = new RelayListener(context, options);
       await listener.register();
-      const stopping = new AbortController();
-      const running = listener.run(stopping.signal);
-      return async () => {
-        stopping.abort();
-        await Promise.all([running, listener.drain(SERVE_DRAIN_MS)]);
-      };
+      listener.start();
+      return () => listener.close();
     },
     async search({ place, signal, visit }) {
       const name = listenerName(listenerKey(place, place).publicKey);

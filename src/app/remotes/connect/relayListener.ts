@@ -1,6 +1,10 @@
 /** Takes calls through a relay. Registers there again whenever the connection is lost. */
 import { WnError } from '../../../core/errors.js';
-import { RELAY_IDLE_MS, RELAY_SESSIONS_PER_LISTENER_MAX } from '../../../core/limits.js';
+import {
+  RELAY_IDLE_MS,
+  RELAY_SESSIONS_PER_LISTENER_MAX,
+  SERVE_DRAIN_MS,
+} from '../../../core/limits.js';
 import type { DeviceId, WorkspaceId } from '../../../core/model/ids.js';
 import type { SecureChannel } from '../../../core/ports.js';
 import { backOffMs, every, sleep, waitAtMost, type BackOff } from '../../../core/retry.js';
@@ -36,7 +40,8 @@ export interface RelayListenerOptions {
   readonly answer: (channel: SecureChannel) => Promise<void>;
   /** Receives what `answer` throws, unless the caller has only hung up. */
   readonly onError: (error: unknown) => void;
-  /** Called after each registration that `run` makes. */
+  /** Runs after each registration that `start` makes, since others have left mail meanwhile. */
+  readonly collectMail?: () => Promise<unknown>;
   readonly onRegistered?: () => void;
   /** Called when the connection was lost or couldn't be made. */
   readonly onLost?: (error: WnError, retryMs: number) => void;
@@ -44,6 +49,9 @@ export interface RelayListenerOptions {
 
 export class RelayListener {
   private readonly calls = new Set<Promise<void>>();
+  private readonly closing = new AbortController();
+  private running = Promise.resolve();
+  private collecting: Promise<unknown> = Promise.resolve();
   private connection: RelaySocket | null = null;
   /** Ends the current registration and the pause after it. */
   private round = new AbortController();
@@ -53,7 +61,7 @@ export class RelayListener {
     private readonly options: RelayListenerOptions,
   ) {}
 
-  /** Call this before `run` if the first failure should be an error. Throws `unreachable`. */
+  /** Call this before `start` if the first failure should be an error. Throws `unreachable`. */
   async register(): Promise<RelaySocket> {
     const { context } = this;
     const { relay, device, workspace } = this.options;
@@ -70,8 +78,20 @@ export class RelayListener {
     return (this.connection = connection);
   }
 
-  /** Takes calls until `signal` is aborted. */
-  async run(signal: AbortSignal): Promise<void> {
+  /** Takes calls until `close`. */
+  start(): void {
+    this.running = this.run(this.closing.signal).catch(this.options.onError);
+  }
+
+  /** Gives running calls some time, and waits for mail that is being stored. */
+  async close(): Promise<void> {
+    this.closing.abort();
+    await this.running;
+    await waitAtMost(this.context.clock, SERVE_DRAIN_MS, Promise.all(this.calls));
+    await this.collecting;
+  }
+
+  private async run(signal: AbortSignal): Promise<void> {
     const { clock, rng } = this.context;
     const { backOff, onLost } = this.options;
     const stop = (): void => this.registerAgain();
@@ -96,18 +116,16 @@ export class RelayListener {
     this.round = new AbortController();
   }
 
-  /** Waits for the calls that are in progress, but no longer than `ms`. */
-  async drain(ms: number): Promise<void> {
-    if (this.calls.size > 0) await waitAtMost(this.context.clock, ms, Promise.all(this.calls));
-  }
-
   /** Returns why the registration has ended, and how long it has lasted. */
   private async receiveCalls(): Promise<{ error: WnError; stayedMs: number }> {
     const { clock } = this.context;
     const isNew = this.connection === null;
     const connection = this.connection ?? (await this.register().catch(rethrowIfBug));
     if (connection instanceof WnError) return { error: connection, stayedMs: 0 };
-    if (isNew) this.options.onRegistered?.();
+    if (isNew) {
+      this.options.onRegistered?.();
+      this.collecting = this.collecting.then(this.options.collectMail).catch(this.report);
+    }
     const sinceMs = clock.monotonicMs();
     const endPings = every(clock, RELAY_PING_MS, () => pingRelay(connection));
     try {
@@ -121,13 +139,15 @@ export class RelayListener {
     }
   }
 
+  /** Lost connections and callers that fail to authenticate aren't worth a report. */
+  private readonly report = (error: unknown): void => {
+    if (!(error instanceof WnError) || error.code !== 'unreachable') this.options.onError(error);
+  };
+
   private takeCall(token: Uint8Array): void {
     const { calls } = this;
     if (calls.size >= RELAY_SESSIONS_PER_LISTENER_MAX) return;
-    // Callers that disconnect or fail to authenticate aren't worth a report.
-    const call = this.answerCall(token).catch((error: unknown) => {
-      if (!(error instanceof WnError) || error.code !== 'unreachable') this.options.onError(error);
-    });
+    const call = this.answerCall(token).catch(this.report);
     calls.add(call);
     void call.then(() => calls.delete(call));
   }

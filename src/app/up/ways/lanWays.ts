@@ -3,19 +3,21 @@
  * tries the address at which a device has last answered, since many networks lose announcements.
  */
 import { WnError } from '../../../core/errors.js';
-import { SERVE_DRAIN_MS } from '../../../core/limits.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import { ALL_INTERFACES_HOST, isPrivateIpv4 } from '../../../node/net/listen.js';
-import type { Listener } from '../../../node/net/tcp.js';
-import { createAnnouncement, lanHandshakeKey, lanKeyOf } from '../../../sync/lan/announcement.js';
+import { lanKeyOf } from '../../../sync/lan/announcement.js';
 import type { LanEndpoint } from '../../../sync/lan/browse.js';
 import { readJsonCache, writeJsonCache } from '../../../sync/remoteFiles.js';
 import { LanDiscovery } from '../../remotes/connect/lanMembers.js';
 import { withInterruptSignal } from '../../workspace/context.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
 import type { Way, WayHost } from './way.js';
+import {
+  isLoopbackHost,
+  listenInLan,
+  type LanListener,
+} from '../../remotes/connect/lanListener.js';
 
-const LOOPBACK = /^(127\.|::1$|localhost$)/;
 const ADDRESSES_PATH = 'remotes/up.addresses';
 
 interface LastAddresses {
@@ -30,25 +32,17 @@ export async function openLanWays(host: WayHost): Promise<readonly Way[]> {
   const { replica } = live.repository;
   const { storage } = replica.ports;
   const key = await live.read(() => lanKeyOf(replica));
-  if (key === null || LOOPBACK.test(listen?.host ?? '')) return [];
+  if (key === null || isLoopbackHost(listen?.host ?? '')) return [];
   const before = await readJsonCache<Partial<LastAddresses>>(storage, ADDRESSES_PATH);
   const listener = await listenForMembers(host, key, before?.port ?? 0).catch(() =>
     listenForMembers(host, key, 0),
   );
-  const last: LastAddresses = { port: listener.place.port, devices: { ...before?.devices } };
+  const last: LastAddresses = { port: listener.port, devices: { ...before?.devices } };
   const save = (): Promise<unknown> =>
     writeJsonCache(storage, ADDRESSES_PATH, last).catch(rethrowIfBug);
   if (last.port !== before?.port) await save();
-  let stop: (() => Promise<void>) | WnError | undefined;
-  const stopAnnouncing = async (): Promise<void> =>
-    typeof stop === 'function' ? stop() : undefined;
   const announcing = live.start(async () => {
-    await stopAnnouncing();
-    const lan = await context.network.lan();
-    stop = await lan
-      .announce(() => createAnnouncement(key, replica.device, last.port, context.rng))
-      .catch(rethrowIfBug);
-    host.report('lan', stop instanceof WnError ? stop : null);
+    host.report('lan', await listener.announce().then(() => null, rethrowIfBug));
   });
   const discovery = (signal: AbortSignal): LanDiscovery =>
     new LanDiscovery(withInterruptSignal(context, signal), replica);
@@ -78,19 +72,19 @@ export async function openLanWays(host: WayHost): Promise<readonly Way[]> {
     networkChanged: () => announcing.schedule(),
     async close() {
       await announcing.stop();
-      await stopAnnouncing();
-      await listener.close(SERVE_DRAIN_MS);
+      await listener.close();
     },
   };
   return [lastAddress, announced];
 }
 
-function listenForMembers(host: WayHost, key: Uint8Array, port: number): Promise<Listener> {
+function listenForMembers(host: WayHost, key: Uint8Array, port: number): Promise<LanListener> {
   const { context, live, seed, listen } = host;
-  return context.network.listen({
+  return listenInLan(context, {
     place: { host: listen?.host ?? ALL_INTERFACES_HOST, port },
     seed,
-    sharedKey: lanHandshakeKey(key, live.repository.replica.device),
+    key,
+    device: live.repository.replica.device,
     serve: (channel, from) => host.answer(channel, from, 'lan'),
     failed: (error) => live.fail(error),
   });

@@ -1,5 +1,4 @@
 /** A relay: works in any network, but all traffic takes a detour. */
-import { SERVE_DRAIN_MS } from '../../../core/limits.js';
 import type { WnError } from '../../../core/errors.js';
 import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 import { dialThroughRelay } from '../../remotes/connect/dialRelay.js';
@@ -16,26 +15,20 @@ export function openRelayWay(
 ): Way {
   const { context, live, seed } = host;
   const { device, ws: workspace } = live.repository.replica;
-  const failed = (error: unknown): void => live.fail(error);
-  const closing = new AbortController();
-  let collecting: Promise<unknown> = Promise.resolve();
   const listener = new RelayListener(context, {
     ...{ relay, device, workspace, seed },
     backOff: { firstMs: 500, maxMs: 30_000 },
     answer: (channel) => host.answer(channel, 'the relay', 'relay'),
-    onError: failed,
+    onError: (error) => live.fail(error),
     onRegistered() {
       report(null);
       host.wake();
-      // Devices that have this one as a remote leave mail while it is away. Whatever fails here
-      // still arrives with the next session.
-      collecting = collecting
-        .then(() => collectMailInto(live, relay, () => undefined).catch(rethrowIfBug))
-        .catch(failed);
     },
+    // Whatever fails here still arrives with the next session.
+    collectMail: () => collectMailInto(live, relay, () => undefined).catch(rethrowIfBug),
     onLost: report,
   });
-  const running = listener.run(closing.signal).catch(failed);
+  listener.start();
   return {
     name: 'relay',
     dial: (other, signal) =>
@@ -46,10 +39,6 @@ export function openRelayWay(
         { signal },
       ),
     networkChanged: () => listener.registerAgain(),
-    async close() {
-      closing.abort();
-      await running;
-      await Promise.all([listener.drain(SERVE_DRAIN_MS), collecting]);
-    },
+    close: () => listener.close(),
   };
 }
