@@ -14,6 +14,7 @@ import { RemoteFollower, type FollowerOptions, type FollowReport } from './follo
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { RemotePoller } from './poller.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
+import { POLL_MIN_MS } from '../remotes/pace.js';
 
 /** Interval for reading the list of remotes again, and for saving their states. */
 const REFRESH_MS = 500;
@@ -87,6 +88,7 @@ class RemoteSupervisor {
         // Commits that wait for their time need `settle` without any event.
         const isIdle = live.isNotified && live.repository.replica.view.waiting().pending === 0;
         if (isIdle) await wakeUp.sleep(REFRESH_IDLE_MS);
+        else if (this.followers.size === 0) await wakeUp.sleep(POLL_MIN_MS);
       }
       // Followers leave mail when they stop. Polling first ensures that the mail includes the last
       // commit.
@@ -109,6 +111,7 @@ class RemoteSupervisor {
     const remotes = await this.remotes().catch(rethrowIfBug);
     // The configuration may be unreadable while somebody edits it.
     if (!(remotes instanceof WnError)) await this.followOnly(this.pollSome(remotes));
+    if (this.followers.size === 0) return;
     if (await this.live.shared.settle()) this.live.files.schedule();
     await this.saveStates();
   }
