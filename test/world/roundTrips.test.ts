@@ -75,10 +75,10 @@ describe('round trips and logins', () => {
             sync: [5, count],
             count: [5, count],
             strong: [4, 1],
-            claim: [6, 1],
+            claim: [5, 1],
             release: [4, 1],
             guarded: [5, 1],
-            close: [7, 1],
+            close: [6, 1],
             joined: [7, 1],
           },
         );

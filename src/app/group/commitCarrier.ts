@@ -52,11 +52,13 @@ export class CommitCarrier {
     commits: Basis,
     idleMs: number,
     ending?: AbortSignal,
+    beforePush?: () => void,
   ): Promise<void> {
     const known = await loadRemoteState(this.copy.repository.replica.ports.storage, remote.name);
     if (includesAll(frontierOfLogHeads(known?.have ?? []), commits)) return;
     await this.copy.flushBatch();
     if (await this.options.sendByOpenSession?.(remote, commits)) return;
+    if (beforePush) await this.shared.read(beforePush);
     await this.send(remote, idleMs, ending);
   }
 

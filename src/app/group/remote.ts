@@ -3,8 +3,8 @@
  * new entries and verifies their certificates. `contacts.ts` lists whom to ask, and `askMembers.ts`
  * asks them until one answers.
  *
- * In both directions, commits go first: those that a request rests on are sent before the request,
- * and fetched before its entry is taken.
+ * In both directions, commits go first: those that a request rests on are stored before the request
+ * counts, and fetched before its entry is taken.
  */
 import type {
   CallOptions,
@@ -49,9 +49,16 @@ import { CLOCK_SKEW_REFUSAL, GROUP_RECOVERED_REFUSAL } from './requests/refusals
 import { checkHoldsCapability, holdsAnyCapability } from './requests/rights.js';
 import { noteVoterAnswer } from './preferredVoter.js';
 import { semaphore } from '../../core/pool.js';
+import { maySubmitEarly } from './earlyRequests.js';
 
 export interface RemoteDeciderOptions extends Pick<ContactOptions, 'visited' | 'connectFolder'> {
   readonly carrier: CommitCarrier;
+}
+
+/** A contact's answer: its ledger has the result up to `index`. */
+interface Reached {
+  readonly index: number;
+  readonly source: RecordSource;
 }
 
 export class RemoteDecider implements Decider {
@@ -64,9 +71,14 @@ export class RemoteDecider implements Decider {
   /** Doesn't check this device's right: the request may be older, or made by another device. */
   submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
     return this.ask(options, async (member, limits, unwanted) => {
-      const { index, source } = await this.sendCommits(member, requests, limits, unwanted)
-        .then(() => this.callWithEntries(member, limits, () => member.submit(requests, limits)))
-        .catch((error: unknown) => this.explainRefusal(error, member, limits));
+      const submit = (isEarly: boolean): Promise<Reached> =>
+        this.callWithEntries(member, limits, () => member.submit(requests, { ...limits, isEarly }));
+      const { index, source } = await this.submitWithCommits(
+        member,
+        requests,
+        { ...limits, unwanted },
+        submit,
+      ).catch((error: unknown) => this.explainRefusal(error, member, limits));
       await this.copy.fetchUpTo(source, index, limits).catch(asUnknownOutcome);
       // A copy takes only chunks that it knows a use for, so these can't go before their entry.
       if (requests.some(refersToChunks))
@@ -172,7 +184,7 @@ export class RemoteDecider implements Decider {
     member: Contact,
     limits: CallOptions,
     call: () => Promise<number>,
-  ): Promise<{ readonly index: number; readonly source: RecordSource }> {
+  ): Promise<Reached> {
     if (member.far === undefined) return { index: await call(), source: this.commitsFirst(member) };
     const { device } = member.far;
     const ledger = await this.copy.open();
@@ -191,16 +203,29 @@ export class RemoteDecider implements Decider {
     return { index, source: this.commitsFirst(member, { after, records }) };
   }
 
-  /** Sends the commits that the requests rest on, unless the group or this contact has them. */
-  private async sendCommits(
-    { remote }: Contact,
+  /** Also sends the commits that the requests rest on, unless the group or this contact has them. */
+  private async submitWithCommits(
+    { remote, far }: Contact,
     requests: readonly SignedRequest[],
-    { timeoutMs }: CallOptions,
-    unwanted: AbortSignal,
-  ): Promise<void> {
-    const { carrier } = this.options;
-    const commits = commitsToHandIn(this.copy.repository.replica, requests);
-    if (commits.size > 0) await carrier.deliver(remote, commits, timeoutMs, unwanted);
+    { timeoutMs, unwanted }: CallOptions & { readonly unwanted: AbortSignal },
+    submit: (isEarly: boolean) => Promise<Reached>,
+  ): Promise<Reached> {
+    const { replica } = this.copy.repository;
+    const commits = commitsToHandIn(replica, requests);
+    if (commits.size === 0) return submit(false);
+    let early: Promise<Reached | WnError> | undefined;
+    const pushError = await this.options.carrier
+      .deliver(remote, commits, timeoutMs, unwanted, () => {
+        if (far && maySubmitEarly(replica, remote.name, commits))
+          early = submit(true).catch(rethrowIfBug);
+      })
+      .then(() => null, rethrowIfBug);
+    const answer = await early;
+    // The request may count although the push has failed at its end.
+    if (answer !== undefined && !(answer instanceof WnError)) return answer;
+    if (answer !== undefined && answer.code !== 'busy') throw answer;
+    if (pushError !== null) throw pushError;
+    return submit(false);
   }
 
   /** A source that fetches the commits which a member's entries rest on, before it returns these. */

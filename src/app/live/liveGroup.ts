@@ -5,10 +5,8 @@
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
-import { blobRefsInOps } from '../../repo/blobs/wanted.js';
 import type { Remote } from '../../repo/config/configFiles.js';
-import { commitsBeyond, includesAll, type Frontier } from '../../repo/history/frontier.js';
-import type { Replica } from '../../repo/replica.js';
+import { includesAll, type Frontier } from '../../repo/history/frontier.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { BatchingConsensusClient } from '../group/workerClient.js';
@@ -16,6 +14,7 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { FollowSession } from './followSessions.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
+import { mayReferToChunks } from '../group/requests/basisHere.js';
 
 /**
  * Shortest interval at which decisions are written to files. A busy worker makes hundreds a second.
@@ -28,8 +27,6 @@ const FILES_INTERVAL_MS = 2_000;
 const FILES_DELAY_MS = 20;
 /** A session that confirms nothing for so long may have lost its connection. */
 const CONFIRMATION_MS = 1_000;
-/** With more commits than this, one more connection hardly matters. */
-const COMMITS_CHECKED_MAX = 256;
 
 /** Returns a client that all users of `live` can share. */
 export function sharedConsensusClient(live: LiveWorkspace): BatchingConsensusClient {
@@ -57,6 +54,7 @@ async function sendByFollowSession(
     lastDeviceAtRemote(replica.ports.storage, remote.name);
   const sessions = (): readonly FollowSession[] =>
     device === null ? [] : live.sessions.of(device);
+  // A follow session confirms commits but not their chunks, so such commits need a push.
   if (sessions().length === 0 || (await live.read(() => mayReferToChunks(replica, commits))))
     return false;
   const isConfirmed = (): boolean =>
@@ -70,16 +68,6 @@ async function sendByFollowSession(
   await sleep(live.context.clock, CONFIRMATION_MS, over.signal);
   stopListening();
   return isConfirmed();
-}
-
-/** A follow session confirms commits but not their chunks, so such commits need a push. */
-function mayReferToChunks({ history, fold, strong }: Replica, commits: Frontier): boolean {
-  let checked = 0;
-  for (const ref of commitsBeyond(history, commits, strong.handedIn.frontier)) {
-    if ((checked += 1) > COMMITS_CHECKED_MAX || history.record(ref) === null) return true;
-    if ([...blobRefsInOps(fold.groups.of(history.commit(ref)))].length > 0) return true;
-  }
-  return false;
 }
 
 /**

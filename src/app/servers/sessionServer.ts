@@ -25,6 +25,7 @@ import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { every } from '../../core/retry.js';
 import { serveLink } from '../../node/net/serveLink.js';
+import { EarlyRequestGate } from '../group/earlyRequests.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
 const LINK_CHECK_MS = 60_000;
@@ -198,7 +199,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       // code.
       const { serveRpc } = await import('../../consensus/driver/rpcServer.js');
       const decider = await this.host.deciderFor(workspace, greeting, caller);
-      await serveRpc(channel, decider, this.context.clock, mayAsk);
+      await serveRpc(channel, new EarlyRequestGate(decider, shared), this.context.clock, mayAsk);
     });
   }
 

@@ -21,6 +21,11 @@ export interface SubmitOptions extends CallOptions {
    * later. Never sent to another device.
    */
   readonly ledgerOnly?: boolean;
+  /**
+   * The requests' commits are still on their way to the device that is asked. It waits a moment for
+   * them, and otherwise refuses with `busy`.
+   */
+  readonly isEarly?: boolean;
   /** A voter in this process passes the outcomes here, before its ledger has them. */
   readonly onOutcomes?: (settled: readonly SettledEntry[]) => void;
 }

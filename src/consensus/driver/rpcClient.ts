@@ -17,6 +17,7 @@ import type {
   DeciderConnection,
   GroupStatus,
   CallOptions,
+  SubmitOptions,
   WaitForEntryOptions,
 } from './decider.js';
 import { withFragmentation } from './pieces.js';
@@ -42,7 +43,7 @@ export class RpcClient implements DeciderConnection {
     this.frames = this.channel.frames()[Symbol.asyncIterator]();
   }
 
-  async submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
+  async submit(requests: readonly SignedRequest[], options: SubmitOptions): Promise<number> {
     const untilMs = this.clock.monotonicMs() + options.timeoutMs;
     let reached = 0;
     const sizeOf = ({ bytes }: SignedRequest): number => bytes.byteLength;
@@ -50,7 +51,11 @@ export class RpcClient implements DeciderConnection {
     for (const batch of batches(requests, sizeOf, bytesMax, countMax)) {
       const leftMs = untilMs - this.clock.monotonicMs();
       const limits = forCallee({ ...options, timeoutMs: leftMs });
-      const call = { ask: 'submit', ...limits, requests: batch } as const;
+      const call = {
+        ask: options.isEarly === true ? 'submitEarly' : 'submit',
+        ...limits,
+        requests: batch,
+      } as const;
       try {
         reached = (await this.call(call, 'reached', leftMs)).index;
       } catch (error) {

@@ -9,6 +9,7 @@
  *   3 STATUS   timeoutMs, hops                      → 10 STATE
  *   4 ATTEST   timeoutMs, hops, nonce, worknode     → 12 ATTESTED
  *   5 WAIT     timeoutMs, hops, index               → 13 WOKEN
+ *   6 SUBMIT_EARLY, like SUBMIT, while the requests' commits are still on their way
  *
  * Any of them may be answered by 11 REFUSED. `hops` limits how many more members may forward the
  * call. Unknown types are refused.
@@ -51,16 +52,19 @@ const CALL_OPTIONS = {
   hops: uint('hops'),
 };
 
+const SUBMISSION = {
+  ...CALL_OPTIONS,
+  requests: list('requests', SIGNED_REQUEST_CODEC, STRONG_FORWARDED_TOGETHER_MAX, 1),
+};
+
 const CALL = union('question', 'ask', {
-  submit: {
-    ...CALL_OPTIONS,
-    requests: list('requests', SIGNED_REQUEST_CODEC, STRONG_FORWARDED_TOGETHER_MAX, 1),
-  },
+  submit: SUBMISSION,
   refresh: CALL_OPTIONS,
   after: { index: uint('index') },
   status: CALL_OPTIONS,
   attest: { ...CALL_OPTIONS, ...INQUIRY_FIELD_CODECS },
   wait: { ...CALL_OPTIONS, index: uint('index') },
+  submitEarly: SUBMISSION,
 });
 export type RpcCall = Decoded<typeof CALL>;
 

@@ -82,6 +82,11 @@ async function replyTo(
   switch (call.ask) {
     case 'submit':
       return { say: 'reached', index: await decider.submit(call.requests, options) };
+    case 'submitEarly':
+      return {
+        say: 'reached',
+        index: await decider.submit(call.requests, { ...options, isEarly: true }),
+      };
     case 'refresh':
       return { say: 'reached', index: await decider.refresh(options) };
     case 'wait':

@@ -68,3 +68,16 @@ export function refersToChunks(signed: SignedRequest): boolean {
       decodeBlobRef(action.value ?? null) !== null,
   );
 }
+
+/** With more commits than this, one more round trip hardly matters. */
+const COMMITS_CHECKED_MAX = 256;
+
+/** False if those of the commits that no entry names are complete without chunks. */
+export function mayReferToChunks({ history, fold, strong }: Replica, commits: Basis): boolean {
+  let checked = 0;
+  for (const ref of commitsBeyond(history, commits, strong.handedIn.frontier)) {
+    if ((checked += 1) > COMMITS_CHECKED_MAX || history.record(ref) === null) return true;
+    if ([...blobRefsInOps(fold.groups.of(history.commit(ref)))].length > 0) return true;
+  }
+  return false;
+}
