@@ -21,7 +21,7 @@ describe('a request that is sent beside its commits', () => {
     try {
       const { replica, signer } = current;
       const signed = signProposal(replica, await openLedger(replica), await signer(), {
-        actions: [{ action: 'set', node: replica.view.entry('a.md')!.node, path: ['n'], value: 2 }],
+        actions: [{ action: 'claim', nodes: [replica.view.entry('a.md')!.node], leaseMs: 60_000 }],
         expects: [],
         nonce: newNonce(replica),
       });

@@ -92,8 +92,8 @@ export const RARE_FAULTS: Readonly<Record<string, KnownFault>> = {
   },
   'a request that overtakes its commits': {
     file: 'app/group/remote.ts',
-    pattern: 'if (commits.size > 0) await carrier.deliver(remote, commits, timeoutMs, unwanted);',
-    replacement: '',
+    pattern: 'if (commits.size === 0) return submit(false);',
+    replacement: 'return submit(false);',
     symptom: /property 5/,
   },
   'an entry that is fetched without its commits': {

@@ -23,7 +23,7 @@ const IDLE_MS = 30_000;
 const SILENT_AFTER_MS = 500;
 const SILENT_FOR_MS = 10_000;
 /** The process of `wn up` may be stopped or busy. After this time, the device is dialled too. */
-const UP_HEAD_START_MS = 1_000;
+const UP_HEAD_START_MS = 3_000;
 /** By address, when an earlier version has last refused a link. Each refusal costs a login. */
 const REFUSALS_PATH = 'remotes/no-links';
 const REFUSAL_LASTS_MS = 3_600_000;
