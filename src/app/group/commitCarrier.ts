@@ -7,7 +7,7 @@ import { WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { includesAll } from '../../repo/history/frontier.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
-import { SharedReplica } from '../../sync/shared.js';
+import type { SharedReplica } from '../../sync/shared.js';
 import type { SlotOptions, SlotOutcome } from '../../sync/storage/slots.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
@@ -39,11 +39,11 @@ export class CommitCarrier {
   constructor(
     private readonly context: Context,
     private readonly copy: LedgerCopy,
-    private readonly options: CarrierOptions,
+    private readonly options: CarrierOptions & { readonly shared: SharedReplica },
     /** Data folders that the call has passed through. They wait for this copy, and aren't asked. */
     private readonly isVisited: (folder: string) => boolean,
   ) {
-    this.shared = options.shared ?? new SharedReplica(copy.repository.replica, context.clock);
+    this.shared = options.shared;
   }
 
   /** Sees that `remote` has the commits, with a new session only if needed. Throws as `send` does. */

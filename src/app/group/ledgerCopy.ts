@@ -21,17 +21,11 @@ export class LedgerCopy {
   constructor(
     readonly repository: Repository,
     private readonly lockTimeoutMs: number,
-    /**
-     * Serialises writes to a replica that other tasks of this process share. Whoever passes it also
-     * updates the files on disk. Null if the replica isn't shared.
-     */
-    private readonly inTurn: ExclusiveWriteRunner | null,
+    readonly write: ExclusiveWriteRunner,
+    /** False if another task of this process keeps the files on disk up to date. */
+    private readonly updatesFiles: boolean,
   ) {
     this.store = ledgerStoreOf(repository.replica);
-  }
-
-  write<T>(work: () => Promise<T>): Promise<T> {
-    return this.inTurn === null ? work() : this.inTurn(work);
   }
 
   /** The ledger as it is now. Throws `no_quorum` until the workspace's history has arrived. */
@@ -69,7 +63,7 @@ export class LedgerCopy {
    * because the owner of a new claim reads the task next.
    */
   async fetchUpTo(source: RecordSource, index: number, options: CallOptions): Promise<void> {
-    const { replica, work } = this.repository;
+    const { replica } = this.repository;
     const before = replica.strong.index;
     while ((await this.open()).head().index < index) {
       const hasGrown = await this.fetchNext(source, options);
@@ -77,17 +71,16 @@ export class LedgerCopy {
         throw new WnError('unreachable', 'the ledger that was promised did not come');
       }
     }
-    const isShared = this.inTurn !== null;
     // Another process may have fetched these entries already, without applying them yet.
-    if (!isShared) replica.catchUp();
+    if (this.updatesFiles) replica.catchUp();
     if (replica.strong.index < index) await this.grow(() => Promise.resolve());
-    if (replica.strong.index > before && !isShared) await work.updateFiles();
+    if (replica.strong.index > before && this.updatesFiles) await this.updateFiles();
   }
 
   /** Writes what a storage has brought to the files, unless the owner of a shared replica does. */
   async showFetched(): Promise<void> {
-    const { replica, work } = this.repository;
-    if (this.inTurn === null && replica.dirtyNodes().length > 0) await work.updateFiles();
+    const { replica } = this.repository;
+    if (this.updatesFiles && replica.dirtyNodes().length > 0) await this.updateFiles();
   }
 
   /**

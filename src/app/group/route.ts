@@ -15,7 +15,7 @@ import type { Decider } from '../../consensus/driver/decider.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Context } from '../workspace/context.js';
 import { contextAsDeviceOf, type Repository } from '../workspace/repository.js';
-import type { SharedReplica } from '../../sync/shared.js';
+import { SharedReplica } from '../../sync/shared.js';
 import { CommitCarrier, type CarrierOptions } from './commitCarrier.js';
 import { isFolderVisited } from './contacts.js';
 import { FolderGateway, Gateway } from './gateway.js';
@@ -55,8 +55,11 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
     const { guard } = routeOf(contextAsDeviceOf(context, there.location), there, { visited });
     return new FolderGateway(there, guard);
   };
-  const copy = new LedgerCopy(repository, context.lockTimeoutMs, options.write ?? null);
-  const carrier = new CommitCarrier(context, copy, options, (folder) =>
+  // Even a lone command runs sessions with several remotes at once, so all its writes take turns.
+  const { shared = new SharedReplica(replica, context.clock), write } = options;
+  const inTurn: ExclusiveWriteRunner = write ?? ((work) => shared.write(work));
+  const copy = new LedgerCopy(repository, context.lockTimeoutMs, inTurn, write === undefined);
+  const carrier = new CommitCarrier(context, copy, { ...options, shared }, (folder) =>
     isFolderVisited(visited, folder),
   );
   const remote = new RemoteDecider(context, copy, { visited, connectFolder, carrier });
