@@ -39,7 +39,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     }),
   };
   static override readonly flags = {
-    at: Flags.string({ helpValue: 'REV', description: 'Show it was at this revision.' }),
+    at: Flags.string({ helpValue: 'REV', description: 'Show it as it was at this revision.' }),
     raw: Flags.boolean({
       description:
         'Print the exact bytes of the file and nothing else. Pulls an old version of a large file if it isn’t here.',

@@ -73,9 +73,9 @@ describe('help', () => {
     assert.match(fullOverview(commands, '1'), /\nFILES AND HISTORY\n {2}init .*\n {2}status .*\n/);
   });
 
-  it('lists 25 everyday commands, and says how to see the others', () => {
+  it('lists 27 everyday commands, and says how to see the others', () => {
     const text = shortOverview(commands, '1');
-    assert.equal(commands.filter(({ id }) => text.includes(`\n  ${id}  `)).length, 25);
+    assert.equal(commands.filter(({ id }) => text.includes(`\n  ${id}  `)).length, 27);
     assert.match(text, /run wn help --all\.\n$/);
   });
 
