@@ -15,7 +15,7 @@ export async function* prependFrames(
 /** The same channel with some methods replaced. */
 export function overrideChannel(
   channel: SecureChannel,
-  changed: Partial<Pick<SecureChannel, 'frames' | 'send' | 'close'>>,
+  changed: Partial<Omit<SecureChannel, 'peer'>>,
 ): SecureChannel {
   return {
     peer: channel.peer,

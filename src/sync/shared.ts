@@ -160,7 +160,7 @@ export class SharedReplica {
     };
     // A frame that waits here counts as still arriving, so that neither side takes the wait for silence.
     const activity = (): number => (channel.activity?.() ?? 0) + (isHolding ? ++holds : holds);
-    return { ...overrideChannel(channel, { frames, ...(bandwidth && { send }) }), activity };
+    return overrideChannel(channel, { frames, activity, ...(bandwidth && { send }) });
   }
 }
 

@@ -36,29 +36,58 @@ export interface AskMembersOptions<T> {
  */
 export async function askUntilAnswered<T>(options: AskMembersOptions<T>): Promise<T> {
   const { clock, rng, timeoutMs, contacts, storages = [] } = options;
-  const untilMs = clock.monotonicMs() + timeoutMs;
+  const deadline = new Deadline(clock, timeoutMs);
   const failures = new Failures();
   for (let rounds = 1; ; rounds++) {
     const tiers = await contacts();
     const left = new Set(tiers.flat());
     failures.isAnyoneKnown ||= left.size > 0;
     for (const tier of tiers) {
-      while (tier.some((dialer) => left.has(dialer)) && clock.monotonicMs() < untilMs) {
-        const answered = await askFirstToGreet(options, tier, { left, untilMs, failures });
+      while (tier.some((dialer) => left.has(dialer)) && deadline.leftMs > 0) {
+        const answered = await askFirstToGreet(options, tier, { left, deadline, failures });
         if (answered !== null) return answered.answer;
       }
     }
-    const leftMs = untilMs - clock.monotonicMs();
+    const { leftMs } = deadline;
     if (!failures.isWorthRetrying || leftMs < REDIAL_BACK_OFF.firstMs)
       throw await failures.toError(storages);
     await sleep(clock, Math.min(backOffMs(REDIAL_BACK_OFF, rounds, rng), leftMs / 2));
   }
 }
 
+/** The time for a call. A successful login is no silence, so the longest one doesn't count. */
+class Deadline {
+  private readonly untilMs: number;
+  private loginMs = 0;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly timeoutMs: number,
+  ) {
+    this.untilMs = clock.monotonicMs() + timeoutMs;
+  }
+
+  get leftMs(): number {
+    return this.untilMs + this.loginMs - this.clock.monotonicMs();
+  }
+
+  noteLogin(ms: number): void {
+    this.loginMs = Math.min(this.timeoutMs, Math.max(this.loginMs, ms));
+  }
+
+  /** Returns a function that cancels the call of `run`. */
+  whenOver(run: () => void): () => void {
+    const wait = (): (() => void) =>
+      this.clock.after(this.leftMs, () => (this.leftMs < 1 ? run() : (cancel = wait())));
+    let cancel = wait();
+    return () => cancel();
+  }
+}
+
 interface Round {
   /** The contacts that haven't failed in this round. */
   readonly left: Set<Dialer>;
-  readonly untilMs: number;
+  readonly deadline: Deadline;
   readonly failures: Failures;
 }
 
@@ -74,7 +103,7 @@ async function askFirstToGreet<T>(
   round: Round,
 ): Promise<{ readonly answer: T } | null> {
   const { clock, onFailure } = options;
-  const { left, untilMs, failures } = round;
+  const { left, deadline, failures } = round;
   const fail = (dialer: Dialer, error: WnError, wasAsked: boolean): void => {
     left.delete(dialer);
     failures.add(error, wasAsked);
@@ -92,7 +121,7 @@ async function askFirstToGreet<T>(
         }),
     }));
   const late = new AbortController();
-  const cancel = clock.after(untilMs - clock.monotonicMs(), () => late.abort());
+  const cancel = deadline.whenOver(() => late.abort());
   const first = await firstConnection(
     clock,
     attempts,
@@ -117,14 +146,16 @@ async function askFirstToGreet<T>(
 /** Connects, and resolves with the contact's greeting. If it can, the call leaves before that. */
 async function greet<T>(
   { clock, ask }: AskMembersOptions<T>,
-  { left, untilMs, failures }: Round,
+  { left, deadline, failures }: Round,
   dialer: Dialer,
   signal: AbortSignal,
 ): Promise<GreetedContact<T>> {
+  const dialledMs = clock.monotonicMs();
   const contact = await dialer(signal);
+  deadline.noteLogin(clock.monotonicMs() - dialledMs);
   const unwanted = new AbortController();
   const call = (): Promise<T> => {
-    const leftMs = untilMs - clock.monotonicMs();
+    const { leftMs } = deadline;
     return ask(contact, left.size === 1 ? leftMs : leftMs / 2, unwanted.signal);
   };
   const early = contact.greeted && call();

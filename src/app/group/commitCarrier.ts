@@ -14,6 +14,7 @@ import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import {
   ExchangeContext,
+  type ExchangeSettings,
   type RemoteOutcome,
   type SlotExchange,
   type Urgency,
@@ -76,14 +77,21 @@ export class CommitCarrier {
    * for each of those that failed. Throws `unreachable` if the connection to `first` broke and no
    * other source made up for it.
    */
-  async fetch(first: Remote | null, isDone: () => boolean, idleMs: number): Promise<string[]> {
+  async fetch(
+    first: Remote | null,
+    isDone: () => boolean,
+    idleMs: number,
+    urgency?: Urgency,
+  ): Promise<string[]> {
     const ending = new AbortController();
-    const pull = async (remote: Remote): Promise<WnError | null> => {
-      const { error } = await this.exchange(remote, 'pull', idleMs, ending.signal);
+    const pull = async (remote: Remote, how?: Urgency): Promise<WnError | null> => {
+      const { error } = await this.exchange(remote, 'pull', idleMs, ending.signal, {
+        urgency: how,
+      });
       if (await this.shared.read(isDone)) ending.abort();
       return error;
     };
-    const firstError = first === null ? null : await pull(first);
+    const firstError = first === null ? null : await pull(first, urgency);
     if (ending.signal.aborted) return [];
     const failures = await Promise.all(
       (await this.sources()).map(async (remote) => {
@@ -109,8 +117,8 @@ export class CommitCarrier {
     const { copy, shared } = this;
     const { strong } = copy.repository.replica;
     const indexBefore = strong.index;
-    const slots: SlotExchange = { next, requestMs, urgency, outcome: null };
-    const { error } = await this.exchange(remote, 'pull', requestMs, undefined, slots);
+    const slots: SlotExchange = { next, requestMs, outcome: null };
+    const { error } = await this.exchange(remote, 'pull', requestMs, undefined, { slots, urgency });
     if (strong.index !== indexBefore) shared.announce();
     await copy.showFetched();
     if (error !== null) throw error;
@@ -141,7 +149,7 @@ export class CommitCarrier {
     mode: 'push' | 'pull' | 'sync',
     idleMs: number,
     ending?: AbortSignal,
-    slots?: SlotExchange,
+    more: Pick<ExchangeSettings, 'slots' | 'urgency'> = {},
   ): Promise<RemoteOutcome> {
     const { context, copy, shared } = this;
     await copy.flushBatch();
@@ -155,7 +163,7 @@ export class CommitCarrier {
     const settings = { shared, connectMs: idleMs, idleMs, backOffAfterRefusedLogin: true };
     const exchange = new ExchangeContext(unattended, copy.repository, {
       ...settings,
-      ...(slots && { slots }),
+      ...more,
     });
     const outcome = await exchangeOne(exchange, remote, mode);
     if (outcome.received > 0) {

@@ -44,12 +44,13 @@ import {
 } from './contacts.js';
 import type { LedgerCopy, RecordSource } from './ledgerCopy.js';
 import { isOnlyGroupMember, lacksMajorityWithout, membersWithoutVoteRight } from './membership.js';
-import { commitsToHandIn, refersToChunks } from './requests/basisHere.js';
+import { arePlainRenewals, commitsToHandIn, refersToChunks } from './requests/basisHere.js';
 import { CLOCK_SKEW_REFUSAL, GROUP_RECOVERED_REFUSAL } from './requests/refusals.js';
 import { checkHoldsCapability, holdsAnyCapability } from './requests/rights.js';
 import { noteVoterAnswer } from './preferredVoter.js';
 import { semaphore } from '../../core/pool.js';
 import { maySubmitEarly } from './earlyRequests.js';
+import type { Urgency } from '../remotes/exchangeContext.js';
 
 export interface RemoteDeciderOptions extends Pick<ContactOptions, 'visited' | 'connectFolder'> {
   readonly carrier: CommitCarrier;
@@ -70,9 +71,15 @@ export class RemoteDecider implements Decider {
 
   /** Doesn't check this device's right: the request may be older, or made by another device. */
   submit(requests: readonly SignedRequest[], options: CallOptions): Promise<number> {
+    const urgency = arePlainRenewals(requests) ? 'renewal' : undefined;
     return this.ask(options, async (member, limits, unwanted) => {
       const submit = (isEarly: boolean): Promise<Reached> =>
-        this.callWithEntries(member, limits, () => member.submit(requests, { ...limits, isEarly }));
+        this.callWithEntries(
+          member,
+          limits,
+          () => member.submit(requests, { ...limits, isEarly }),
+          urgency,
+        );
       const { index, source } = await this.submitWithCommits(
         member,
         requests,
@@ -184,6 +191,7 @@ export class RemoteDecider implements Decider {
     member: Contact,
     limits: CallOptions,
     call: () => Promise<number>,
+    urgency?: Urgency,
   ): Promise<Reached> {
     if (member.far === undefined) return { index: await call(), source: this.commitsFirst(member) };
     const { device } = member.far;
@@ -200,7 +208,7 @@ export class RemoteDecider implements Decider {
     const index = await reached;
     if (status !== null && device !== null)
       await noteVoterAnswer(this.copy.repository.replica.ports, device, status.leader);
-    return { index, source: this.commitsFirst(member, { after, records }) };
+    return { index, source: this.commitsFirst(member, { after, records }, urgency) };
   }
 
   /** Also sends the commits that the requests rest on, unless the group or this contact has them. */
@@ -232,6 +240,7 @@ export class RemoteDecider implements Decider {
   private commitsFirst(
     member: Contact,
     fetched?: { readonly after: number; readonly records: readonly Uint8Array[] },
+    urgency?: Urgency,
   ): RecordSource {
     const { carrier } = this.options;
     const { replica } = this.copy.repository;
@@ -246,7 +255,7 @@ export class RemoteDecider implements Decider {
         if (await carrier.shared.read(isHere)) return records;
         // If the connection breaks, this throws and the entries stay out. If a whole sync doesn't
         // bring the commits, holding the entries back would stop this copy for good.
-        await carrier.fetch(member.remote, isHere, limits.timeoutMs);
+        await carrier.fetch(member.remote, isHere, limits.timeoutMs, urgency);
         return records;
       },
     };

@@ -23,7 +23,7 @@ export interface OpenedConnection extends Connection {
 
 /**
  * An exchange with a storage may overtake one that moves large files (`storageTurn.ts`). A renewal
- * also leaves the large files of other devices alone.
+ * also leaves the large files of other devices alone, at any remote.
  */
 export type Urgency = 'overtakes' | 'renewal';
 
@@ -32,14 +32,13 @@ export interface SlotExchange {
   readonly next: SlotOptions['next'];
   /** The time for the answer to each small request, and for getting the remote's lock. */
   readonly requestMs: number;
-  readonly urgency?: Urgency | undefined;
   /** The exchange sets this. Null unless the storage decides. */
   outcome: SlotOutcome | null;
 }
 
 export interface ExchangeSettings {
   readonly slots?: SlotExchange;
-  readonly urgency?: Urgency;
+  readonly urgency?: Urgency | undefined;
   /** The time for retries after transient errors. Default: no retries. */
   readonly retryMs?: number;
   /**

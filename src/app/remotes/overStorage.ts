@@ -39,7 +39,7 @@ export async function exchangeOverStorage(
 ): Promise<SyncReport> {
   const { context, here, settings } = exchange;
   const { replica } = here;
-  const { slots, urgency = slots?.urgency } = settings;
+  const { slots, urgency } = settings;
   // Renewals of a claim take the lock often, and for a moment.
   const lockMs = replica.strong.storage === null ? 0 : (slots?.requestMs ?? context.lockTimeoutMs);
   const turn = await takeStorageTurn(replica, remote.name, lockMs, urgency !== undefined);

@@ -24,7 +24,7 @@ export async function exchangeOverStream(
   mode: SyncMode,
 ): Promise<SyncReport> {
   const { context, here, shared, logins, warnings } = exchange;
-  const { idleMs, sharesUploads = false } = exchange.settings;
+  const { idleMs, sharesUploads = false, urgency } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
   const checkpoints = new CheckpointStore(storage, () =>
     remoteStatePath(remote.name, 'checkpoint'),
@@ -43,6 +43,7 @@ export async function exchangeOverStream(
           {
             mode,
             sharesUploads,
+            wantsBlobs: urgency !== 'renewal',
             about: () => aboutThisSide(clock),
             likely: lastDeviceAtRemote(storage, remote.name),
             ...(hello !== undefined && { hello }),

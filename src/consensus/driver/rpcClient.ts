@@ -24,6 +24,7 @@ import { withFragmentation } from './pieces.js';
 import { decodeReply, encodeCall, type RpcReply, type RpcCall } from './rpcMessages.js';
 import { unknownOutcomeError } from './waiters.js';
 import { semaphore } from '../../core/pool.js';
+import { SilenceTimer } from '../../core/silenceTimer.js';
 
 /** Fraction of our timeout that the callee gets, so that its reply arrives before we give up. */
 const ANSWER_SHARE = 0.9;
@@ -123,11 +124,12 @@ export class RpcClient implements DeciderConnection {
     isLast: (reply: ReplyOf<Say>) => boolean = () => true,
   ): Promise<ReplyOf<Say>> {
     if (this.isClosed) throw new NoEffect('unreachable', 'the connection to the group is closed');
-    const cancel = this.clock.after(Math.max(0, timeoutMs), () => void this.close());
+    const activity = (): number => this.channel.activity?.() ?? 0;
+    const timer = new SilenceTimer(this.clock, timeoutMs, () => void this.close(), activity);
     const sent = this.sendInTurn(() => this.channel.send(encodeCall(call)));
     // `readReplies` throws this error once the earlier calls have their replies.
     sent.catch(() => undefined);
-    return this.readInTurn(() => this.readReplies(sent, say, isLast)).finally(cancel);
+    return this.readInTurn(() => this.readReplies(sent, say, isLast)).finally(() => timer.stop());
   }
 
   private async readReplies<Say extends RpcReply['say']>(

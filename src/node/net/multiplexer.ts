@@ -35,6 +35,7 @@ export class Multiplexer {
   private sending: Promise<void> = Promise.resolve();
   private lastPing = { id: 0, sentMs: 0 };
   private unansweredPings = 0;
+  private seenActivity = 0;
   private isPongQueued = false;
   private failure: WnError | null = null;
   private isClosed = false;
@@ -93,10 +94,18 @@ export class Multiplexer {
   }
 
   private ping(): void {
+    if (this.isFrameArriving()) this.unansweredPings = 0;
     if (this.unansweredPings >= UNANSWERED_PINGS_MAX) return this.giveUp();
     this.unansweredPings += 1;
     this.lastPing = { id: this.lastPing.id + 1, sentMs: this.clock.monotonicMs() };
     void this.send(PING, this.lastPing.id);
+  }
+
+  /** True if bytes have arrived since the last frame, and since the last call. */
+  private isFrameArriving(): boolean {
+    const before = this.seenActivity;
+    this.seenActivity = this.channel.activity?.() ?? 0;
+    return this.seenActivity !== before;
   }
 
   private giveUp(): void {
@@ -110,6 +119,7 @@ export class Multiplexer {
     const bytes = Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);
     const [kind, id] = [bytes.readUInt8(0), bytes.readUInt32BE(1)];
     this.unansweredPings = 0;
+    this.seenActivity = this.channel.activity?.() ?? 0;
     if (kind === OPEN) this.takeOpen(id);
     else if (kind === DATA) this.streams.get(id)?.push(bytes.subarray(HEAD_BYTES));
     else if (kind === CLOSE) this.streams.get(id)?.push(null);

@@ -129,6 +129,7 @@ class EarlySession implements Connection {
     this.settled.catch(rethrowIfBug);
     this.channel = overrideChannel(current.channel, {
       frames: () => this.frames(),
+      activity: () => this.current.channel.activity?.() ?? 0,
       send: (frame) => this.send(frame),
       close: () => (this.closing ??= this.close().finally(release)),
     });
