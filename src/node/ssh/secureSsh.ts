@@ -25,6 +25,7 @@ import { formatOpenSshKey, keyPairFromSeed } from '../opensshKey.js';
 import type { Connection } from '../net/connection.js';
 import { startAnswerTimer } from '../net/answerTimer.js';
 import { openSubsystemAtOnce } from './earlyRequests.js';
+import { keepWindowWide } from './wideWindow.js';
 
 /** Authentication requests that one caller may make. */
 const LOGIN_ATTEMPTS_MAX = 4;
@@ -240,6 +241,7 @@ function keyText(seed: Uint8Array): string {
 
 function channelOver(stream: Duplex, transport: Duplex, guard: Guard, peer: string): FramedChannel {
   guard.watch(stream);
+  keepWindowWide(stream);
   return new FramedChannel(
     { readable: stream, writable: stream },
     { peer, buffered: transport, dispose: async (broken) => guard.release(broken) },
