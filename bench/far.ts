@@ -93,7 +93,8 @@ class Site {
     await this.shell('etcd --version');
     for (const { name, peer, client } of members) {
       const args = [
-        ...['--name', name, '--initial-cluster', cluster, '--peer-auto-tls'],
+        ...['--name', name, '--initial-cluster', cluster],
+        ...['--peer-cert-file', 'cert', '--peer-key-file', 'key', '--peer-trusted-ca-file', 'ca'],
         ...['--listen-peer-urls', peer.own, '--initial-advertise-peer-urls', peer.far],
         ...['--listen-client-urls', client.own, '--advertise-client-urls', client.far],
         ...['--cert-file', 'cert', '--key-file', 'key'],
