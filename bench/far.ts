@@ -163,8 +163,9 @@ async function strongRows(site: Site): Promise<Row[]> {
   const command = await site.startEtcd();
   let edits = 0;
   const commit = async (): Promise<number> =>
-    (await timeMs(() => desk.json(['set', 'a.md', `edits=${++edits}`, '--strong']))) -
-    (await timeMs(() => desk.json(['status'])));
+    (await timeMs(() =>
+      desk.json(['set', 'a.md', `edits=${++edits}`, '--strong', '--timeout', '60s']),
+    )) - (await timeMs(() => desk.json(['status'])));
   const put = async (): Promise<number> =>
     (await timeMs(() => site.shell(command))) - (await timeMs(() => site.shell('etcdctl version')));
   const what = 'strong commit, three anchors, less the start';
