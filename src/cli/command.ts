@@ -50,7 +50,7 @@ import {
   type CommandEnding,
   type ResultWithExitCode,
 } from '../app/workspace/outcome.js';
-import { TextOutput } from './output.js';
+import { styleFor, TextOutput } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint } from './argumentHints.js';
 import { printCommandOutcome } from './present.js';
@@ -153,7 +153,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
 
   /** The text for people. Empty if there is no result. */
   text(ending: CommandEnding<Result>): TextOutput {
-    const out = new TextOutput(this.context.style);
+    const out = new TextOutput(styleFor(this.context));
     const { reports } = this.constructor as unknown as CommandClass;
     const isSilent = reports && this.context.quiet && ending.exit === EXIT.done;
     if (ending.result !== undefined && !isSilent) this.render(ending.result, out);

@@ -27,8 +27,6 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 const FLAGS: Readonly<Record<string, string>> = {
-  'commit -a': 'wn commit takes every change by itself: wn commit -m MESSAGE',
-  'commit --all': 'wn commit takes every change by itself: wn commit -m MESSAGE',
   'commit --amend': 'commit again, or take the last one back first: wn undo',
   'diff --cached': 'there is no staging area: wn diff shows what is not committed',
   'diff --staged': 'there is no staging area: wn diff shows what is not committed',
@@ -45,7 +43,7 @@ export function hintForGitCommand(word: string): string | undefined {
   return Object.hasOwn(WORDS, word) ? WORDS[word] : undefined;
 }
 
-/** `flag` is the flag as it was typed. `-am` is looked up as `-a`. */
+/** `flag` is the flag as it was typed. `-sb` is looked up as `-s`. */
 export function hintForGitFlag(command: string, flag: string): string | undefined {
   const name = flag.startsWith('--') ? flag : flag.slice(0, 2);
   const habit = `${command} ${name}`;

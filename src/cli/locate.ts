@@ -23,7 +23,8 @@ export function locateCommand(argv: readonly string[], table: CommandTable): Loc
   const start = argv[0]?.startsWith('-') === true ? countLeading(argv) : 0;
   const first = argv[start];
   if (first === undefined) return { id: undefined, argv };
-  const second = argv[start + 1];
+  // Git lists remotes with `remote -v`.
+  const second = first === 'remote' && argv[start + 1] === '-v' ? 'list' : argv[start + 1];
   const id = commandId(table, first, second);
   if (id === undefined) {
     if (table.topics.has(first) && hasFlag(argv, '--help', '-h'))

@@ -4,6 +4,8 @@
  * text goes.
  */
 import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerminal.js';
+import { shortTime } from '../app/results/authorship.js';
+import { localTimeText } from '../core/text/localTime.js';
 
 /** Text that is already escaped and coloured. */
 export class StyledText {
@@ -18,7 +20,10 @@ export type OutputCell = string | number | StyledText;
 const STYLES = ['bold', 'dim', 'red', 'green', 'yellow', 'cyan', 'inverse'] as const;
 type StyleName = (typeof STYLES)[number];
 
-export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>>;
+export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>> & {
+  /** Shows an ISO time to the minute. */
+  readonly time: (isoTime: string) => string;
+};
 
 type Paint = (text: string) => string;
 
@@ -37,7 +42,7 @@ export function lineOfFile(text: string): StyledText {
 
 function styleOf(paints: Readonly<Partial<Record<StyleName, Paint>>>): Style {
   const entries = STYLES.map((name) => [name, (text: OutputCell) => styled(text, paints[name])]);
-  return Object.fromEntries(entries) as Style;
+  return { ...Object.fromEntries(entries), time: shortTime } as Style;
 }
 
 export const PLAIN_STYLE = styleOf({});
@@ -46,6 +51,13 @@ export const PLAIN_STYLE = styleOf({});
 export async function colourStyle(): Promise<Style> {
   const { Chalk } = await import('chalk');
   return styleOf(new Chalk({ level: 1 }));
+}
+
+/** A terminal shows local times. Other output has UTC, because programs may read it. */
+export function styleFor({ style, stdout }: { style: Style; stdout: { isTty: boolean } }): Style {
+  const time = (iso: string): string =>
+    /^[0-8]\d{3}-/.test(iso) ? localTimeText(Date.parse(iso)) : shortTime(iso);
+  return stdout.isTty ? { ...style, time } : style;
 }
 
 export class TextOutput {

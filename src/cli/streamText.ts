@@ -1,7 +1,7 @@
 /** Prints a long text about the history while it is being computed. */
 import type { Replica } from '../repo/replica.js';
 import type { CommandContext } from './context.js';
-import { TextOutput } from './output.js';
+import { styleFor, TextOutput } from './output.js';
 import { showInPager } from './pager.js';
 
 const SLICE_MS = 100;
@@ -16,9 +16,9 @@ export async function streamText(
   progressLabel: string | null,
   render: (out: TextOutput) => Iterator<void>,
 ): Promise<void> {
-  const { clock, stdout, style } = context;
+  const { clock, stdout } = context;
   const { progress } = replica;
-  const out = new TextOutput(style);
+  const out = new TextOutput(styleFor(context));
   const steps = render(out);
   let count = 0;
   /** Returns true at the end. */

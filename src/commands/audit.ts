@@ -4,7 +4,7 @@ import type { StyledText } from '../cli/output.js';
 import { listAuditEvents, type AuditItem } from '../app/rights/audit.js';
 import { rightText } from '../app/results/capabilities.js';
 import { holderText } from '../app/rights/holders.js';
-import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { type Page } from '../app/results/paging.js';
 import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
@@ -33,7 +33,7 @@ export default class Audit extends WnCommand<typeof Audit, Page<AuditItem>> {
     out.table(
       page.items.map((item) => [
         style.yellow(item.commit.slice(0, 10)),
-        style.dim(shortTime(item.time)),
+        style.dim(style.time(item.time)),
         style.cyan(deviceNameOrShortKey(item.by, item.byName)),
         whatText(item, style.red),
       ]),

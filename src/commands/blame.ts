@@ -1,11 +1,11 @@
 /** Shows who last changed each line of a file. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { blame, type BlameResult, type Credit } from '../app/history/blame.js';
-import { resolveRevision } from '../app/results/revision.js';
 import { lineOfFile, type OutputCell } from '../cli/output.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { stateAtMoment } from '../repo/past.js';
+import { revisionArgument } from '../cli/options/revisionArgument.js';
 
 export default class Blame extends WnCommand<typeof Blame, BlameResult> {
   static override readonly summary = 'Show who wrote each line of a file, and when';
@@ -47,7 +47,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     await repository.flush();
     const { replica, work } = repository;
     const path = repository.path(this.args.file);
-    const moment = await resolveRevision(replica, at ?? '@', this.context.clock.wallMs());
+    const moment = await revisionArgument(this.context, replica, at ?? '@');
     const { view } = at === undefined ? replica : await stateAtMoment(replica, moment);
     // A file that was renamed since can go by either name.
     const today = replica.view.entry(path);
@@ -68,7 +68,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     const { style } = out;
     const cellsOf = ({ commit, time, device, deviceName }: Credit): OutputCell[] => [
       style.yellow(commit.slice(0, 10)),
-      style.dim(shortTime(time)),
+      style.dim(style.time(time)),
       style.cyan(deviceNameOrShortKey(device, deviceName)),
     ];
     const digits = String(lines.at(-1)?.line).length;

@@ -56,6 +56,10 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   };
   static override readonly flags = {
     ...commitFlags,
+    all: Flags.boolean({
+      char: 'a',
+      description: 'Has no effect: wn commits all changes anyway, new files too.',
+    }),
     expect: expectFlag,
     resume: Flags.boolean({
       exclusive: ['strong', 'token', 'expect', 'message', 'force'],

@@ -2,7 +2,6 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { fileDiffResult, type FileDiffResult } from '../app/results/fileDiff.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { resolveRevision } from '../app/results/revision.js';
 import { schemaOrEmpty } from '../app/results/worknode.js';
 import {
   possiblyDifferingNodes,
@@ -14,6 +13,7 @@ import type { Replica } from '../repo/replica.js';
 import { compareViews, compareViewWithDisk } from '../tree/history/changes.js';
 import type { FileDiff } from '../tree/history/compare.js';
 import { renderFileDiff } from '../cli/render/fileDiff.js';
+import { revisionArgument } from '../cli/options/revisionArgument.js';
 
 interface DiffResult {
   readonly files: readonly FileDiffResult[];
@@ -77,7 +77,7 @@ export default class Diff extends WnCommand<typeof Diff, DiffResult> {
 
   private async viewAt(replica: Replica, rev: string | undefined): Promise<StateAtMoment> {
     if (rev === undefined) return currentStateOf(replica);
-    return stateAtMoment(replica, await resolveRevision(replica, rev, this.context.clock.wallMs()));
+    return stateAtMoment(replica, await revisionArgument(this.context, replica, rev));
   }
 
   protected render({ files }: DiffResult, out: TextOutput): void {

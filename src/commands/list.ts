@@ -1,6 +1,10 @@
 /** Lists all files, or those that match a query. */
-import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { filesWithBadFrontMatter, findUnparsableTimes } from '../app/results/findFiles.js';
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import {
+  filesWithBadFrontMatter,
+  findUnparsableTimes,
+  withPlainWordsQuoted,
+} from '../app/results/findFiles.js';
 import { findUpToDateItems } from '../app/claims/findCurrent.js';
 import { type QueryableFile, type ListItemResult, listItemResult } from '../app/results/listing.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
@@ -8,6 +12,14 @@ import { pageOf, type Page } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { compareValues, isList, type FieldValue } from '../tree/fields/field.js';
 import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
+import {
+  deletedFiles,
+  filterPastFiles,
+  pastFileResult,
+  type PastFile,
+} from '../app/history/pastFiles.js';
+import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { stateAtMoment } from '../repo/past.js';
 
 type ListResult = Page<ListItemResult>;
 
@@ -29,7 +41,9 @@ export default class List extends WnCommand<typeof List, ListResult> {
     'So is a task whose claim ran out while its status was doing. ' +
     'If wn finds no ready task here, it fetches from remotes and looks again.\n\n' +
     'If the first word is a path, wn searches only there. For a folder called ready, write ready/ ' +
-    'or ./ready.';
+    'or ./ready.\n\n' +
+    'Plain words search names and contents, too: wn list cake. In a comparison, today, yesterday and ' +
+    'tomorrow are whole days by your clock. --deleted and --at take a folder and plain words.';
   static override readonly args = {
     query: Args.string({
       multiple: true,
@@ -44,6 +58,14 @@ export default class List extends WnCommand<typeof List, ListResult> {
         'Sort by a field, or by path, name, created or updated. Files without it come last.',
     }),
     reverse: Flags.boolean({ description: 'Sort in descending order.' }),
+    deleted: Flags.boolean({
+      exclusive: ['at'],
+      description: 'List deleted files, newest first. wn restore PATH brings one back.',
+    }),
+    at: Flags.string({
+      helpValue: 'REV',
+      description: 'List the files as they were at this revision.',
+    }),
     ...pageFlags,
     fields: Flags.string({
       helpValue: 'F,…',
@@ -52,16 +74,20 @@ export default class List extends WnCommand<typeof List, ListResult> {
   };
   static override readonly examples = [
     'wn list tasks/ status=todo and labels~ci',
+    'wn list --deleted',
     'wn list ready --sort due --limit 5',
     `wn list '"backup" and not status=done' --fields status,body --json`,
   ];
-  static override readonly result = '{items: [{id, path, fields, body?, claim?}], total, next}';
+  static override readonly result =
+    '{items: [{id, path, fields, body?, claim?, deletedAt?}], total, next}';
   static override readonly paged = true;
 
   protected async execute(): Promise<ListResult> {
     const repository = await this.repository();
     const { sort, reverse, limit, after, fields } = this.flags;
-    const words = this.args.query ?? [];
+    const names = fields?.split(',').map((name) => name.trim());
+    if (this.flags.deleted || this.flags.at !== undefined) return this.listPast(repository, names);
+    const words = withPlainWordsQuoted(repository, this.args.query ?? []);
     const found = await findUpToDateItems(this.context, repository, words, (text) =>
       this.notice(text),
     );
@@ -70,8 +96,42 @@ export default class List extends WnCommand<typeof List, ListResult> {
     const compare = (a: Key, b: Key): number => compareKeys(a, b, reverse ? -1 : 1);
     keyed.sort((a, b) => compare(a.key, b.key));
     const page = pageOf(keyed, ({ key }) => key, compare, isKey, { limit, after });
-    const names = fields?.split(',').map((name) => name.trim());
     return { ...page, items: page.items.map(({ item }) => listItemResult(item, names)) };
+  }
+
+  private async listPast(
+    repository: Repository,
+    names: readonly string[] | undefined,
+  ): Promise<ListResult> {
+    const { replica } = repository;
+    const { at, deleted, sort, reverse, limit, after } = this.flags;
+    const words = this.args.query ?? [];
+    if (sort !== 'path' || words.some((word) => /^[^"/]*[=<>~]/.test(word))) {
+      throw new WnError('usage', '--deleted and --at can’t compare fields or sort by them', {
+        hint: 'give a folder or plain words: wn list --deleted cake',
+      });
+    }
+    await repository.flush();
+    const state =
+      at === undefined
+        ? replica
+        : await stateAtMoment(replica, await revisionArgument(this.context, replica, at));
+    const top = words[0] === undefined ? '' : repository.printedPath(words[0]);
+    const keyOfFile = ({ path, node, deletedAt }: PastFile): Key => [
+      false,
+      deletedAt === undefined ? path : -Date.parse(deletedAt),
+      `${path} ${node}`,
+    ];
+    const compare = (a: Key, b: Key): number => compareKeys(a, b, reverse ? -1 : 1);
+    return replica.progress.interruptible(() => {
+      const all = deleted
+        ? deletedFiles(replica)
+        : [...state.view.walk()].filter(({ type }) => type !== 'folder');
+      const files = [...filterPastFiles(state, all, top, words)];
+      files.sort((a, b) => compare(keyOfFile(a), keyOfFile(b)));
+      const page = pageOf(files, keyOfFile, compare, isKey, { limit, after });
+      return { ...page, items: page.items.map((file) => pastFileResult(state, file, names)) };
+    });
   }
 
   /** Warns about files that the query may miss, because their fields or times can't be parsed. */
@@ -101,8 +161,9 @@ export default class List extends WnCommand<typeof List, ListResult> {
   protected render({ items, total, next }: ListResult, out: TextOutput): void {
     const { style } = out;
     out.table(
-      items.map(({ path, fields, claim }) => {
+      items.map(({ path, fields, claim, deletedAt }) => {
         const row = [path, style.dim(fieldsText(fields))];
+        if (deletedAt !== undefined) return [`deleted ${style.time(deletedAt)}`, ...row];
         if (claim === undefined) return row;
         return [...row, `claimed by ${deviceNameOrShortKey(claim.owner, claim.ownerName)}`];
       }),

@@ -5,7 +5,7 @@ import { depsOf } from '../app/results/commit.js';
 import { CommitLog, type CommitLogOptions } from '../app/history/commitLog.js';
 import { fileDiffResult } from '../app/results/fileDiff.js';
 import type { Page } from '../app/results/paging.js';
-import { resolveRevision, type Revision } from '../app/results/revision.js';
+import { type Revision } from '../app/results/revision.js';
 import type { TimelineCommit } from '../app/results/timeline.js';
 import { loadLastSync } from '../app/sync/lastSync.js';
 import type { Repository } from '../app/workspace/repository.js';
@@ -17,6 +17,7 @@ import { streamText } from '../cli/streamText.js';
 import { showId } from '../core/model/ids.js';
 import { STRONG_LOG_ID } from '../repo/fold/strong.js';
 import type { Replica } from '../repo/replica.js';
+import { revisionArgument } from '../cli/options/revisionArgument.js';
 
 interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
@@ -114,7 +115,7 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
     if (search === '')
       throw new WnError('usage', '-S needs a text', { hint: 'for example: wn log -S lamps' });
     const revision = async (text: string | undefined): Promise<Revision | undefined> =>
-      text === undefined ? undefined : resolveRevision(replica, text, this.context.clock.wallMs());
+      text === undefined ? undefined : revisionArgument(this.context, replica, text);
     return {
       path: path === undefined ? undefined : repository.path(path),
       since: await revision(flags.since),

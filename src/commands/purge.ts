@@ -1,7 +1,6 @@
 /** Erases files or a message from the history of all copies. */
 import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
-import { shortTime } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { ResultWithExitCode } from '../app/workspace/outcome.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
@@ -95,7 +94,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     else {
       for (const { id, time, by, worknodes } of result.purges) {
         const what = worknodes === 0 ? 'a message' : countWithNoun(worknodes, 'path');
-        out.line`${id.slice(0, 10)} ${shortTime(time)} ${by} purged ${what}`;
+        out.line`${id.slice(0, 10)} ${out.style.time(time)} ${by} purged ${what}`;
       }
     }
     renderStatus(result, out);

@@ -1,9 +1,9 @@
 /** Shows a file, a folder or a commit. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
-import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { resolveRevision, findStrongCommitById } from '../app/results/revision.js';
+import { findStrongCommitById } from '../app/results/revision.js';
 import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
@@ -22,6 +22,7 @@ import { shownCommit, type ShownCommit } from '../app/history/shownCommit.js';
 import type { TimelineCommit } from '../app/results/timeline.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import type { BlobRef } from '../repo/blobs/blobs.js';
+import { revisionArgument } from '../cli/options/revisionArgument.js';
 
 type ShowResult = WorknodeResult | ShownCommit;
 
@@ -32,7 +33,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     'For a file, wn shows its fields, its text, who changed it last, and why a task isn’t ready. For a folder, it shows ' +
     'the fields of its README.md. For a commit, it shows the changed lines and fields, like wn log -p. ' +
     'An autosave includes the earlier saves of its run, except with --each or --json.\n\n' +
-    'If WHAT is no path, wn takes it for the beginning of an id, or for a revision such as @~1.';
+    'If WHAT is no path, wn takes it for the beginning of an id, or for a revision such as @~1. REV:PATH is short for PATH --at REV.';
   static override readonly args = {
     what: Args.string({
       description: 'A path, or the id of a commit or a file. Default: the workspace.',
@@ -79,6 +80,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     if (this.flags.strong) {
       await new ConsensusClient(this.context, repository).refresh(this.flags.timeout);
     }
+    this.splitRevisionAndPath(repository);
     const folded = await this.foldedAt(repository);
     const schema = schemaOrEmpty(work);
     const { what } = this.args;
@@ -95,6 +97,17 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     throw new WnError('not_found', `nothing at ${what ?? ''}, and no id here begins with it`, {
       hint: 'see wn list and wn log; a new file is known once it is committed',
     });
+  }
+
+  /** Reads Git's `REV:PATH` as `PATH --at REV`, unless a file or a task has that name. */
+  private splitRevisionAndPath(repository: Repository): void {
+    const { what = '' } = this.args;
+    const [, at, path] = /^((?:@|HEAD|[0-9a-z]{4,})(?:[~^]\d*)*):(.+)$/.exec(what) ?? [];
+    if (at === undefined || this.flags.at !== undefined || this.flags.receipt) return;
+    if (nodeAtPath(repository, repository.replica, what) ?? taskNamedOrNull(repository, what))
+      return;
+    this.args = { what: path };
+    this.flags = { ...this.flags, at };
   }
 
   /** Finds a file or folder by its id, even if it is deleted, or else a task by its present name. */
@@ -162,13 +175,15 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     const { at } = this.flags;
     if (at === undefined) return repository.replica;
     await repository.flush();
-    const nowMs = this.context.clock.wallMs();
-    return stateAtMoment(repository.replica, await resolveRevision(repository.replica, at, nowMs));
+    return stateAtMoment(
+      repository.replica,
+      await revisionArgument(this.context, repository.replica, at),
+    );
   }
 
   private async commitNamed({ replica }: Repository, word: string): Promise<CommitRef | null> {
-    if (word.startsWith('@'))
-      return (await resolveRevision(replica, word, this.context.clock.wallMs())).commit;
+    if (/^(?:@|HEAD$|\w+[~^][\d~^]*$)/.test(word))
+      return (await revisionArgument(this.context, replica, word)).commit;
     return isIdPrefix(word) ? commitByPrefix(replica.history, word) : null;
   }
 
@@ -204,7 +219,7 @@ function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
   renderFields(shown.fields, out);
   if (shown.claim !== undefined) {
     const { owner, ownerName, token, until } = shown.claim;
-    out.line`claimed by ${deviceNameOrShortKey(owner, ownerName)}, token ${token}, until ${shortTime(until)}`;
+    out.line`claimed by ${deviceNameOrShortKey(owner, ownerName)}, token ${token}, until ${style.time(until)}`;
   }
   for (const reason of shown.notReady ?? []) out.line`not ready: ${reason}`;
   if (shown.abandoned === true) out.line('abandoned: its claim ran out, so others may take it');
@@ -216,8 +231,8 @@ function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
     const made =
       created === null
         ? ''
-        : `, made ${shortTime(created.time)} by ${deviceNameOrShortKey(created.by, created.byName)}`;
-    out.line`${style.dim(`changed ${shortTime(time)} by ${deviceNameOrShortKey(by, byName)}${made}`)}`;
+        : `, made ${style.time(created.time)} by ${deviceNameOrShortKey(created.by, created.byName)}`;
+    out.line`${style.dim(`changed ${style.time(time)} by ${deviceNameOrShortKey(by, byName)}${made}`)}`;
   }
   if (shown.body !== null) {
     out.line();

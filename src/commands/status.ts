@@ -13,7 +13,6 @@ import { remoteCheckFailures, remoteStatusText, syncFailureText } from '../app/r
 import { remoteStatuses, type RemoteStatus } from '../app/remotes/remotes.js';
 import { listOverriddenChanges, type OverriddenChangeResult } from '../app/results/overridden.js';
 import { showTimeOrNull } from '../app/results/capabilities.js';
-import { shortTime } from '../app/results/authorship.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../app/results/clocks.js';
 import { entryWaitWarnings } from '../app/results/entryWait.js';
 import {
@@ -221,7 +220,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       return;
     }
     if (until !== null && Date.parse(until) < this.context.clock.wallMs() + TOLD_MS) {
-      out.line`${mark} this device may ${what} here until ${shortTime(until)}; to go on, ask for a new right in time: wn request`;
+      out.line`${mark} this device may ${what} here until ${out.style.time(until)}; to go on, ask for a new right in time: wn request`;
     }
     for (const { path, why } of denied.slice(0, DENIED_SHOWN)) {
       out.line`${mark} ${path} can’t be committed: ${why}`;

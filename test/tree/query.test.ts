@@ -177,7 +177,7 @@ describe('tree/query: mistakes', () => {
     ['status="todo', 8, /closing `"`/],
     ['= x', 1, /expected a field/],
     ['due<soon ago', 5, /a span like 2h/],
-    ['due<today', 5, /a date like 2026-12-31, or a span like 1d; there stands `today`/],
+    ['due<now', 5, /a date like 2026-12-31, or a span like 1d; there stands `now`/],
     ['due>=01/02/2026', 6, /a date like/],
     ['status=!', 8, /expected a word/],
   ];

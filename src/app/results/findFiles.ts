@@ -175,3 +175,16 @@ function isQuery(text: string): boolean {
     return false;
   }
 }
+
+/** Turns plain words that are neither a path nor a query into a search for all of them. */
+export function withPlainWordsQuoted(
+  repository: Repository,
+  words: readonly string[],
+): readonly string[] {
+  const start = leadingPath(repository, words) === null ? 0 : 1;
+  const rest = words.slice(start);
+  const isPlain = (word: string): boolean =>
+    /^[\p{L}\p{M}\p{N}_'’ -]+$/u.test(word) && !/^(?:and|or|not)$/i.test(word) && !isQuery(word);
+  if (rest.join('').trim() === '' || !rest.every(isPlain) || isQuery(rest.join(' '))) return words;
+  return [...words.slice(0, start), rest.map((word) => `"${word}"`).join(' and ')];
+}

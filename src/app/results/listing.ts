@@ -138,6 +138,8 @@ export interface ListItemResult extends Pick<ClaimAndOwnedFields, 'claim'> {
   readonly fields: Readonly<Record<string, unknown>>;
   /** Present with `--fields body`. Null if the file isn't text. */
   readonly body?: string | null;
+  /** Present with `--deleted`. */
+  readonly deletedAt?: string;
 }
 
 /** Makes one result of `wn list`. It has the fields in `names`, or all fields without `names`. */

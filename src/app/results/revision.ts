@@ -13,6 +13,7 @@ import type { Moment } from '../../repo/past.js';
 import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from '../../repo/strongHistory.js';
 import { countWithNoun } from './counted.js';
+import { parseLocalTime } from '../../core/text/localTime.js';
 
 export interface Revision extends Moment {
   /** The named commit, or null for a time. For `@`, this device's newest commit. */
@@ -24,6 +25,8 @@ export interface Revision extends Moment {
 }
 
 const OWN = /^@(?:~(\d{1,9}))?$/;
+/** Git's `REV~2`, `REV~` and `REV^`. */
+const ANCESTOR = /^(.{1,200})(?:~(\d{0,9})|\^)$/;
 const STAMP = /^(\d{1,15})\.(\d{1,5})$/;
 const TIME = /^\d{4}-\d\d-\d\d/;
 /** The form that Git accepts: `2 days ago`. */
@@ -45,6 +48,18 @@ export async function resolveRevision(
   const { history } = replica;
   const own = OWN.exec(text);
   if (own !== null) return ownRevision(replica, own[1]);
+  if (text === 'HEAD') {
+    const now = ownRevision(replica, undefined);
+    return { ...now, commit: commitBack(history, now.frontier, 0) };
+  }
+  const [, base, steps] = ANCESTOR.exec(text) ?? [];
+  if (base === '@') return ownRevision(replica, '1');
+  if (base !== undefined) {
+    const { frontier, strong } = await resolveRevision(replica, base, nowMs);
+    const ancestor = strong === null ? commitBack(history, frontier, Number(steps || 1)) : null;
+    if (ancestor !== null) return atCommit(history, ancestor);
+    throw new WnError('not_found', `no commit here is ${text}`, { hint: 'take an id from wn log' });
+  }
   const time = timeOf(text, nowMs);
   if (time !== null) return atTime(history, time);
   if (!isIdPrefix(text)) throw new WnError('usage', `not a revision: ${text}`, { hint: HINT });
@@ -88,12 +103,20 @@ function ownRevision(replica: Replica, steps: string | undefined): Revision {
   );
 }
 
-/** Counts a change that was split over several commits once. */
 function ownCommit({ history, device }: Replica, steps: number): CommitRef | null {
   const now = frontierNow(history);
   const own = [...now].filter(([log]) => history.log(log)?.dev === device);
+  return commitBack(history, new Map(own), steps);
+}
+
+/** Counts back from the newest commit. A change that was split over several commits counts once. */
+function commitBack(
+  history: History,
+  frontier: Moment['frontier'],
+  steps: number,
+): CommitRef | null {
   let left = steps;
-  for (const { log, seq, record } of commitsNewestFirst(history, new Map(own))) {
+  for (const { log, seq, record } of commitsNewestFirst(history, frontier)) {
     if (record.part) continue;
     if (left === 0) return { log, seq };
     left -= 1;
@@ -113,7 +136,7 @@ function timeOf(text: string, nowMs: number): Hlc | null {
   const ago = spelt === null ? text : `${spelt[1]}${spelt[2]?.[0]} ago`;
   const span = ago.endsWith(' ago') ? parseRelativeTimeMs(ago) : null;
   if (span !== null) return endOf(nowMs + span);
-  const ms = parseDate(text);
+  const ms = parseDate(text) ?? parseLocalTime(text, nowMs);
   if (ms !== null) return endOf(ms);
   if (TIME.test(text)) throw new WnError('usage', `no such time: ${text}`, { hint: HINT });
   return null;

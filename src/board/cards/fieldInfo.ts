@@ -9,6 +9,7 @@ import type { FieldInfo, Json } from './types.js';
 export const ORDER_FIELD = 'board_order';
 /** These fields can make columns without a declaration. */
 export const OWNER_FIELDS = ['assignee', 'owner', 'assigned_to', 'assigned'];
+const DUE_FIELDS = ['due', 'deadline'];
 export const LABEL_FIELDS = ['labels', 'tags'];
 /** The columns of a workspace whose `wn.yaml` declares no `status`. */
 const STATUSES = ['todo', 'doing', 'done'];
@@ -36,7 +37,10 @@ export function groupableFieldNames(fields: readonly FieldInfo[]): readonly stri
   return [STATUS, ...names];
 }
 
-/** The declared fields of a file, then those that only the file has. */
+/**
+ * The declared fields of a file, then those that only the file has.
+ * A task without a schema also gets a due date and an owner.
+ */
 export function formFields(
   schema: Schema,
   path: string,
@@ -49,10 +53,18 @@ export function formFields(
   const others = [...fields]
     .filter(([name]) => !names.has(name) && name !== ORDER_FIELD)
     .map(([name, value]): FieldInfo => {
-      const kind = schema.kindOf(path, null, name) ?? kindOf(value);
+      const kind =
+        schema.kindOf(path, null, name) ??
+        (DUE_FIELDS.includes(name) && typeof value === 'string' ? 'date' : kindOf(value));
       return { name, kind, values: name === STATUS ? STATUSES : null };
     });
-  return [...declared, ...others];
+  const form = [...declared, ...others];
+  if (declared.length > 0 || !fields.has(STATUS)) return form;
+  if (!DUE_FIELDS.some((name) => fields.has(name)))
+    form.push({ name: 'due', kind: 'date', values: null });
+  if (!OWNER_FIELDS.some((name) => fields.has(name)))
+    form.push({ name: 'owner', kind: 'register', values: null });
+  return form;
 }
 
 function kindOf(value: FieldValue): FieldInfo['kind'] {

@@ -25,8 +25,9 @@ export interface FileSummary {
   readonly words: PackedWords;
 }
 
-const HEADING = /^#{1,6}[ \t]+(.*)$/m;
-/** A note may have its first heading far down, where that is no title. */
+/** Only a heading at the top is a title. In a task, it may be of any level. */
+const TASK_HEADING = /^\s*#{1,6}[ \t]+(.*)/;
+const BROKEN_FRONT_MATTER = /^---[^]*?\n(?:---|(?=#))/;
 const LEADING_HEADING = /^\s*#[ \t]+(.*)/;
 
 export function summariseFile(
@@ -41,7 +42,11 @@ export function summariseFile(
   );
   const read = Object.fromEntries(values);
   const hasStatus = read[STATUS] != null || (isBroken && /^status:/m.test(body));
-  const heading = supportsFields(path) ? (hasStatus ? HEADING : LEADING_HEADING).exec(body) : null;
+  const heading = supportsFields(path)
+    ? (hasStatus ? TASK_HEADING : LEADING_HEADING).exec(
+        isBroken ? body.replace(BROKEN_FRONT_MATTER, '') : body,
+      )
+    : null;
   const titles = [read['title'], heading?.[1]?.replace(/ #+ ?$/, '').trim()];
   const found = titles.find((one): one is string => typeof one === 'string' && one.trim() !== '');
   // A part of a string keeps the whole string in memory, and a copy doesn't.

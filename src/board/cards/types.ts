@@ -486,3 +486,13 @@ export type BoardEvent =
   | { readonly trouble: true }
   /** Something that a user should read, such as an edit that the server can't commit. */
   | { readonly notice: { readonly message: string; readonly hint?: string } };
+
+/** The most recently deleted files, and the number of all. */
+export interface DeletedFileList {
+  readonly files: readonly {
+    readonly id: string;
+    readonly path: string;
+    readonly deletedAt: string;
+  }[];
+  readonly total: number;
+}

@@ -1,7 +1,7 @@
 /** Lists work in quarantine: commits without effect because a right was revoked. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { listQuarantine, type QuarantineItem } from '../../app/rights/quarantine.js';
-import { deviceNameOrShortKey, shortTime } from '../../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
 import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
 
@@ -29,7 +29,7 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
     out.table(
       page.items.map(({ commit, time, by, byName, msg, paths }) => [
         style.yellow(commit.slice(0, 10)),
-        style.dim(shortTime(time)),
+        style.dim(style.time(time)),
         style.cyan(deviceNameOrShortKey(by, byName)),
         [msg?.split('\n', 1)[0] ?? '', pathsText(paths)].filter((text) => text !== '').join(': '),
       ]),

@@ -123,3 +123,8 @@ export function parseDuration(text: string): number {
   if (ms !== null && !text.endsWith(' ago')) return ms;
   throw new WnError('usage', `not a duration: ${text}`, { hint: 'write 500ms, 5s, 15m, 8h or 7d' });
 }
+
+/** True for a day or a time that names no zone. */
+export function lacksZone(text: string): boolean {
+  return parseDate(`${text} Z`) !== null || parseDate(`${text} 00:00Z`) !== null;
+}

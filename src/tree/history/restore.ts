@@ -98,6 +98,45 @@ export async function restoreAt(
   return { ...done, refused: [...missing, ...spared.values(), ...committed.refused] };
 }
 
+/**
+ * Writes the committed files over uncommitted edits, and commits nothing. Keeps the edits on this
+ * device for `restoreReplacedVersion`. Returns the files that it couldn't write.
+ */
+export function discardEdits(work: WorkCopy, path: string): Promise<readonly SkippedPath[]> {
+  const { replica, dir } = work;
+  return work.transact(async (state) => {
+    nodeAt(replica, path);
+    const { changes } = await work.status(path === '' ? undefined : [path], state);
+    const changed = new Set(changes.map((change) => change.path));
+    const entries = entriesToRestore(replica, replica, path).filter(
+      (entry) => changed.has(entry.path) || entry.path === path || statOf(dir, entry.path) === null,
+    );
+    for (const entry of entries) checkKind(dir, entry);
+    const skipped: SkippedPath[] = [];
+    for (const entry of entries) skipped.push(...(await writeOut(work, state, replica, entry)));
+    return skipped;
+  });
+}
+
+/** Writes a past file or folder into an empty folder. Returns the files that it couldn't write. */
+export function writePastTo(
+  target: WorkDir,
+  past: FoldedState,
+  top: string,
+): readonly SkippedPath[] {
+  return entriesAt(past, top).flatMap(({ node, path }) => {
+    const shown = renderNode(past, node, path);
+    if (shown === null)
+      return [{ path, why: 'not all of its content is here; try after: wn sync' }];
+    const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
+    if (why !== null) return [{ path, why }];
+    if (shown.type === 'folder') target.makeFolder(path);
+    else if (shown.type === 'symlink') target.symlink(path, shown.target);
+    else target.write(path, shown.pieces(), { executable: shown.executable });
+    return [];
+  });
+}
+
 /** The blobs that a restore would write. Throws `not_found` if nothing was at the path. */
 export async function blobsToRestore(
   replica: Replica,

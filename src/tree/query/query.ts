@@ -10,7 +10,12 @@
  */
 import { WnError } from '../../core/errors.js';
 import { QUERY_BYTES_MAX, QUERY_DEPTH_MAX } from '../../core/limits.js';
-import { parseDate, parseDateIgnoringZoneName, parseRelativeTimeMs } from '../fields/dates.js';
+import {
+  lacksZone,
+  parseDate,
+  parseDateIgnoringZoneName,
+  parseRelativeTimeMs,
+} from '../fields/dates.js';
 import {
   compareValues,
   isList,
@@ -21,6 +26,7 @@ import {
 } from '../fields/field.js';
 import { numericValueOf, parsePlainScalar } from '../fields/yaml.js';
 import { STATUS } from '../fields/taskRules.js';
+import { isNamedDay, localDay, startOfNamedDay } from '../../core/text/localTime.js';
 
 const STATES = ['ready', 'blocked', 'claimed', 'conflicted'] as const;
 const OPERATORS = ['<=', '>=', '!=', '!~', '=', '<', '>', '~'] as const;
@@ -170,7 +176,7 @@ function parseNested(parser: Parser, token: Token): Query | null {
  * Values that are meant as times but don't parse as such. Comparing them as text would silently
  * give a wrong answer, so the parser refuses them.
  */
-const MEANT_AS_TIME = /^(?:now|today|tomorrow|yesterday|\d{1,2}([-/])\d{1,2}\1(?:\d{2}){1,2})$/i;
+const MEANT_AS_TIME = /^(?:now|\d{1,2}([-/])\d{1,2}\1(?:\d{2}){1,2})$/i;
 
 function parseLeaf(parser: Parser, token: Token): Query {
   if (token.kind !== 'word' && token.kind !== 'quoted') {
@@ -300,7 +306,8 @@ function isProperty(key: string): key is 'path' | 'name' | 'id' | 'type' {
 /** The fields that a query compares with a time. */
 export function fieldsComparedToTime(query: Query): readonly string[] {
   const keys = leavesOf(query).flatMap((leaf) => {
-    const isInTime = leaf.kind === 'compare' && leaf.literal.timeMs !== null;
+    const isInTime =
+      leaf.kind === 'compare' && (leaf.literal.timeMs !== null || isNamedDay(leaf.literal.text));
     return isInTime && leaf.operator in ORDERS && leaf.operator !== '=' ? [leaf.key] : [];
   });
   return [...new Set(keys)];
@@ -371,6 +378,12 @@ function holdsOrder(
  */
 function orderOf(value: FieldValue, literal: Literal, nowMs: number): number {
   const timeMs = typeof value === 'string' ? parseDateIgnoringZoneName(value) : null;
+  const dayMs = startOfNamedDay(literal.text, nowMs);
+  if (dayMs !== null) {
+    if (timeMs === null || typeof value !== 'string') return Number.NaN;
+    const day = lacksZone(value) ? new Date(timeMs).toISOString().slice(0, 10) : localDay(timeMs);
+    return compareValues(day, localDay(dayMs));
+  }
   if (timeMs !== null && literal.timeMs !== null) {
     return timeMs - (literal.isSpan ? nowMs + literal.timeMs : literal.timeMs);
   }

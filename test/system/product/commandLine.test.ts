@@ -71,7 +71,7 @@ describe('command line', () => {
 
   it("answers Git's words and flags with what does the same here", async () => {
     for (const [line, hint] of [
-      [['commit', '-am', 'x'], /takes every change/],
+      [['commit', '--amend'], /wn undo/],
       [['fetch'], /wn pull/],
       [['reset', '--hard'], /wn undo/],
       [['diff', '--cached'], /no staging area/],

@@ -8,6 +8,7 @@ import { fieldLabel, showValue } from '../data/format.js';
 import { notify } from '../data/notices.js';
 import { ListFieldControl, type FieldControlProps } from './items.js';
 import { singleLineInputProps, useTextDraft, type TextDraftControl } from './useTextDraft.js';
+import { Markdown } from '../markdown/markdown.js';
 
 export function Fields({ card, isLocked }: { card: Card; isLocked: boolean }) {
   const shown = card.form.filter(({ name }) => name !== 'title');
@@ -31,6 +32,7 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
     const reverse = { set: before, seen: set };
     queueCardEdit({ card: card.id, title: card.title, edit: { version, set }, result, reverse });
   };
+  const links = value === null ? null : showValue(value).match(/\[\[[^[\]\n]+\]\]/g);
   const Control = controlFor(field, value);
   return (
     <div class="field">
@@ -38,6 +40,11 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
         {fieldLabel(field.name)}
       </label>
       <Control {...{ id, card, field, value, isLocked, change }} />
+      {links !== null && (
+        <div class="field-links">
+          <Markdown file={card.id} text={links.join(' · ')} title={card.title} />
+        </div>
+      )}
     </div>
   );
 }

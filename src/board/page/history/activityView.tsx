@@ -7,6 +7,7 @@ import { notifyError } from '../data/notices.js';
 import { useQuery } from '../data/query.js';
 import { showDay, useNow } from '../parts/time.js';
 import { HistoryLine } from './historyLine.js';
+import { DeletedFiles } from './deletedFiles.js';
 
 export function ActivityView({ mayUndo }: { mayUndo: boolean }) {
   const nowMs = useNow();
@@ -31,6 +32,7 @@ export function ActivityView({ mayUndo }: { mayUndo: boolean }) {
   return (
     <main class="page">
       <h1 class="hidden">Activity</h1>
+      <DeletedFiles mayRestore={mayUndo} />
       {[...new Set(days)].map((day) => (
         <section key={day} class="day">
           <h2>{day}</h2>

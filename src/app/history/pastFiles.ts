@@ -1,0 +1,63 @@
+/** Lists deleted files, and the files of an earlier moment. */
+import { showTime } from '../../core/model/hlc.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
+import type { FoldedState } from '../../repo/past.js';
+import type { Replica } from '../../repo/replica.js';
+import { toJson } from '../../tree/fields/field.js';
+import { listDeletions } from '../../tree/history/deleted.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { readFields } from '../../tree/text/readFields.js';
+import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
+import type { ListItemResult } from '../results/listing.js';
+
+export interface PastFile {
+  readonly node: NodeId;
+  readonly path: string;
+  readonly deletedAt?: string;
+}
+
+/** The newest deletion comes first. */
+export function deletedFiles(replica: Replica): readonly Required<PastFile>[] {
+  return listDeletions(replica)
+    .filter(({ node }) => replica.view.typeOf(node) !== 'folder')
+    .map(({ node, path, hlc }) => ({ node, path, deletedAt: showTime(hlc) }));
+}
+
+/**
+ * Keeps the files whose path or text has all the words. `top` is the first word as a path: if files
+ * are there, that word selects them instead.
+ */
+export function filterPastFiles(
+  state: FoldedState,
+  files: readonly PastFile[],
+  top: string,
+  words: readonly string[],
+): readonly PastFile[] {
+  const below = files.filter(({ path }) => top === '' || matchesPathFilter(path, [top]));
+  const [candidates, wanted] = below.length > 0 ? [below, words.slice(1)] : [files, words];
+  if (wanted.length === 0) return candidates;
+  return candidates.filter(({ node, path }) => {
+    const text = `${path}\n${fileContentOf(state, node, path)?.text ?? ''}`.toLowerCase();
+    return wanted.every((word) => text.includes(word.replaceAll('"', '').toLowerCase()));
+  });
+}
+
+export function pastFileResult(
+  state: FoldedState,
+  { node, path, deletedAt }: PastFile,
+  names: readonly string[] | undefined,
+): ListItemResult {
+  const fields = [...readFields(state, node, path)].filter(
+    ([name]) => names?.includes(name) ?? true,
+  );
+  const text = names?.includes('body')
+    ? (fileContentOf(state, node, path)?.text ?? null)
+    : undefined;
+  return {
+    id: showId(node),
+    path,
+    fields: Object.fromEntries(fields.map(([name, value]) => [name, toJson(value)])),
+    ...(text !== undefined && { body: text && bodyText(path, text) }),
+    ...(deletedAt !== undefined && { deletedAt }),
+  };
+}

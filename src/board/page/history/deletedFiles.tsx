@@ -1,0 +1,51 @@
+/** The deleted files, each with a button that restores it. Loads them when the list is opened. */
+import { useState } from 'preact/hooks';
+
+import type { DeletedFileList } from '../../api.js';
+import { fetchApi } from '../data/connection.js';
+import { notify, notifyError } from '../data/notices.js';
+import { useQuery } from '../data/query.js';
+import { showTimeAgo, useNow } from '../parts/time.js';
+
+export function DeletedFiles({ mayRestore }: { mayRestore: boolean }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details class="deleted-files" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>Deleted files</summary>
+      {isOpen && <List mayRestore={mayRestore} />}
+    </details>
+  );
+}
+
+function List({ mayRestore }: { mayRestore: boolean }) {
+  const nowMs = useNow();
+  const { data, refusal } = useQuery<DeletedFileList>('deleted', (event) => 'cards' in event);
+  if (data === undefined) return <p>{refusal?.message}</p>;
+  if (data.total === 0) return <p class="soft">No file is deleted.</p>;
+  const restore = (id: string, path: string): void => {
+    fetchApi(`deleted/${id}/restore`, {}).then(
+      () => notify({ text: `${path} is back.` }),
+      notifyError,
+    );
+  };
+  return (
+    <ul>
+      {data.files.map(({ id, path, deletedAt }) => (
+        <li key={id}>
+          <bdi>{path}</bdi>
+          <time class="soft small" dateTime={deletedAt}>
+            {showTimeAgo(deletedAt, nowMs)}
+          </time>
+          {mayRestore && (
+            <button type="button" aria-label={`Restore ${path}`} onClick={() => restore(id, path)}>
+              Restore
+            </button>
+          )}
+        </li>
+      ))}
+      {data.total > data.files.length && (
+        <li class="soft">For older ones, run wn list --deleted.</li>
+      )}
+    </ul>
+  );
+}

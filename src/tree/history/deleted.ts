@@ -1,0 +1,86 @@
+/** Finds deleted files and folders. Reads one record for each worknode, however long the history is. */
+import { WnError } from '../../core/errors.js';
+import type { Hlc } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { decodeNode } from '../../repo/fold/node.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import { key } from '../../repo/index/tables.js';
+import type { Moment } from '../../repo/past.js';
+import type { Replica } from '../../repo/replica.js';
+import { isWriteEffect } from '../../repo/strongHistory.js';
+import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
+import { lastKnownPath } from '../paths/lastPath.js';
+import { Versions } from '../versions/versions.js';
+
+export interface Deletion {
+  readonly node: NodeId;
+  readonly path: string;
+  readonly hlc: Hlc;
+  /** An ordinary commit, or an entry of the strong log. */
+  readonly commit: CommitRef | { readonly index: number; readonly hlc: Hlc };
+}
+
+/** The newest deletion comes first. */
+export function listDeletions(replica: Replica): readonly Deletion[] {
+  const found: Deletion[] = [];
+  for (const [at, bytes] of replica.tables.prefix(key.table('node'))) {
+    const deletion = decodeNode(bytes).shown ? undefined : deletionOf(replica, at.slice(2));
+    if (deletion !== undefined) found.push(deletion);
+  }
+  return found.sort(newestFirst);
+}
+
+function newestFirst(a: Deletion, b: Deletion): number {
+  return Number(b.hlc - a.hlc) || (a.path < b.path ? -1 : 1);
+}
+
+function deletionOf({ view, history, strong }: Replica, node: NodeId): Deletion | undefined {
+  const record = view.record(node);
+  if (record.shown || record.created === null) return undefined;
+  const path = lastKnownPath(view, node);
+  const writes = record.strong?.deleted
+    ? [...strong.history.changesOf(node)].filter(({ effects }) => effects.some(isWriteEffect))
+    : [];
+  return [
+    ...record.deletes.map((commit) => ({
+      node,
+      path,
+      commit,
+      hlc: history.record(commit)?.hlc ?? 0n,
+    })),
+    ...writes.map((commit) => ({ node, path, commit, hlc: commit.hlc })),
+  ].sort(newestFirst)[0];
+}
+
+/** What the deleting device saw. For a change of several commits, that is before the first one. */
+export function momentBeforeDeletion(replica: Replica, { commit }: Deletion): Moment {
+  const versions = new Versions(replica);
+  if ('index' in commit) return versions.before(commit);
+  let { seq } = commit;
+  while (seq > 0 && replica.history.record({ log: commit.log, seq: seq - 1 })?.part) seq--;
+  return versions.before({ log: commit.log, seq });
+}
+
+/** Brings a deleted file back into its folder, wherever that is now. Needs no files on disk. */
+export async function reviveFile(
+  work: WorkCopy,
+  node: NodeId,
+  message: string | null,
+): Promise<CommitOutcome> {
+  const deletion = deletionOf(work.replica, node);
+  if (deletion === undefined)
+    throw new WnError('not_found', 'this file isn’t deleted', {
+      hint: 'somebody may have restored it',
+    });
+  if ('index' in deletion.commit)
+    throw new WnError('invalid', `a strong commit deleted ${deletion.path}`, {
+      hint: 'to bring it back as a new file: wn restore PATH',
+    });
+  if (work.replica.view.entry(deletion.path) !== null)
+    throw new WnError('exists', `another file is called ${deletion.path} now`, {
+      hint: 'nothing was changed; rename that file first',
+    });
+  return work.change(message, (draft) => {
+    draft.add({ op: 'revive', node });
+  });
+}
