@@ -23,6 +23,8 @@
  * | GET changes?after=…           |                        | HistoryPage            |
  * | GET changes/COMMIT/files/ID   |                        | TextDifferences        |
  * | POST changes/COMMIT/undo      | {files?}               | UndoChangeResult       |
+ * | GET deleted                   |                        | DeletedFileList        |
+ * | POST deleted/ID/restore       | {}                     | {}                     |
  * | GET conflicts                 |                        | ConflictList           |
  * | POST conflicts/ID             | ResolveConflictRequest | UndoableResult         |
  * | GET work                      |                        | ClaimsAndJobs          |

@@ -34,9 +34,7 @@ import { answerJob, retryJob } from '../jobs/client/control.js';
 import { answerOnBoard, trouble } from './cards/trouble.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
-import { deletedFiles } from '../app/history/pastFiles.js';
-import { reviveFile } from '../tree/history/deleted.js';
-import { showId } from '../core/model/ids.js';
+import { loadDeletedFiles, restoreDeletedFile } from './cards/deleted.js';
 
 export interface RouteRequest {
   /** The segments of the path that matched a `*` in the route. */
@@ -46,8 +44,6 @@ export interface RouteRequest {
 }
 
 type Route = (session: BoardSession, request: RouteRequest) => Promise<unknown>;
-
-const DELETED_FILES_SHOWN = 200;
 
 const ROUTES: Readonly<Record<string, Route>> = {
   'GET workspace': workspace,
@@ -95,18 +91,8 @@ const ROUTES: Readonly<Record<string, Route>> = {
     const files = Number(expectObject(body)['files'] ?? 1);
     return live.commit(() => undoChange(repository, commit, { files }, context.clock.wallMs()));
   },
-  'GET deleted': ({ live, repository }) =>
-    live.read((): api.DeletedFileList => {
-      const all = deletedFiles(repository.replica);
-      const files = all
-        .slice(0, DELETED_FILES_SHOWN)
-        .map(({ node, ...file }) => ({ id: showId(node), ...file }));
-      return { files, total: all.length };
-    }),
-  'POST deleted/*/restore': async ({ live, repository }, { parts: [id = ''] }) => {
-    await live.commit(() => reviveFile(repository.work, parseFileId(id), null));
-    return {};
-  },
+  'GET deleted': loadDeletedFiles,
+  'POST deleted/*/restore': (session, { parts: [id = ''] }) => restoreDeletedFile(session, id),
   'GET conflicts': ({ live, repository }) => live.read(() => loadConflicts(repository.replica)),
   'POST conflicts/*': resolve,
   'GET work': work,

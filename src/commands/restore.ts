@@ -23,7 +23,7 @@ import {
   momentBeforeDeletion,
   reviveFile,
   type Deletion,
-} from '../tree/history/deleted.js';
+} from '../tree/versions/deleted.js';
 import { statOf } from '../tree/write/onDisk.js';
 
 export default class Restore extends CommitCommand<typeof Restore> {

@@ -4,7 +4,7 @@ import { showId, type NodeId } from '../../core/model/ids.js';
 import type { FoldedState } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import { toJson } from '../../tree/fields/field.js';
-import { listDeletions } from '../../tree/history/deleted.js';
+import { listDeletions } from '../../tree/versions/deleted.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { readFields } from '../../tree/text/readFields.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';

@@ -15,6 +15,7 @@ import type { Repository } from '../workspace/repository.js';
 import { readUpState, type PeerState } from './state.js';
 import { readListedStaleSaves, readTypedOverConflicts } from '../trouble/conflictsFile.js';
 import { readRecordedProblems } from '../trouble/notifications.js';
+import { guestDevices } from '../workspace/guest.js';
 
 export interface DeviceStatus {
   readonly device: string;
@@ -68,9 +69,12 @@ export async function backgroundStatus({
   const isFull = state !== null && isDiskFull(location.data);
   const problems = isFull ? [{ ...DISK_FULL, sinceMs: replica.ports.clock.wallMs() }] : recorded;
   const staleSaves = await readListedStaleSaves(replica.ports.storage);
+  // A guest is a browser that works in this copy, so there is nothing to reach.
+  const guests = state === null ? [] : await guestDevices(replica.ports.storage);
+  const peers = state?.peers.filter(({ device }) => !guests.includes(device)) ?? [];
   return {
     up: state === null ? 'off' : state.running ? 'running' : 'stopped',
-    devices: state === null ? [] : deviceStatuses(replica, state.peers),
+    devices: state === null ? [] : deviceStatuses(replica, peers),
     problems: problems.map(({ kind, subject, message, hint, sinceMs }) => ({
       kind,
       subject,

@@ -17,7 +17,11 @@ import type { Path, Storage } from '../../core/ports.js';
 import { deviceHomeFolder } from '../../node/home.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { settingOf } from '../../repo/config/setting.js';
-import { writeConfig, writeJoinCredentials } from '../../repo/config/configFiles.js';
+import {
+  readConfigIfValid,
+  writeConfig,
+  writeJoinCredentials,
+} from '../../repo/config/configFiles.js';
 import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import { Replica } from '../../repo/replica.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
@@ -34,6 +38,12 @@ const OWN: ReadonlySet<Path> = new Set(['config', 'place', 'joining', 'strong/se
 export async function guestsOf(storage: Storage): Promise<readonly string[]> {
   const files = await storage.list(GUESTS);
   return files.flatMap((path) => /^guests\/([^/]+)\/joining$/.exec(path)?.[1] ?? []);
+}
+
+/** The device ids of this repository's guests. */
+export async function guestDevices(storage: Storage): Promise<readonly string[]> {
+  const ids = await guestsOf(storage);
+  return ids.flatMap((id) => readConfigIfValid(guestStorage(storage, id))?.device ?? []);
 }
 
 /** Makes a guest, and introduces it to the other members. `ticket` sets its rights. */

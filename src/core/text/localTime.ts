@@ -46,11 +46,6 @@ export function parseLocalTime(text: string, nowMs: number): number | null {
   const days = weekday < 0 ? DAYS_FROM_TODAY.get(day) : -((now.getDay() - weekday + 7) % 7 || 7);
   if (days === undefined || Number(hour) > (half === undefined ? 23 : 12)) return null;
   const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + (half === 'pm' ? 12 : 0);
-  return new Date(
-    now.getFullYear(),
-    now.getMonth(),
-    now.getDate() + days,
-    hours,
-    Number(minute),
-  ).getTime();
+  const date = new Date(now.getFullYear(), now.getMonth(), now.getDate() + days);
+  return date.setHours(hours, Number(minute));
 }

@@ -10,7 +10,7 @@ import type { Replica } from '../../repo/replica.js';
 import { isWriteEffect } from '../../repo/strongHistory.js';
 import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { Versions } from '../versions/versions.js';
+import { Versions } from './versions.js';
 
 export interface Deletion {
   readonly node: NodeId;

@@ -1,0 +1,23 @@
+/** Lists and restores deleted files for the board. */
+import { deletedFiles } from '../../app/history/pastFiles.js';
+import { showId } from '../../core/model/ids.js';
+import { reviveFile } from '../../tree/versions/deleted.js';
+import { parseFileId } from './card.js';
+import type { BoardSession } from './session.js';
+import type { DeletedFileList } from './types.js';
+
+const FILES_SHOWN = 200;
+
+export async function loadDeletedFiles(session: BoardSession): Promise<DeletedFileList> {
+  const all = await session.live.read(() => deletedFiles(session.repository.replica));
+  const files = all.slice(0, FILES_SHOWN).map(({ node, ...file }) => ({
+    id: showId(node),
+    ...file,
+  }));
+  return { files, total: all.length };
+}
+
+export async function restoreDeletedFile(session: BoardSession, id: string): Promise<object> {
+  await session.live.commit(() => reviveFile(session.repository.work, parseFileId(id), null));
+  return {};
+}
