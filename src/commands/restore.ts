@@ -81,7 +81,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const { replica } = repository;
     const path = repository.path(this.args.path);
     await repository.flush();
-    if (discard) return withoutCommit(await discardEdits(repository.work, path));
+    if (discard) return withoutCommit(await discardEdits(repository.own, path));
     const deletion = at === undefined && !saved ? this.deletionAt(repository, path) : undefined;
     const moment =
       deletion === undefined
