@@ -49,9 +49,10 @@ export function Title({ card }: { card: Card }) {
 }
 
 function headingLine({ body, title }: Card): number {
-  return (
-    body?.split('\n').findIndex((line) => /^#{1,6}\s/.test(line) && line.includes(title)) ?? -1
-  );
+  const lines = body?.split('\n') ?? [];
+  const first = lines.findIndex((line) => line.trim() !== '');
+  const line = lines[first] ?? '';
+  return /^\s*#{1,6}\s/.test(line) && line.includes(title) ? first : -1;
 }
 
 function withTitle(card: Card, next: string, version: string): CardEdit {
