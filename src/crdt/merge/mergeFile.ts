@@ -63,7 +63,7 @@ function mergeValues(
   // In YAML and TOML, a hidden line could change the meaning of the others.
   const merged = isJsonFile(path) ? mergeAbridged(comparison, merge) : merge(comparison.texts);
   if (merged === null) return null;
-  const faults = checkMerge(comparison, merged, true);
+  const faults = checkMerge(comparison, merged, 'parsed');
   return withMergedEnding(faults.length === 0 ? merged : mergeCoarsely(comparison, faults), saved);
 }
 

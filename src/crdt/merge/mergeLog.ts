@@ -3,6 +3,7 @@
  * equal payments both stay. Other files keep equal additions once.
  */
 import { diffByLine, linesOf, withFinalNewline } from '../diff/lines.js';
+import { checkMerge } from './check/checkMerge.js';
 import {
   applyTextReplacements,
   mapVersions,
@@ -14,7 +15,8 @@ import {
   type TextReplacement,
   type ThreeWay,
 } from './common/merged.js';
-import { isValidData } from './data/mergeData.js';
+import { dataNameOf } from './data/mergeData.js';
+import { LineComparison } from './outline/comparison.js';
 
 /**
  * Null if the ordinary merge is right, because the sides added no equal line.
@@ -33,20 +35,22 @@ export function mergeLog(
     (of.get(line) ?? 0) - (counts.base.get(line) ?? 0);
   const gains = (line: string): number[] => MERGE_SIDES.map((side) => gain(counts[side], line));
   const added = (line: string): number => gains(line).reduce((sum, n) => sum + Math.max(0, n), 0);
-  const parses = (text: string): boolean =>
-    isValidData(path, text) || MERGE_SIDES.some((side) => !isValidData(path, saved[side]));
+  const texts = mapVersions(saved, withFinalNewline);
+  const passesCheck = (result: TextMergeResult): boolean =>
+    checkMerge(new LineComparison(dataNameOf(path, saved), texts), result, 'log').length === 0;
 
   if (byCharacters !== undefined && lines.every((line) => Math.min(...gains(line)) >= 0)) {
     const found = countLines(byCharacters);
     const isExact = [...lines, ...found.keys()].every((line) => gain(found, line) === added(line));
-    if (isExact && parses(byCharacters)) return { text: byCharacters, clashes: [] };
+    const united = { text: byCharacters, clashes: [] };
+    if (isExact && passesCheck(united)) return united;
   }
   if (!lines.some((line) => line !== '' && Math.min(...gains(line)) > 0)) return null;
-  const merged = withMergedEnding(mergeByLines(mapVersions(saved, withFinalNewline)), saved);
+  const merged = withMergedEnding(mergeByLines(texts), saved);
   const found = countLines(merged.text);
   // A line that both sides moved would pass for two new entries.
   const hasCopies = lines.some((line) => line !== '' && gain(found, line) > added(line));
-  if (!hasCopies && parses(merged.text)) return merged;
+  if (!hasCopies && passesCheck(merged)) return merged;
   return { text: saved.later, clashes: [{ range: [0, saved.later.length], lost: saved.earlier }] };
 }
 

@@ -33,6 +33,54 @@ function merges(examples: readonly Example[]): void {
   }
 }
 
+describe('a record in the place of a deleted one', () => {
+  // prettier-ignore
+  const files = [
+    ['named.csv', 'what,sum,paid¶rent 03,500,no¶gas,30,no¶'],
+    ['bare.csv', 'rent 03,500,no¶gas,30,no¶'],
+    ['dated.csv', 'date,what,sum,paid¶2026-03-01,rent,500,no¶2026-03-01,gas,30,no¶'],
+    ['twice.csv', 'what,month,sum,paid¶rent,M03,500,no¶rent,M02,510,yes¶gas,M02,30,no¶'],
+    ['ids.csv', 'id,what,sum,paid¶02,gas,30,yes¶03,rent,500,no¶'],
+    ['a.md', '| paid | what | sum |¶|-|-|-|¶| no | rent 03 | 500 |¶| yes | gas | 6 |¶'],
+    ['a.json', '[{"sum": 500, "what": "rent 03", "paid": "no"}]¶'],
+    ['a.yaml', '- to: Bob¶  title: rent 03¶  sum: 500¶  paid: no¶- to: Al¶  title: gas¶'],
+    ['a.toml', '[[bill]]¶what = "rent 03"¶sum = 500¶paid = "no"¶'],
+  ] as const;
+  for (const [path, text] of files) {
+    it(`gets no edit of the old one in ${path}, where other fields merge`, () => {
+      const base = text.replaceAll('¶', '\n');
+      const [paid, replaced] = [base.replace('no', 'yes'), base.replace('03', '04')];
+      const { text: shown, clashes } = mergeFile(path, base, paid, replaced);
+      assert.equal(shown, replaced);
+      assert.match(clashes[0]!.lost, /yes/);
+      assert.equal(mergeFile(path, base, replaced, paid).clashes.length, 1);
+      assert.equal(merged(path, base, paid, base.replace('500', '7')), paid.replace('500', '7'));
+    });
+  }
+
+  // prettier-ignore
+  merges([
+    ['is an edit if it has the same id', 'a.csv',
+      'id,name,age¶1,Al,3¶2,Bo,4¶', 'id,name,age¶1,Cy,3¶2,Bo,4¶', 'id,name,age¶1,Al,5¶2,Bo,4¶',
+      'id,name,age¶1,Cy,5¶2,Bo,4¶'],
+    ['is an edit if its name is unique, though others repeat', 'a.csv',
+      'who,in,n¶Al,Rome,3¶Al,Pisa,3¶Bo,Oslo,4¶', 'who,in,n¶Al,Rome,3¶Al,Pisa,3¶Bo,Bern,4¶', 'who,in,n¶Al,Rome,3¶Al,Pisa,3¶Bo,Oslo,5¶',
+      'who,in,n¶Al,Rome,3¶Al,Pisa,3¶Bo,Bern,5¶'],
+    ['gets no cross in a todo.txt', 'todo.txt',
+      'pay the rent for March¶', 'pay the rent for April¶', 'x pay the rent for March¶',
+      '«x pay the rent for March¶¦pay the rent for April¶»'],
+  ]);
+});
+
+describe('the steps of a script', () => {
+  // prettier-ignore
+  merges([
+    ['conflict if two additions share some', 'ci.yaml',
+      'script: [a]¶', 'script: [a, cd x, make]¶', 'script: [a, cd y, make]¶',
+      'script: «[a, cd y, make]¦[a, cd x, make]»¶'],
+  ]);
+});
+
 describe('an edit', () => {
   // prettier-ignore
   merges([

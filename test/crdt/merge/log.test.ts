@@ -33,6 +33,11 @@ describe('the merge of a log', () => {
     assert.deepEqual(merged('l', 'a\nb\n', 'X\nb\nc\n', 'Y\nb\nc\n'), ['Y\nb\nc\nc\n', 'X\n']);
   });
 
+  it('lists a footnote with two texts, but lets keys repeat', () => {
+    assert.equal(merged('l.md', 'a\n', 'a\n[^1]: tea\n', 'a\n[^1]: jam\n').length, 2);
+    assert.equal(merged('l.log', 'a\n', 'a\nINFO: tea\n', 'a\nINFO: jam\n').length, 1);
+  });
+
   it('still merges cells, and copies no line that both sides moved', () => {
     assert.deepEqual(merged('l.csv', 'n,a,b\nx,1,2\n', 'n,a,b\nx,3,2\n', 'n,a,b\nx,1,4\n'), [
       'n,a,b\nx,3,4\n',

@@ -37,10 +37,10 @@ describe('merging TOML', () => {
     assert.equal(
       merge(
         SITE,
-        SITE.replace('"X"', '"Y"').replace('"b"]', '"b", "c"]').replace('"Posts"', '"Blog"'),
+        SITE.replace('"X"', '"Y"').replace('"b"]', '"b", "c"]').replace('"h"', '"home"'),
         later.replace('"b"]', '"b", "d"]'),
       ),
-      later.replace('"X"', '"Y"').replace('"b"]', '"b", "d", "c"]').replace('"Posts"', '"Blog"'),
+      later.replace('"X"', '"Y"').replace('"b"]', '"b", "d", "c"]').replace('"h"', '"home"'),
     );
   });
 

@@ -6,23 +6,27 @@ import { withFinalNewline } from '../../diff/lines.js';
 import { applyTextReplacements, type TextMergeResult } from '../common/merged.js';
 import type { LineComparison } from '../outline/comparison.js';
 import { Outline } from '../outline/outline.js';
+import { labelsDefinedBy } from '../outline/syntax.js';
 import { isCsv } from '../tables/readCsv.js';
 import { miscountedLines, miscountedWords } from './counts.js';
 import type { MergeFault } from './fault.js';
 import { doubledLabels } from './labels.js';
 import { brokenData, brokenNesting, missingSeparators } from './structure.js';
 
-/** `isParsed` says that a parser has read the result, and found the intended keys and values. */
+/**
+ * `parsed` says that a parser has read the result, and found the intended keys and values. In a
+ * `log`, keys such as `ERROR:` may repeat, and a comma at the end of a line needs no successor.
+ */
 export function checkMerge(
   comparison: LineComparison,
   merged: TextMergeResult,
-  isParsed = false,
+  kind: 'text' | 'parsed' | 'log' = 'text',
 ): readonly MergeFault[] {
   const { path, versions } = comparison;
   const { text, clashes } = merged;
   const result = new Outline(withFinalNewline(text), versions.base.syntax);
   const faults = [miscountedWords(comparison, result, clashes)];
-  if (!isParsed) {
+  if (kind !== 'parsed') {
     // The file must also be whole if somebody decides for the other versions.
     const decided = applyTextReplacements(
       text,
@@ -31,7 +35,8 @@ export function checkMerge(
     for (const each of new Set([text, decided]))
       faults.push(brokenNesting(comparison, each), brokenData(comparison, each));
     faults.push(miscountedLines(comparison, result, clashes));
-    if (!isCsv(path))
+    if (kind === 'log') faults.push(doubledLabels(comparison, result, labelsDefinedBy));
+    else if (!isCsv(path))
       faults.push(doubledLabels(comparison, result), missingSeparators(comparison, result));
   }
   return faults.filter((fault) => fault !== null);

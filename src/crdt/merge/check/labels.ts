@@ -5,12 +5,14 @@ import type { Outline } from '../outline/outline.js';
 import { isBlank, keySetBy, labelsDefinedBy } from '../outline/syntax.js';
 import { faultOf, type MergeFault } from './fault.js';
 
+/** `checkedIn` gives the names of a line that must not double. */
 export function doubledLabels(
   { versions, changes }: LineComparison,
   result: Outline,
+  checkedIn = namesIn,
 ): MergeFault | null {
   const [one, other] = MERGE_SIDES.map(
-    (side) => new Set(changes[side].addedLines.flatMap(namesIn)),
+    (side) => new Set(changes[side].addedLines.flatMap(checkedIn)),
   );
   const shared = new Set([...one!].filter((name) => other!.has(name)));
   if (shared.size === 0) return null;

@@ -3,15 +3,18 @@
  * In arguments, numbers and lines of text, an element means something only at its position.
  */
 import { internKey } from '../../../core/collections.js';
-import { mapVersions, MERGE_SIDES, type ThreeWay } from '../common/merged.js';
+import { mapVersions, MERGE_SIDES, otherSide, type ThreeWay } from '../common/merged.js';
+import { IDENTIFIER } from '../common/records.js';
 import { alignItems, type ItemAligner } from './alignItems.js';
 import { alignSequence, alignTuple } from './alignSequence.js';
-import type { CollectionNode, DataItem, DataNode } from './dataTree.js';
-import { IDENTIFIER, identifyItems, type ItemIdentities } from './labelItems.js';
+import { fieldsOf, type CollectionNode, type DataItem, type DataNode } from './dataTree.js';
+import { identifyItems, type ItemIdentities } from './labelItems.js';
+import { withReplacedItemsSplit } from './replacedItems.js';
 
 const NUMBER = /^\s*(?:[-+]?\.?\d[\d_]*(?:\.\d*)?(?:e[-+]?\d+)?|true|false|null)$/i;
 const FLAG = /^\s*["']?--?[A-Za-z]/;
 const ARGUMENTS_KEY = /(?:args|argv|arguments|command|cmd|entrypoint)$/i;
+const STEPS_KEY = /(?:script|steps|commands|cmds|run)$/i;
 /** Fewer numbers may ascend by coincidence. */
 const SORTED_NUMBERS_MIN = 3;
 
@@ -19,9 +22,13 @@ export const alignCollection: ItemAligner = (versions, key = '') => {
   const all = [versions.base, versions.earlier, versions.later];
   if (versions.base.kind === 'map') return alignItems(versions, identifyItems(all));
   const lists = mapVersions(versions, ({ items }) => items);
+  if (STEPS_KEY.test(key) && haveOverlappingAdditions(lists)) return {};
   const values = all.flatMap(({ items }) => items.map(({ value }) => value));
-  if (values.some(({ kind }) => kind !== 'scalar'))
-    return alignItems(versions, hasRenewedIds(lists) ? identifyByContent() : identifyItems(all));
+  if (values.some(({ kind }) => kind !== 'scalar')) {
+    if (hasRenewedIds(lists)) return alignItems(versions, identifyByContent());
+    const order = alignItems(versions, identifyItems(all));
+    return 'units' in order ? withReplacedItemsSplit(order, lists.base) : order;
+  }
   // A notebook's cell of one line has no line end to recognise it by.
   const isShortCell = key === 'source' && all.every(({ items }) => items.length <= 1);
   if (isShortCell || values.some(endsLine))
@@ -38,6 +45,20 @@ export const alignCollection: ItemAligner = (versions, key = '') => {
     ? alignSequence(lists, haveDifferentFlags)
     : alignItems(versions, identifyItems(all));
 };
+
+/** Only the authors know whether a step that is part of two different additions has to run twice. */
+function haveOverlappingAdditions(lists: ThreeWay<readonly DataItem[]>): boolean {
+  const ids = mapVersions(lists, (items) => new Set(items.map(({ value }) => value.id)));
+  return MERGE_SIDES.every((side) => {
+    const added = [...ids[side]].filter((id) => !ids.base.has(id));
+    const shared = added.filter((id) => ids[otherSide(side)].has(id));
+    return (
+      lists[side].length > lists.base.length + 1 &&
+      shared.length > 0 &&
+      shared.length < added.length
+    );
+  });
+}
 
 function endsLine({ text }: DataNode): boolean {
   return text.endsWith('\\n"');
@@ -93,10 +114,6 @@ function identifyByContent(): ItemIdentities {
     nameOf: () => '',
     isNamed: () => false,
   };
-}
-
-function fieldsOf({ value }: DataItem): readonly DataItem[] {
-  return value.kind === 'map' ? value.items : [];
 }
 
 function idOf(item: DataItem): number | undefined {

@@ -56,6 +56,10 @@ export interface DataItem {
   readonly tail: string;
 }
 
+export function fieldsOf({ value }: DataItem): readonly DataItem[] {
+  return value.kind === 'map' ? value.items : [];
+}
+
 export interface DataDocument {
   /** A list of the file's values. Only YAML allows several. */
   readonly root: CollectionNode;

@@ -4,10 +4,9 @@
  * value.
  */
 import { internKey } from '../../../core/collections.js';
+import { IDENTIFIER } from '../common/records.js';
 import type { CollectionNode, DataNode, DataItem } from './dataTree.js';
 
-/** Names of fields that usually identify objects. */
-export const IDENTIFIER = /^_?(?:id|uuid|guid|key)$/i;
 /** Numbers, booleans and null don't identify an object: many have the same value, or it changes. */
 const NO_NAME = /^(?:[-+.]?\d.*|true|false|null|~)?$/i;
 

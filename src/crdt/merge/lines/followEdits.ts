@@ -132,7 +132,11 @@ const TASK_STATE = /^\s*(?:(?:[-+\u2022]|\*+|\d+[.)])\s+)?(\[.\]|[A-Z]{3,9})\s/;
 
 /** Checks whether one side ticked a task, and the other side wrote another task in its place. */
 export function isTickOfReplacedTask(units: ThreeWay<string>): boolean {
-  const stateOf = (unit: string): string | undefined => TASK_STATE.exec(unit)?.[1];
+  // In a todo.txt, only a finished task has a mark.
+  const isCrossed = (unit: string): boolean => unit.startsWith('x ');
+  const hasCross = Object.values(units).some(isCrossed);
+  const stateOf = (unit: string): string | boolean | undefined =>
+    hasCross ? isCrossed(unit) : TASK_STATE.exec(unit)?.[1];
   const { base } = units;
   if (stateOf(base) === undefined || stateOf(units.earlier) === stateOf(units.later)) return false;
   return MERGE_SIDES.some((side) => {

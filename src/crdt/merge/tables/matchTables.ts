@@ -10,13 +10,18 @@ export interface TableColumn {
 }
 
 export interface TableMatch {
+  /** False if the first row holds data. */
+  readonly isHeaded: boolean;
   /** The side's columns. */
   readonly columns: readonly TableColumn[];
   readonly columnPairs: Pairing<TableColumn>;
   readonly rowPairs: Pairing<Row>;
 }
 
-/** Pairs further rows of a table in which no column identifies them. */
+/**
+ * Pairs further rows of a table in which no column identifies them. Rules that have such a matcher
+ * take every similar row for an edited one.
+ */
 export type RowMatcher = (
   pairs: Pairing<Row>,
   base: readonly Row[],
@@ -56,7 +61,7 @@ export function matchTables(
   if (base.isMarkdown) rowPairs.add(base.rows[1]!, side.rows[1]!);
   const successors = shared.map((column) => columnPairs.successors.get(column)!);
   pairRows(rowPairs, shared, successors, pairKeylessRows);
-  return { columns, columnPairs, rowPairs };
+  return { isHeaded, columns, columnPairs, rowPairs };
 }
 
 /**
@@ -132,7 +137,7 @@ function byLabel([one]: readonly [string, Row], [other]: readonly [string, Row])
   return one === other ? 0 : one < other ? -1 : 1;
 }
 
-function dataRowsOf({ rows, header, isMarkdown }: Table): readonly Row[] {
+export function dataRowsOf({ rows, header, isMarkdown }: Table): readonly Row[] {
   return rows.slice(isMarkdown ? 2 : 0).filter((row) => row !== header && row.cells.length > 0);
 }
 
@@ -178,9 +183,14 @@ function shareOfEqual(one: readonly string[], other: readonly string[]): number 
 }
 
 /** Running numbers identify no row, because people number the rows again after an insertion. */
-function isKey({ table, at }: TableColumn): boolean {
+export function isRunning({ table, at }: TableColumn): boolean {
   const values = dataRowsOf(table).map((row) => valueAt(row, at));
-  const isRunning = values.every((value, row) => Number(value) - Number(values[0]) === row);
-  if (isRunning && values.length > 1) return false;
-  return new Set(values).size >= DISTINCT_SHARE_MIN * values.length;
+  return (
+    values.length > 1 && values.every((value, row) => Number(value) - Number(values[0]) === row)
+  );
+}
+
+function isKey(column: TableColumn): boolean {
+  const values = dataRowsOf(column.table).map((row) => valueAt(row, column.at));
+  return !isRunning(column) && new Set(values).size >= DISTINCT_SHARE_MIN * values.length;
 }

@@ -15,8 +15,17 @@ import {
 import { mergeOrder } from '../common/mergeOrder.js';
 import type { Pairing } from '../common/pairing.js';
 import {
+  IDENTIFIER,
+  identifyingFields,
+  isInAllVersions,
+  sideReplacing,
+  type RecordField,
+} from '../common/records.js';
+import {
   columnsOf,
+  dataRowsOf,
   headingOf,
+  isRunning,
   matchTables,
   type RowMatcher,
   type TableColumn,
@@ -53,11 +62,16 @@ export function mergeTable(
     (column) => headingOf(column) || null,
   );
   const shared = columns.later.filter(({ earlier }) => earlier !== undefined);
-  const rows = align(
+  const similarRows = align(
     mapVersions(tables, ({ rows }) => rows),
     { earlier: one.rowPairs, later: other.rowPairs },
     (row, side) => keyOfNewRow(row, side, shared),
   );
+  const records = [
+    ...(one.isHeaded && other.isHeaded ? [] : [tables.base.header]),
+    ...dataRowsOf(tables.base),
+  ];
+  const rows = pairKeylessRows ? similarRows : withReplacedRowsSplit(similarRows, columns, records);
   const keptColumns = mergeKept(columns, (column, side) => isColumnEdited(column, side, rows));
   const keptRows = mergeKept(rows, (row, side) => isRowEdited(row, side, columns));
   const [kept, lost] = (['later', 'earlier'] as const).map((winner) => {
@@ -101,6 +115,54 @@ function align<Item>(
     add({ base: undefined, earlier: twins.get(keyOfNew(later, 'later'))?.pop(), later });
   }
   return mapVersions(items, (version) => version.map((item) => all.get(item)!));
+}
+
+/**
+ * Keeps the edit of a row out of another row that took its place. They count as a deleted row,
+ * whose edit is a conflict, and a new one. `records` are the rows of the base that hold data.
+ */
+function withReplacedRowsSplit(
+  rows: Aligned<Row>,
+  columns: Aligned<TableColumn>,
+  records: readonly Row[],
+): Aligned<Row> {
+  const known = new Set(records);
+  const contested = rows.base
+    .filter(isInAllVersions)
+    .filter(
+      (row) => known.has(row.base) && MERGE_SIDES.every((side) => isRowEdited(row, side, columns)),
+    );
+  if (contested.length === 0) return rows;
+  const fields = columns.base
+    .filter(isInAllVersions)
+    .filter((column) => !isRowNumber(column, contested))
+    .map((column): RecordField<Row> => ({
+      name: headingOf(column.base),
+      mayNumber: column.base.at === 0,
+      valueIn: (row, version) => valueAt(row, column[version].at),
+    }));
+  const identifying = identifyingFields(fields, records);
+  const splits = new Map<RowVersions, ThreeWay<RowVersions>>();
+  for (const row of contested) {
+    const side = sideReplacing(row, identifying(row.base));
+    if (side === undefined) continue;
+    const deleted = { ...row, [side]: undefined };
+    const added = mapVersions(row, (own, version) => (version === side ? own : undefined));
+    splits.set(
+      row,
+      mapVersions(row, (_, version) => (version === side ? added : deleted)),
+    );
+  }
+  return mapVersions(rows, (all, version) => all.map((row) => splits.get(row)?.[version] ?? row));
+}
+
+/** Checks for running numbers, except ids that the `rows` have kept. */
+function isRowNumber(column: ThreeWay<TableColumn>, rows: readonly ThreeWay<Row>[]): boolean {
+  const renumbering = MERGE_SIDES.filter((side) =>
+    rows.some((row) => isCellEdited(row, column, side)),
+  );
+  if (renumbering.length === 0 && IDENTIFIER.test(headingOf(column.base))) return false;
+  return isRunning(column.base) && renumbering.every((side) => isRunning(column[side]));
 }
 
 function keyOfNewRow(row: Row, side: MergeSide, shared: readonly ColumnVersions[]): string {
