@@ -5,12 +5,7 @@
  */
 
 export type Json =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly Json[]
-  | { readonly [name: string]: Json };
+  null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
 export interface Author {
   /** `did:key:…` */
@@ -46,14 +41,7 @@ export interface BoardPermissions {
 }
 
 export type FormFieldKind =
-  | 'register'
-  | 'set'
-  | 'counter'
-  | 'date'
-  | 'refs'
-  | 'number'
-  | 'boolean'
-  | 'string';
+  'register' | 'set' | 'counter' | 'date' | 'refs' | 'number' | 'boolean' | 'string';
 
 export interface FieldInfo {
   readonly name: string;

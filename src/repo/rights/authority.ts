@@ -71,8 +71,7 @@ export type DeviceRecord = Decoded<typeof DEVICE>;
  * depend on the order of arrival.
  */
 export type CommitVerdict =
-  | { readonly state: 'live' }
-  | { readonly state: 'dead' | 'held' | null; readonly why: string };
+  { readonly state: 'live' } | { readonly state: 'dead' | 'held' | null; readonly why: string };
 
 const CREATION_CHAINS_CACHED_MAX = 4_096;
 

@@ -122,10 +122,7 @@ export async function reconcileExistingFiles(input: MaterialiseInput): Promise<v
 }
 
 type Comparison =
-  | 'free'
-  | 'left'
-  | RenamedLocalFile
-  | { readonly entry: TreeEntry; readonly isMerged: boolean };
+  'free' | 'left' | RenamedLocalFile | { readonly entry: TreeEntry; readonly isMerged: boolean };
 
 function compareWithLocal(input: MaterialiseInput, entry: ViewEntry, name: string): Comparison {
   const { replica, dir, nowMs } = input;
