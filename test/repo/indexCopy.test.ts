@@ -80,7 +80,7 @@ async function cutAtWrite(
   );
   const done = work().then(
     () => false,
-    (error: unknown) => error instanceof Dead || Promise.reject(error),
+    (error: Error) => error instanceof Dead || Promise.reject(error),
   );
   return Promise.race([cut, done]);
 }

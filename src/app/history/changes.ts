@@ -28,7 +28,8 @@ export function* changesOf(
     const stretches = nodes
       .filter((node) => only?.has(node) !== false)
       .map((node) => ({ node, first: listed, last: listed }));
-    return yield* changesIn(versions, stretches);
+    yield* changesIn(versions, stretches);
+    return;
   }
   const { log, seq, autosaves } = listed;
   const [firstPart] = withParts ? commitsOfChange(versions.replica.history, listed) : [];

@@ -99,12 +99,7 @@ export async function runAnchor(
     workspaces: () => host.workspaces.pool.size,
     groups: () => host.voters.gauges(),
     replication: () => host.peers.gauges(),
-    queues: async () => {
-      const queues = new Map<string, readonly QueueGauges[]>();
-      for (const [label, workspace] of host.voters.byLabel())
-        queues.set(label, await options.jobs.queues(workspace));
-      return queues;
-    },
+    queues: () => queueGauges(host, options.jobs),
   });
   const host: AnchorHost = new AnchorHost(asAnchor, folder, key, config, metrics, options.jobs);
   const { log, callers, voters, peers, workspaces } = host;
@@ -185,6 +180,16 @@ async function maintainUntilStopped(context: Context, { disk }: AnchorHost): Pro
   await untilStopped(context);
   stopChecking();
   stopTrimming?.();
+}
+
+async function queueGauges(
+  host: AnchorHost,
+  jobs: AnchorJobService,
+): Promise<Map<string, readonly QueueGauges[]>> {
+  const queues = new Map<string, readonly QueueGauges[]>();
+  for (const [label, workspace] of host.voters.byLabel())
+    queues.set(label, await jobs.queues(workspace));
+  return queues;
 }
 
 function callerHandlers(host: AnchorHost): CallerHandlers {

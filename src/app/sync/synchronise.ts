@@ -196,14 +196,26 @@ async function exchangeAndReport(
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
+  return judgeResult(result, options, start, ends, notes);
+}
+
+/** Gives the result its exit code, or throws if no remote could be used. */
+async function judgeResult(
+  result: SyncResult,
+  options: SynchroniseOptions,
+  { repository, remotes, waits }: SyncStart,
+  ends: readonly RemoteOutcome[],
+  notes: readonly string[],
+): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+  const { remotes: results, refused, overridden = [], claimed = [] } = result;
   const failed = failuresAmong(repository, results);
-  const sentTo = mode === 'pull' ? [] : ends.map(({ name }) => name);
+  const sentTo = options.mode === 'pull' ? [] : ends.map(({ name }) => name);
   const refusal =
-    refusedCommitsText(rest.refusedCommits) ??
+    refusedCommitsText(result.refusedCommits) ??
     (await takeSeedingProblem(repository.replica, sentTo));
   const partly =
     refusal ??
-    skippedPathsMessage(refused, rest.unwritten) ??
+    skippedPathsMessage(refused, result.unwritten) ??
     (waits && 'the commit waits; the rest is done');
   const [only] = ends;
   if (only?.error && isTotalFailure(remotes, failed, results)) {

@@ -3,7 +3,7 @@
  * one of them can reach the other. The connection is a link, also with an anchor. It
  * carries the session that follows and any others that either side opens.
  */
-import { WnError } from '../../core/errors.js';
+import type { WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
