@@ -1,6 +1,9 @@
 /** A member who keeps committing and syncing during an attack. */
 import type { Device } from '../../support/device.js';
 
+/** A test's own commands in this copy hold its lock while they check a flood's entries. */
+const PATIENCE = ['--lock-timeout', '100s'];
+
 export class Honest {
   private stopped = false;
   private syncs = 0;
@@ -17,9 +20,9 @@ export class Honest {
   private async work(): Promise<void> {
     do {
       this.device.write('honest.md', `round ${this.syncs}\n`);
-      await this.device.json(['commit']);
+      await this.device.json(['commit', ...PATIENCE]);
       const startedMs = performance.now();
-      await this.device.json(['sync']);
+      await this.device.json(['sync', ...PATIENCE]);
       this.slowestMs = Math.max(this.slowestMs, performance.now() - startedMs);
       this.syncs += 1;
     } while (!this.stopped);
