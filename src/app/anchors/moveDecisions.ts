@@ -30,6 +30,7 @@ import {
   decidingRemoteOf,
   leadsToStorage,
   type StorageRemote,
+  storageAddressOf,
 } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
@@ -63,6 +64,8 @@ export async function letStorageDecide(
   checkAddress(remote, storage);
   const admin = await adminOf(repository);
   await sync(context, repository, remote, 'pull');
+  // A deciding storage that this copy has only just heard of must not look as if the user removed it.
+  await currentRemotes(replica);
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
   const isSame = present !== null && leadsToStorage(present.url, storage);
   if (present === null) await checkNoOtherRepositoryVotes(group);
@@ -176,9 +179,11 @@ async function asRenamedStorage(
   if (!(fault instanceof WnError)) return undefined;
   const { code } =
     fault.cause instanceof WnError && fault.code === 'no_quorum' ? fault.cause : fault;
-  const isGone = fault.details['reason'] === 'slots_lost' || code === 'not_found';
+  // A Git host gives the same answer for a private repository that the token may not see.
+  const isMissing = code === 'not_found' && storageAddressOf(old.url)?.kind !== 'git-https';
+  const isGone = fault.details['reason'] === 'slots_lost' || isMissing;
   const isGivenUp =
-    (code === 'unreachable' || code === 'denied') &&
+    ['unreachable', 'denied', 'not_found'].includes(code) &&
     config.remotes.every(({ name }) => name !== old.name);
   if (!isGone && !isGivenUp) throw fault;
   // If the files were copied too early, another copy's newer entries make the move fail.
