@@ -564,6 +564,10 @@ export class Replica extends ReplicaState {
     return chunks.length - stored.hashes.length;
   }
 
+  markOutdated(node: NodeId): void {
+    if (!this.tables.has(key.dirty(node))) this.tables.put(key.dirty(node), PRESENCE_MARKER);
+  }
+
   /** Notes that the files of these worknodes are up to date. */
   markUpToDate(nodes: readonly NodeId[]): void {
     for (const node of nodes) this.tables.remove(key.dirty(node));

@@ -3,7 +3,13 @@
  * written at their new paths one by one, so the others would stay behind in the old folder.
  */
 import type { DirEntry, WorkDir } from '../../core/ports.js';
-import { isGitOrWnName, joinPath, matchesPathFilter } from '../paths/names.js';
+import {
+  baseName,
+  isGitOrWnName,
+  joinPath,
+  matchesPathFilter,
+  parentPath,
+} from '../paths/names.js';
 import { IGNORE_FILES, isIgnored } from '../scan/scan.js';
 import { catchPathFault, statOf } from './onDisk.js';
 import { isSameNameOnDisk, type WritePlan, type WritePlanInput } from './plan.js';
@@ -50,6 +56,15 @@ function untrackedNames({ dir, state, faults }: Pass, from: string, to: string):
   }
   // Ignore files go first, so that their rules hold for the others.
   return [...IGNORE_FILES.filter((name) => names.includes(name)), ...names];
+}
+
+/** True for the old ignore file of a folder whose move waits. Without it, local files would sync. */
+export function hidesWaitingFiles({ state, faults }: Pass, path: string): boolean {
+  return (
+    state.leftovers.has(path) &&
+    faults.has(parentPath(path)) &&
+    IGNORE_FILES.includes(baseName(path))
+  );
 }
 
 /** Moves what has a free place by now. Never replaces anything. */

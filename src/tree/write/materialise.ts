@@ -33,7 +33,7 @@ import {
   type WritePlanInput,
   type WriteStep,
 } from './plan.js';
-import { moveLocalFiles, planLocalFileMoves } from './localFiles.js';
+import { hidesWaitingFiles, moveLocalFiles, planLocalFileMoves } from './localFiles.js';
 import { removeFile, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
@@ -210,6 +210,11 @@ async function materialiseOnce(input: MaterialiseInput): Promise<Outcome | null>
       [...targets.keys()].some((node) => replica.tables.has(key.largeFile(node)));
     const pass = begin(input, isLong ? await replica.progress.interruptible(plan) : plan(), step);
     upToDate = upToDate.concat(await carryOut(pass));
+    // A file that couldn't follow its moved folder needs its own mark, since the folder's is removed.
+    for (const path of pass.faults.keys()) {
+      const node = state.entries.get(path)?.node;
+      if (node !== undefined && targets.has(node)) replica.markOutdated(node);
+    }
     if (upToDate.length >= MARKS_PER_WRITE) {
       await unmark(replica, upToDate.splice(0));
       // The pages with the texts that were written would count as this process's memory.
@@ -507,7 +512,9 @@ async function clear(pass: Pass, entries: readonly TreeEntry[]): Promise<void> {
   const next = new Map(
     [...pass.free, ...pass.blocked].map(({ entry }) => [entry.path, entry.type]),
   );
-  const gone = [...new Set(entries)].filter(({ path, type }) => next.get(path) !== type);
+  const gone = [...new Set(entries)].filter(
+    ({ path, type }) => next.get(path) !== type && !hidesWaitingFiles(pass, path),
+  );
   const removed = pass.released.filter((path) => state.leftovers.has(path));
   if (gone.length + removed.length === 0) return;
   const paths = gone.map(({ path }) => path);

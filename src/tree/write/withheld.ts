@@ -33,7 +33,10 @@ export function unsyncedInWorkspace({ replica, dir }: Places): UnsyncedTest {
 }
 
 /** Whether an earlier wn has committed a side file of SQLite at this path. */
-export function isCommittedSideFile({ replica, dir }: Places, path: string): boolean {
+export function isCommittedSideFile(
+  { replica, dir }: Omit<Places, 'nowMs'>,
+  path: string,
+): boolean {
   return isSideFile(dir, path, (file) => {
     const [head = null] = committedFile(replica, file)?.pieces() ?? [];
     return head;
