@@ -1,16 +1,14 @@
 /** Carries out the answer to one of `questions.ts`. No answer lifts a guard for other paths. */
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { HLC_MAX } from '../../core/model/hlc.js';
 import { decodeSettingsFile } from '../../core/text/textForm.js';
-import { frontierNow } from '../../repo/history/frontier.js';
 import {
   bytesAsSaved,
   dismissStaleSaveNote,
   removeStaleSaveNotes,
   type RestoredNote,
 } from '../../tree/text/staleSaveNotes.js';
-import { restoreAt } from '../../tree/history/restore.js';
+import { discardEdits } from '../../tree/history/restore.js';
 import { patternOfPath } from '../../tree/scan/ignore.js';
 import { WN_IGNORE } from '../../tree/scan/unsynced.js';
 import { compareWithDisk } from '../../tree/write/onDisk.js';
@@ -50,7 +48,6 @@ async function decideChange(
   { digest }: ChangeHold,
   answer: QuestionAnswer,
 ): Promise<void> {
-  const { own, replica } = repository;
   // Commits the other work, and shows whether more has happened than the user was asked about.
   const { heldBack } = await commitUnlessBranchSwitched(repository, AUTOMATIC);
   if (heldBack === undefined || holdOf(heldBack).digest !== digest) throw outdated();
@@ -61,14 +58,8 @@ async function decideChange(
     });
     return;
   }
-  const request = {
-    path: '',
-    message: 'bring files back',
-    strong: false,
-    only: new Set(heldBack.paths),
-  };
-  const now = { frontier: frontierNow(replica.history), time: HLC_MAX, strong: null };
-  await restoreAt(own, request, now, own);
+  // A restore would commit the accident first, and a crash could then send it to other devices.
+  await discardEdits(repository.own, '', new Set(heldBack.paths));
   await commitUnlessBranchSwitched(repository, AUTOMATIC);
 }
 

@@ -18,6 +18,7 @@ import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { compareWithDisk, blockingPath, statOf } from '../write/onDisk.js';
+import { isCommittedSideFile } from '../write/withheld.js';
 import { hashOfFile, interruptiblyIfLarge } from '../text/fileBytes.js';
 import { renderNode, type RenderedFile, type RenderedNode } from '../text/renderFile.js';
 import { revivableEntries } from '../commit/revival.js';
@@ -47,8 +48,6 @@ export interface RestoreRequest {
   readonly message: string | null;
   /** Whether the consensus group makes the commit. */
   readonly strong: boolean;
-  /** If given, only these of the paths in the folder. */
-  readonly only?: ReadonlySet<string>;
 }
 
 /**
@@ -57,7 +56,7 @@ export interface RestoreRequest {
  */
 export async function restoreAt(
   work: WorkCopy,
-  { path, message, strong, only }: RestoreRequest,
+  { path, message, strong }: RestoreRequest,
   moment: Moment,
   by: Committer,
 ): Promise<CommitOutcome> {
@@ -66,7 +65,7 @@ export async function restoreAt(
   const entries = await replica.progress.interruptible(() =>
     entriesToRestore(replica, before, path),
   );
-  const all = entries.filter((entry) => only?.has(entry.path) ?? true);
+  const all = entries.filter((entry) => !isOldSideFile(work, entry));
   for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
   const unkept = await keepUncommitted(work, all, under);
@@ -102,15 +101,22 @@ export async function restoreAt(
  * Writes the committed files over uncommitted edits, and commits nothing. Keeps the edits on this
  * device for `restoreReplacedVersion`. Returns the files that it couldn't write.
  */
-export function discardEdits(work: WorkCopy, path: string): Promise<readonly SkippedPath[]> {
+export function discardEdits(
+  work: WorkCopy,
+  path: string,
+  only?: ReadonlySet<string>,
+): Promise<readonly SkippedPath[]> {
   const { replica, dir } = work;
   return work.transact(async (state) => {
     nodeAt(replica, path);
     const { changes } = await work.status(path === '' ? undefined : [path], state);
     const changed = new Set(changes.map((change) => change.path));
-    const entries = entriesToRestore(replica, replica, path).filter(
-      (entry) => changed.has(entry.path) || entry.path === path || statOf(dir, entry.path) === null,
-    );
+    const entries = entriesToRestore(replica, replica, path)
+      .filter((entry) => only?.has(entry.path) !== false && !isOldSideFile(work, entry))
+      .filter(
+        (entry) =>
+          changed.has(entry.path) || entry.path === path || statOf(dir, entry.path) === null,
+      );
     for (const entry of entries) checkKind(dir, entry);
     const skipped: SkippedPath[] = [];
     for (const entry of entries) skipped.push(...(await writeOut(work, state, replica, entry)));
@@ -209,6 +215,11 @@ const NEXT: ReadonlyMap<string, string> = new Map([
   ['denied', 'ask a member with that right for a ticket: wn invite --act …'],
   ['clock', 'once the clocks agree: wn commit'],
 ]);
+
+/** SQLite would apply an old journal to the present database, and so lose rows. */
+function isOldSideFile(work: WorkCopy, { type, path }: ViewEntry): boolean {
+  return type === 'file' && isCommittedSideFile(work, path);
+}
 
 /** A restore goes through the files on disk, so it skips omitted folders. */
 function entriesToRestore(replica: Replica, past: FoldedState, path: string): readonly ViewEntry[] {

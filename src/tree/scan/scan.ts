@@ -163,7 +163,10 @@ export function rulesInFolder(
   const [gitignore, wnignore] = ['.gitignore', '.wnignore'].map((file) =>
     holds(file) ? read(file) : undefined,
   );
-  const stignore = holds(ST_IGNORE) ? readStignore((file) => orNull(() => read(file)) ?? '') : [];
+  // An included path may be one that wn can't use. The file itself must be readable, like the others.
+  const readRules = (file: string) =>
+    file === ST_IGNORE ? read(file) : (orNull(() => read(file)) ?? '');
+  const stignore = holds(ST_IGNORE) ? readStignore(readRules) : [];
   return above.enter(folder, gitignore, wnignore, stignore);
 }
 
