@@ -270,7 +270,10 @@ class Run {
     const unattended = clients.map(({ command }) => command.machine);
     for (const member of devices.filter((device) => !unattended.includes(device)))
       await this.#checkCanWork(member);
-    if (follower !== undefined) await this.#checkUnattendedWork(ben, follower);
+    if (follower !== undefined) {
+      await this.#checkUnattendedWork(ben, follower);
+      await this.#checkHolderCutOff(ben, ann, [...devices, ...hosts]);
+    }
     for (const { command } of [...servers, ...clients]) {
       assert.ok(command.isRunning, `${command.machine.name}’s ${command.argv[0]} has ended`);
     }
@@ -329,6 +332,23 @@ class Run {
     await this.#eventually('the follower writes a change', () =>
       follower.read(path).includes(line),
     );
+  }
+
+  /** Chance seldom cuts a holder off for a whole lease while somebody else wants its lock. */
+  async #checkHolderCutOff(
+    holder: SimMachine,
+    next: SimMachine,
+    all: readonly SimMachine[],
+  ): Promise<void> {
+    const { world } = this;
+    const line = guardedSleep(LOCKS[1] ?? '');
+    const holding = holder.start(...line);
+    await world.advance(1_000);
+    for (const { name } of all) if (name !== holder.name) world.network.cut(holder.name, name);
+    await world.advance(5_000);
+    await this.#eventually('a lock passes on', () => succeeds(next, ...line));
+    world.network.heal();
+    await this.#eventually('the former holder ends', () => !holding.isRunning);
   }
 
   async #eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
