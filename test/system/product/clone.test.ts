@@ -1,6 +1,6 @@
 /** A machine that was cloned with its disk, and its clone, work at the same time. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, renameSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 
@@ -32,10 +32,9 @@ describe('a cloned machine', function () {
     assert.notEqual(tokens[0], tokens[1]);
     await desk.json(['remote', 'add', 'clone', clone.root]);
     const { stdout, stderr } = await desk.run(['sync']);
-    assert.match(
-      stdout + stderr,
-      /its machine was cloned.*move its \.wn folder away, then: wn join/,
-    );
+    assert.match(stdout + stderr, /or cloned.*has kept both lines of work/);
+    for (const file of [join(desk.root, '2.md'), join(clone.root, '1.md')])
+      assert.equal(readFileSync(file, 'utf8'), 'new\n');
     const ticket = join(folder, 'ticket');
     await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
     renameSync(join(clone.root, '.wn'), join(second, 'away'));

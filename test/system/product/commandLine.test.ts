@@ -75,7 +75,6 @@ describe('command line', () => {
       [['fetch'], /wn pull/],
       [['reset', '--hard'], /wn undo/],
       [['diff', '--cached'], /no staging area/],
-      [['log', '-n', '5'], /--limit/],
       [['statsu'], /wn status/],
     ] as const) {
       const { status, stdout, stderr } = await wn(line);

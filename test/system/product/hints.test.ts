@@ -93,9 +93,7 @@ describe('a hint', function () {
     await a.json(['rm', 'a.md']);
     const refusal = await a.refuses(['set', 'a.md', 'k=1'], 1, 'not_found');
     await follow(a, refusal, /wn log PATH/, { PATH: 'a.md' });
-    const again = await a.refuses(['restore', 'a.md'], 2, 'usage');
-    assert.match(again, /--at REV/);
-    await a.json(['restore', 'a.md', '--at', '@~1']);
+    await a.json(['restore', 'a.md']);
     await a.json(['set', 'a.md', 'k=1']);
   });
 

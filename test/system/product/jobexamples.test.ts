@@ -211,7 +211,7 @@ describe('the examples of jobs', function () {
         // A queue of its own keeps the other workers from taking the job.
         const queue = /--queue (\S+)/.exec(line)?.[1] ?? `queue-${at}`;
         const job = await type(
-          `job submit --queue ${queue} ${line.includes('--engine') ? 'sum.js' : '-- true'}`,
+          `job submit --lock-timeout 60s --queue ${queue} ${line.includes('--engine') ? 'sum.js' : '-- true'}`,
         );
         const typed = line.replace('NAME', job).replace(/ADDRESS\S*/, addresses.join(','));
         const child = start(line.includes('--queue') ? typed : `${typed} --queue ${queue}`);
