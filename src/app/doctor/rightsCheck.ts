@@ -45,6 +45,7 @@ export function checkRights({ replica }: Repository): readonly Finding[] {
   const ending = [...groupBy(valid, ({ cap }) => cap.aud).values()].flatMap((held) =>
     held.filter((signed) => endsWithin(WARNING_DAYS, signed) && !isRenewed(signed, held)),
   );
+  ending.sort((a, b) => (a.cap.exp ?? 0) - (b.cap.exp ?? 0));
   const findings = ending.map((signed) => {
     const { id, cap } = signed;
     const ends = `ends ${shortTime(rightResult(replica, signed).expires ?? '')}`;

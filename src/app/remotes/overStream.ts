@@ -66,5 +66,7 @@ export async function exchangeOverStream(
     await (idleMs === undefined ? connection.gone() : waitAtMost(clock, idleMs, connection.gone()));
   }
   const fault = report.error?.code === 'unreachable' ? await connection.fault() : null;
-  return fault === null ? report : { ...report, error: fault };
+  // A link that breaks in the middle knows only the socket's error. The session's says how to go on.
+  const saysLess = fault?.hint === undefined && report.peer !== null;
+  return fault === null || saysLess ? report : { ...report, error: fault };
 }

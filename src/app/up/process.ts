@@ -141,7 +141,7 @@ class UpProcess {
       watch.follow(new Set([REGISTERED_FOLDER]));
       while (!interruption.signal.aborted && this.slots.size > 0) {
         const beforeMs = clock.wallMs();
-        await wakeUp.sleep(CHECK_MS);
+        await wakeUp.sleep(this.msUntilNextCheck());
         if (interruption.signal.aborted) break;
         this.checkNetwork(clock.wallMs() - beforeMs > CHECK_MS + SLEPT_MS);
         if (!watch.isWhole || clock.monotonicMs() - readMs > READ_REGISTRY_MS) {
@@ -210,6 +210,15 @@ class UpProcess {
     const error = (await this.listen(address).catch(rethrowIfBug)) ?? null;
     if (error !== null && this.listenError === null) this.log(error.message);
     this.listenError = error;
+  }
+
+  /** After a failure, as after `wn reindex`, saves shouldn't wait for the routine check. */
+  private msUntilNextCheck(): number {
+    const nowMs = this.context.clock.monotonicMs();
+    const waitsMs = [...this.slots.values()]
+      .filter(({ error, openAtMs }) => error?.code !== 'no_repository' && openAtMs > nowMs)
+      .map(({ openAtMs }) => openAtMs - nowMs);
+    return Math.min(CHECK_MS, ...waitsMs);
   }
 
   private async keepOpen(slot: Slot): Promise<void> {
