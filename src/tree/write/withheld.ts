@@ -34,7 +34,7 @@ export function unsyncedInWorkspace({ replica, dir }: Places): UnsyncedTest {
 
 /** Whether an earlier wn has committed a side file of SQLite at this path. */
 export function isCommittedSideFile(
-  { replica, dir }: Omit<Places, 'nowMs'>,
+  { replica, dir }: Pick<Places, 'replica' | 'dir'>,
   path: string,
 ): boolean {
   return isSideFile(dir, path, (file) => {
