@@ -6,7 +6,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { join } from 'node:path';
 import { showId } from '../../src/core/model/ids.js';
 import { NEW_FILE_BYTES_MAX, REMOTES_AT_ONCE_MAX } from '../../src/core/limits.js';
-import { type Machine, workspaceOfOne, workspaceOfTwo, type Json } from './machine.js';
+import { Machine, workspaceOfOne, workspaceOfTwo, type Json } from './machine.js';
 
 const FILES = { 'a.md': 'one\n' };
 
@@ -160,7 +160,14 @@ describe('several remotes', function () {
   it('are exchanged with eight at a time, the others when those are through', async () => {
     const names = Array.from({ length: REMOTES_AT_ONCE_MAX + 2 }, (_, i) => `r${i}`);
     const address = await servedAt(desk, silent.port);
-    for (const name of names) await lap.ok('remote', 'add', name, address);
+    // Remotes with one address would share a connection, so each names another device.
+    for (const name of names) {
+      const key = String((await new Machine(lap.root, name).ok('id')).device).replace(
+        'did:key:',
+        '',
+      );
+      await lap.ok('remote', 'add', name, address.replace(/\w+(?=@)/, key));
+    }
     const syncing = lap.run('pull', ...names);
     await until(() => silent.callers.length >= REMOTES_AT_ONCE_MAX);
     await desk.ok('status');

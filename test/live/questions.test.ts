@@ -128,7 +128,7 @@ describe('guards and their answers', () => {
       ['a.log', /rule \*\.log in \.wnignore, line 2; .*wn commit a\.log/],
       ['docs/out/a.md', /rule out\/ in docs\/\.gitignore, line 1; .* !\/out to docs\/\.wnignore/],
       ['docs', /docs\/out: ignored/],
-      ['a.md~', /temporary files/],
+      ['a.md~', /programs use for their own files/],
       ['code/a.c', /code holds a repository/],
     ] as const)
       assert.match(await lap.text('status', path), why);

@@ -18,8 +18,9 @@ const OUTCOMES: readonly Row[] = [
     fs.writeFileSync(file, fs.readFileSync(file).fill(0, 1_000, 2_000));
   },
   ['fsck --full', /remove \.wn\/strong\/state; wn rebuilds it from the log/, 'status'],
+  ['log --limit 0'],
   [
-    'log --limit 0',
+    'fsck --full',
     'damage',
     /remove \.wn\/strong\/state; wn rebuilds it from the log/,
     ({ folder }) => fs.rmSync(join(folder, '.wn/strong/state')),

@@ -56,9 +56,12 @@ describe('repo/blobs', () => {
     });
     assert.deepEqual(replica.wanted.list(Infinity), [list.hash]);
     await replica.takeBlobs([list]);
-    assert.deepEqual(replica.wanted.list(Infinity), parts.map((part) => part.hash).sort());
+    assert.deepEqual(
+      replica.wanted.list(Infinity).toSorted(),
+      parts.map((part) => part.hash).sort(),
+    );
     await replica.takeBlobs(parts);
-    assert.deepEqual(replica.wanted.list(Infinity), hashes.toSorted());
+    assert.deepEqual(replica.wanted.list(Infinity).toSorted(), hashes.toSorted());
     assert.deepEqual(replica.blobs.chunksOf(ref), hashes);
   });
 

@@ -58,7 +58,10 @@ describe('repo/replica, the writer lock', () => {
     };
     // A busy worker holds the lock but for two of forty milliseconds.
     const isFree = (): boolean => nowMs % 40 >= 20 && nowMs % 40 < 22;
-    const storage = { lock: () => Promise.resolve(isFree() ? () => undefined : null) };
+    const storage = {
+      readSync: () => null,
+      lock: () => Promise.resolve(isFree() ? () => undefined : null),
+    };
     const ports = { storage, clock } as unknown as Parameters<typeof waitForLock>[0];
     await waitForLock(ports, 1_000);
     assert.ok(nowMs < 1_000);
