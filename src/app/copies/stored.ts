@@ -50,7 +50,10 @@ export async function findWorkspaceInStorage(
   }
 }
 
-/** If it finds nothing, lists again: another device may have replaced the `keys` file just then. */
+/**
+ * If it finds nothing, lists again: another device may have replaced the `keys` file just then, or a
+ * download may have been cut short.
+ */
 async function findWorkspaces(
   storage: FileStorage,
   seed: Uint8Array,
@@ -65,6 +68,7 @@ async function findWorkspaces(
     const keyFiles = keyFilesIn(files);
     for await (const [file, bytes] of readAhead(keyFiles, ({ name }) => storage.get(name))) {
       const { writer: folder, tag } = file;
+      if (bytes?.byteLength !== file.size) before = null;
       const given = bytes && unsealKeysFile(bytes, seed);
       if (bytes === null || given === null) continue;
       if ((workspace ?? given.workspace) !== given.workspace) continue;

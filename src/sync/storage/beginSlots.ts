@@ -20,9 +20,11 @@ export interface SlotSealingInputs {
   readonly deflate: Deflate;
 }
 
+const OVERWRITES = 'it overwrites a file although it is told to keep an existing one';
+
 /**
  * Creates slot 0, which has no entries, over three connections: two race, and the third comes late.
- * Throws `usage` unless exactly one wins, and `clock`.
+ * Throws `usage` unless exactly one wins, `unreachable` and `clock`.
  */
 export async function beginSlotLog(
   open: () => FileStorage,
@@ -47,16 +49,16 @@ export async function beginSlotLog(
     const [result] = await Promise.allSettled([compete(first), compete(second)]);
     if (winners.length === 0 && result.status === 'rejected') throw result.reason;
     await compete(late);
-    const isListed = (await late.list(`${top}/${writer}`)).some((file) => file.name === name);
+    const listed = (await late.list(`${top}/${writer}`)).find((file) => file.name === name);
     const stored = await late.get(name);
     const isKept = stored !== null && winners.every((bytes) => equalBytes(bytes, stored));
-    if (winners.length <= 1 && isListed && isKept) return;
+    if (winners.length <= 1 && listed !== undefined && isKept) return;
     await late.delete([name], 'now');
-    const why =
-      winners.length > 1 || (isListed && stored !== null)
-        ? 'it overwrites a file although it is told to keep an existing one'
-        : 'it doesn’t show a new file at once';
-    throw cannotDecide(remote, why);
+    if (winners.length > 1) throw cannotDecide(remote, OVERWRITES);
+    if (listed === undefined) throw cannotDecide(remote, 'it doesn’t show a new file at once');
+    // Readers of the slots try again after such a download, so it says nothing against the storage.
+    if (stored?.byteLength !== listed.size) throw incompleteDownload(remote);
+    throw cannotDecide(remote, OVERWRITES);
   } catch (error) {
     const isUnsupported = error instanceof WnError && error.details['reason'] === 'no_conditions';
     throw isUnsupported ? cannotDecide(remote, error.message) : error;
@@ -69,6 +71,12 @@ function cannotDecide(remote: string, why: string): WnError {
   return new WnError('usage', `${remote} can’t decide: ${why}`, {
     hint: 'it still syncs as before; for claims, use a Git repository, a bucket that obeys If-None-Match, or an anchor',
     details: { reason: 'cannot_decide' },
+  });
+}
+
+function incompleteDownload(remote: string): WnError {
+  return new WnError('unreachable', `${remote} listed a test file, but didn’t send all of it`, {
+    hint: 'nothing was changed; run the same command again',
   });
 }
 
