@@ -69,14 +69,20 @@ export class Keyring {
     const readers = new Set([given.store.device, ...given.readers()]);
     const mayRead = (device: DeviceId): boolean => readers.has(device);
     // A key whose files were deleted may have had a reader that this copy never heard of.
-    const offered = memory.keys.filter(({ key }) =>
-      memory.keysFiles.some((file) => file.key === key),
-    );
+    const offered = memory.keys.filter((key) => this.isOffered(key));
     const known = currentKey(offered, mayRead) ?? currentKey(memory.keys, mayRead);
     if (known !== null) return known;
     const key = { key: toHex(given.rng.bytes(32)), readers: [], writers: [given.store.device] };
     await this.session.keep({ keys: [...memory.keys, key] });
     return key;
+  }
+
+  /**
+   * True if a file in the storage has this key. A file that only adds readers must then follow the
+   * commits with their rights. Other writers replace a key that has a reader whom they don't know.
+   */
+  isOffered({ key }: StorageKey): boolean {
+    return this.session.memory.keysFiles.some((file) => file.key === key);
   }
 
   /**

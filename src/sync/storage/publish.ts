@@ -147,7 +147,8 @@ class Publisher {
     await session.keep({ next: made.at(-1)!.known.last + 1 });
     const keys = await keyring.fileFor(key);
     const files = made.map(({ file }) => file);
-    await session.request((storage) => storage.put(keys === null ? files : [keys, ...files]));
+    if (keys !== null) files.splice(keyring.isOffered(key) ? files.length : 0, 0, keys);
+    await session.request((storage) => storage.put(files));
     const mergeable = made.filter(({ known }) => known.spans.length > 0 || known.strong !== null);
     await session.own.replace(
       [],

@@ -55,7 +55,7 @@ export class SlotWriter {
 
   /** Returns null if the slot isn't this device's, or if it can't tell. */
   async create(slot: NewSlot): Promise<KnownSegment | null> {
-    const { session, writer } = this;
+    const { session, keyring, writer } = this;
     const { after, upTo, head, records } = slot;
     const commits = await this.commitsToCarry(slot.withCommits, after);
     const time = commits?.frames.at(-1)?.time ?? 0n;
@@ -67,7 +67,7 @@ export class SlotWriter {
     };
     const number = this.slots.at(-1)!.last + 1;
     const part = { writer, first: number, last: number };
-    await this.keyring.share();
+    if (!keyring.isOffered(await keyring.current())) await keyring.share();
     const file = await this.seal(segment, part);
     const files = [file, ...(await this.duePack())];
     const packed = this.packed().map((each) => session.nameOf(each));
@@ -82,7 +82,7 @@ export class SlotWriter {
     return { ...created, spans, strong, chunks: chunkIdsIn(frames) };
   }
 
-  /** Call this once the ledger has the slot's entries. Uploads the chunks that they refer to. */
+  /** Call this once the ledger has the slot's entries. Uploads their chunks and new readers. */
   async noteCreated(known: KnownSegment, after: number): Promise<void> {
     const { session } = this;
     const { store } = session.given;
@@ -96,6 +96,7 @@ export class SlotWriter {
       segments: [...segments.filter((each) => !isSameSegmentRange(each, known)), known],
       absent: [...new Set([...absent, ...chunks])],
     });
+    await this.keyring.share();
     if (chunks.length > 0) await this.upload();
   }
 
