@@ -193,6 +193,28 @@ describe('a move of the decisions', function () {
       }));
   }
 
+  for (const line of [['sync'], ['claim', 'lock.md']]) {
+    it(`lets wn ${line[0]} ask an anchor that was removed and came back, once the others are gone`, () =>
+      inWorld(async (world) => {
+        const team = new Team(world);
+        const { ann } = team;
+        const { old, ben } = await team.found('anchor');
+        const interim = await team.moveTo('anchor', 'interim');
+        await ann.ok('anchors', 'remove', old.address);
+        await ben.ok('sync');
+        await ben.ok('sync');
+        assert.deepEqual(
+          ben.remotes.map(({ url }) => url),
+          [interim.address],
+        );
+        await ann.ok('anchors', 'add', old.address);
+        await ann.ok('anchors', 'remove', interim.address);
+        await interim.switchOff();
+        await ben.ok(...line);
+        await team.draw(ben);
+      }));
+  }
+
   it('follows the only anchor to its new address', () =>
     inWorld(async (world) => {
       const team = new Team(world);

@@ -30,6 +30,7 @@ import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
 import { missingCommits } from '../../repo/history/frontier.js';
 import { endpointOrNull, storageRemotesOf } from '../remotes/endpoint.js';
+import { formerAnchorRemotes } from '../remotes/learnedRemotes.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -51,6 +52,9 @@ import { noteVoterAnswer } from './preferredVoter.js';
 import { semaphore } from '../../core/pool.js';
 import { maySubmitEarly } from './earlyRequests.js';
 import type { Urgency } from '../remotes/exchangeContext.js';
+
+/** Most former anchors are switched off, and the caller has already waited for its whole time-out. */
+const FORMER_ANCHOR_MS = 2_000;
 
 export interface RemoteDeciderOptions extends Pick<ContactOptions, 'visited' | 'connectFolder'> {
   readonly carrier: CommitCarrier;
@@ -293,10 +297,11 @@ export class RemoteDecider implements Decider {
 
   /** Makes `call` to one contact after another, until one answers. */
   private async ask<T>(
-    { timeoutMs, hops }: CallOptions,
+    options: CallOptions,
     call: (member: Contact, limits: CallOptions, unwanted: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const { context } = this;
+    const { timeoutMs, hops } = options;
     try {
       return await askUntilAnswered({
         clock: context.clock,
@@ -310,8 +315,22 @@ export class RemoteDecider implements Decider {
           logDebug(context, 'retry', () => `a contact of the group gave no answer: ${message}`),
       });
     } catch (error) {
-      throw error instanceof WnError ? await this.explainSilence(error) : error;
+      if (!(error instanceof WnError)) throw error;
+      if (error.code === 'no_quorum' && hops > 0 && (await this.learnFromFormerAnchors(timeoutMs)))
+        return this.ask(options, call);
+      throw await this.explainSilence(error);
     }
+  }
+
+  /** Returns true if a former anchor knows of other members than this copy did. */
+  private async learnFromFormerAnchors(timeoutMs: number): Promise<boolean> {
+    const { copy, options } = this;
+    const former = formerAnchorRemotes(copy.repository.replica);
+    if (former.length === 0) return false;
+    const changedAt = async (): Promise<number> => (await copy.open()).state.configuration.index;
+    const [before, idleMs] = [await changedAt(), Math.min(timeoutMs, FORMER_ANCHOR_MS)];
+    await Promise.all(former.map((remote) => options.carrier.exchange(remote, 'pull', idleMs)));
+    return (await changedAt()) !== before;
   }
 
   /** Replaces "try again later" by a better hint, if the ledger shows that waiting won't help. */

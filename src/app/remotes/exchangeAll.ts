@@ -43,7 +43,7 @@ import {
   withRefusedCommits,
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
-import { currentRemotes, remotesNotIn } from './learnedRemotes.js';
+import { currentRemotes, formerAnchorRemotes, remotesNotIn } from './learnedRemotes.js';
 import { coveringRemote } from './failover.js';
 
 /**
@@ -169,6 +169,8 @@ async function exchangeAndLearn(
 ): Promise<{ readonly remotes: readonly Remote[]; readonly ends: readonly RemoteOutcome[] }> {
   const before = await readConfiguredRemotes(here.replica);
   const first = await exchangeWithEach(remotes);
+  if (first.every(({ error }) => error?.code === 'unreachable'))
+    await exchangeWithEach(formerAnchorRemotes(here.replica));
   const added = remotesNotIn(before, await currentRemotes(here.replica, shared));
   // A new anchor may have taken over the name of a removed one.
   const byName = new Map([...remotes, ...added].map((remote) => [remote.name, remote]));

@@ -16,6 +16,8 @@ const CHECKED_PATH = 'remotes/ledger-position';
 
 const ORIGIN = 'origin';
 
+const FORMER_ANCHORS_MAX = 3;
+
 /**
  * The configured remotes, after adding new anchors and dropping removed ones. Pass `shared` if other
  * tasks of this process use the replica.
@@ -79,7 +81,7 @@ async function updateRemotes(replica: Replica): Promise<void> {
 
 /** Adds only anchors that are new since the last time, so that `wn remote remove` lasts. */
 function withAnchors(replica: Replica, config: Config, anchors: readonly string[]): Config {
-  const { knownAnchors = [] } = config;
+  const { knownAnchors = [], formerAnchors = [] } = config;
   const isGone = ({ url, learned }: Remote): boolean =>
     learned === true &&
     !anchors.includes(url) &&
@@ -91,11 +93,27 @@ function withAnchors(replica: Replica, config: Config, anchors: readonly string[
   const heir = config.remotes.some((remote) => remote.name === ORIGIN && isGone(remote))
     ? remotes.findLast(({ url, learned }) => learned === true && anchors.includes(url))
     : undefined;
+  const former = new Set([
+    ...config.remotes.filter(isGone).map(({ url }) => url),
+    ...formerAnchors,
+  ]);
   return {
     ...config,
     remotes: remotes.map((remote) => (remote === heir ? { ...remote, name: ORIGIN } : remote)),
     knownAnchors: anchors,
+    formerAnchors: [...former].filter((url) => !anchors.includes(url)).slice(0, FORMER_ANCHORS_MAX),
   };
+}
+
+/**
+ * Whom to ask for the ledger if no anchor answers. An anchor that was removed may have been added
+ * again since, and be the only one that has kept its address.
+ */
+export function formerAnchorRemotes({ config }: Replica): readonly Remote[] {
+  return (config.formerAnchors ?? []).flatMap((url) => {
+    const device = deviceAt(url);
+    return device === null ? [] : { name: `former-${device.slice(0, 8)}`, url, learned: true };
+  });
 }
 
 /** Adds the anchors of a newer ticket, for a copy that may have missed the move of all of them. */

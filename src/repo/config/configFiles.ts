@@ -42,6 +42,8 @@ export interface Config {
    * own remotes that have decided as storages since.
    */
   readonly knownAnchors?: readonly string[];
+  /** The addresses of the anchors that left `remotes` last, newest first. */
+  readonly formerAnchors?: readonly string[];
 }
 
 /** The log that this copy writes, and the mark of the location that it belongs to. */
@@ -131,13 +133,14 @@ export function parseConfig(value: object): Config | null {
   if (whyInvalidConfig(value) !== null) return null;
   const { workspace, name, device, remotes, settings, commandsMark, oldVersionsUpToMs } =
     value as Config;
-  const { knownAnchors, omittedFolders } = value as Config;
+  const { knownAnchors, formerAnchors, omittedFolders } = value as Config;
   return {
     ...{ workspace, name, device, remotes: remotes ?? [], settings: settings ?? {} },
     ...(commandsMark !== undefined && { commandsMark }),
     ...(typeof oldVersionsUpToMs === 'number' && { oldVersionsUpToMs }),
     ...(Array.isArray(omittedFolders) && { omittedFolders }),
     ...(Array.isArray(knownAnchors) && { knownAnchors: knownAnchors.map(String) }),
+    ...(Array.isArray(formerAnchors) && { formerAnchors: formerAnchors.map(String) }),
   };
 }
 
