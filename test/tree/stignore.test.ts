@@ -1,6 +1,8 @@
 /** What stays out of a folder that another program has synced. */
 import assert from 'node:assert/strict';
+import { WnError } from '../../src/core/errors.js';
 import { IgnoreRules } from '../../src/tree/scan/ignore.js';
+import { rulesInFolder } from '../../src/tree/scan/scan.js';
 import { readStignore } from '../../src/tree/scan/stignore.js';
 
 const INCLUDED = { 'more.txt': 'inner\n#include .stignore\n#include missing' };
@@ -46,6 +48,17 @@ describe('the files and rules of other sync programs', () => {
   it('give way to .wnignore', () => {
     assert(!isIgnored('private', 'private/deep/a', '!/private'));
   });
+
+  for (const unreadable of ['.stignore', 'more.txt']) {
+    it(`let nothing through if ${unreadable} can’t be read`, () => {
+      const read = (path) => {
+        if (path === unreadable) throw new WnError('denied', `no permission for ${path}`);
+        return path === '.stignore' ? Buffer.from('#include ../outside\n#include more.txt') : null;
+      };
+      const message = `no permission for ${unreadable}`;
+      assert.throws(() => rulesInFolder({ read }, '', IgnoreRules.root()), { message });
+    });
+  }
 
   it('are reported if they would take too long', () => {
     const [rule, skipped] = ['{a,b}'.repeat(40), [] as string[]];

@@ -163,9 +163,9 @@ export function rulesInFolder(
   const [gitignore, wnignore] = ['.gitignore', '.wnignore'].map((file) =>
     holds(file) ? read(file) : undefined,
   );
-  // An included path may be one that wn can't use. The file itself must be readable, like the others.
+  // An included path may lead out of the workspace. Other files must be readable, or all would sync.
   const readRules = (file: string) =>
-    file === ST_IGNORE ? read(file) : (orNull(() => read(file)) ?? '');
+    file.split('/').every((name) => whyUnsafeName(name) === null) ? read(file) : '';
   const stignore = holds(ST_IGNORE) ? readStignore(readRules) : [];
   return above.enter(folder, gitignore, wnignore, stignore);
 }
