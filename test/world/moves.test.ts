@@ -2,13 +2,16 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { firstSeeds } from '../support/seed.js';
-import { inWorld } from './load.js';
+import { inWorld, loadWorld } from './load.js';
+import { OPERATOR_FAULTS } from './simulation/plantedFaults.js';
 import type { SimMachine, SimWorld } from './world.js';
 
 const KINDS = ['founder', 'anchor', 'three anchors', 'Git host', 'bucket'] as const;
 type Kind = (typeof KINDS)[number];
 /** `ALL_ROUNDS=1` tries all pairs. */
 const USUAL_MOVES = ['three anchors to bucket', 'bucket to Git host', 'Git host to anchor'];
+
+const WITHOUT_EARLIER_ENTRIES = 'a storage’s entries that are uploaded without their move';
 
 const gitHost = (name: string): string => `https://storage/team/${name}-storage.git`;
 
@@ -214,6 +217,11 @@ describe('a move of the decisions', function () {
         await team.draw(ben);
       }));
   }
+
+  it('reaches a new device if the storage got it without the earlier entries, as from version 0.1', async () => {
+    const world = (await loadWorld(OPERATOR_FAULTS[WITHOUT_EARLIER_ENTRIES]))();
+    await checkMove(world, 'Git host', 'anchor').finally(() => world.dispose());
+  });
 
   it('follows the only anchor to its new address', () =>
     inWorld(async (world) => {
