@@ -386,6 +386,9 @@ export interface StoredFile {
   readonly tag: string;
 }
 
+/** The tags that `list` will show for written files, by name, as far as the service reports them. */
+export type StoredTags = ReadonlyMap<string, string>;
+
 /**
  * Files in a folder, a bucket or a Git repository of somebody else's, which knows nothing of `wn`.
  *
@@ -411,7 +414,7 @@ export interface FileStorage {
    * Creates or replaces files in this order, in one request where the service allows. If it fails,
    * some files may be there. Each is there whole or not at all.
    */
-  put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<void>;
+  put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags>;
   /**
    * Deletes files, and the folders `a/b` that become empty. Missing files are no error. Unless `when`
    * is given, the deletion may wait for the next `put` to the same folder.

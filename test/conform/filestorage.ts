@@ -87,8 +87,9 @@ export function describeFileStorage(name: string, make: () => Promise<FileStorag
       const [old] = await storage.list('w');
       const [same] = await other.list('w');
       assert.deepEqual(same, old);
-      await storage.put([['w/a/1', bytes('new')]]);
+      const tags = await storage.put([['w/a/1', bytes('new')]]);
       const [now] = await other.list('w');
+      if (tags.size > 0) assert.deepEqual([...tags], [['w/a/1', now?.tag]]);
       assert.notEqual(now?.tag, old?.tag);
       assert.equal(text(await other.get('w/a/1')), 'new');
     });

@@ -5,7 +5,12 @@
  * that decides must do that.
  */
 import { WnError } from '../../src/core/errors.js';
-import type { ConditionalWrites, FileStorage, StoredFile } from '../../src/core/ports.js';
+import type {
+  ConditionalWrites,
+  FileStorage,
+  StoredFile,
+  StoredTags,
+} from '../../src/core/ports.js';
 import { checkStoredName } from '../../src/node/storage/names.js';
 import type { Seeded } from './random.js';
 
@@ -115,7 +120,7 @@ class Connection implements FileStorage {
       : (bytes?.slice() ?? null);
   }
 
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<void> {
+  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
     for (const [name] of files) checkStoredName(name);
     await this.begin();
     for (const [name, bytes] of files) {
@@ -128,6 +133,7 @@ class Connection implements FileStorage {
       this.bucket.write(name, copy);
     }
     if (this.happens()) throw lost();
+    return new Map(files.map(([name]) => [name, this.bucket.files.get(name)!.tag]));
   }
 
   private async create(

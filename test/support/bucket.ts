@@ -38,9 +38,11 @@ export class Bucket {
     const name = pathname.replace(/^\/notes\/?/, '');
     const content = this.files.get(name);
     if (searchParams.has('list-type')) response.end(this.listed(searchParams.get('prefix') ?? ''));
-    else if (request.method === 'PUT')
-      response.end(String(this.files.set(name, Buffer.concat(pieces)).size));
-    else if (request.method === 'DELETE')
+    else if (request.method === 'PUT') {
+      const body = Buffer.concat(pieces);
+      this.files.set(name, body);
+      response.writeHead(200, { etag: body.length }).end();
+    } else if (request.method === 'DELETE')
       response.writeHead(204).end(String(this.files.delete(name)));
     else if (content === undefined) response.writeHead(request.method === 'POST' ? 501 : 404).end();
     else response.end(content);

@@ -216,8 +216,9 @@ function measured(
     put: async (files) => {
       const size = files.reduce((sum, [, bytes]) => sum + bytes.byteLength, 0);
       await bandwidth?.sending(size);
-      await count(storage.put(files));
+      const tags = await count(storage.put(files));
       traffic.bytes += size;
+      return tags;
     },
     delete: (names, when) => count(storage.delete(names, when)),
     deletesOnlyAsListed: storage.deletesOnlyAsListed === true,

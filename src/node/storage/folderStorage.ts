@@ -7,7 +7,7 @@ import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
-import type { FileStorage, StoredFile } from '../../core/ports.js';
+import type { FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
 import {
   ensureFolder,
   fsyncFolder,
@@ -52,7 +52,7 @@ export class FolderStorage implements FileStorage {
     });
   }
 
-  put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<void> {
+  put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
     return this.#inFolder(async () => {
       for (const [name, bytes] of files) {
         const write = (): Promise<void> => this.#write(this.#path(name), bytes);
@@ -61,6 +61,7 @@ export class FolderStorage implements FileStorage {
         await fs.access(this.#root);
         await write();
       }
+      return new Map();
     });
   }
 

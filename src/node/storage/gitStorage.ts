@@ -8,7 +8,13 @@
  */
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
-import type { CacheFile, ConditionalWrites, FileStorage, StoredFile } from '../../core/ports.js';
+import type {
+  CacheFile,
+  ConditionalWrites,
+  FileStorage,
+  StoredFile,
+  StoredTags,
+} from '../../core/ports.js';
 import { GitDownloads } from './git/gitDownloads.js';
 import {
   branchIn,
@@ -132,8 +138,9 @@ export class GitStorage implements FileStorage {
   }
 
   /** Files of several folders go in one push. */
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<void> {
+  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
     for (const [name] of files) checkFileName(name);
+    const tags = new Map<string, string>();
     for (let from = 0; from < files.length;) {
       const added = new Map<string, Map<string, GitObjectWithId>>();
       for (let size = 0; from < files.length; from++) {
@@ -141,13 +148,16 @@ export class GitStorage implements FileStorage {
         if (size > 0 && size + bytes.byteLength > GIT_PUSH_BYTES_MAX) break;
         const [folder, file] = split(name);
         const inFolder = added.get(folder) ?? new Map<string, GitObjectWithId>();
-        added.set(folder, inFolder.set(file, makeGitObject('blob', bytes)));
+        const blob = makeGitObject('blob', bytes);
+        added.set(folder, inFolder.set(file, blob));
+        tags.set(name, blob.id);
         size += bytes.byteLength;
       }
       await this.#add(added);
     }
     // Otherwise an exchange that overtakes this one, or follows a crash, would fetch these files.
     await this.cache?.save(encodeBranches(this.#branches));
+    return tags;
   }
 
   /** One push that names the listed commit as the branch's old one. It is never forced. */

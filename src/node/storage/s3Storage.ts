@@ -4,7 +4,7 @@ import { STATUS_CODES } from 'node:http';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
-import type { ConditionalWrites, FileStorage, StoredFile } from '../../core/ports.js';
+import type { ConditionalWrites, FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
 import { WebClient, type WebResponse } from '../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../ssh/remoteCommand.js';
 import type { AwsConfig, AwsCredentials } from './awsConfig.js';
@@ -106,12 +106,15 @@ export class S3Storage implements FileStorage {
     throw this.refused(answer);
   }
 
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<void> {
+  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
     for (const [name] of files) checkStoredName(name);
+    const tags = new Map<string, string>();
     for (const [name, body] of files) {
       const answer = await this.send('PUT', name, { body });
       if (answer.status !== 200) throw this.refused(answer);
+      if (answer.headers.etag !== undefined) tags.set(name, answer.headers.etag);
     }
+    return tags;
   }
 
   /**

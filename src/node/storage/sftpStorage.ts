@@ -2,7 +2,7 @@
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
-import type { ConditionalWrites, FileStorage, StoredFile } from '../../core/ports.js';
+import type { ConditionalWrites, FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
 import type { SystemSshSettings, SshLocation } from '../ssh/systemSsh.js';
@@ -42,7 +42,7 @@ export class SftpStorage implements FileStorage {
     return (await this.connect()).read(path, STORED_FILE_BYTES_MAX);
   }
 
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<void> {
+  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
     const paths = files.map(([name]) => this.path(name));
     const sftp = await this.connect();
     for (const [index, [name, bytes]] of files.entries()) {
@@ -54,6 +54,7 @@ export class SftpStorage implements FileStorage {
         return write();
       });
     }
+    return new Map();
   }
 
   private async create(

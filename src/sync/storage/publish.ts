@@ -59,6 +59,15 @@ export async function uploadSegments(
   return publisher.sent;
 }
 
+/**
+ * A clone of this copy may write the same name at the same moment, even with the same size. So
+ * without the service's tag, a small segment gets one that no listing shows, and is read back once.
+ */
+function withTag(known: KnownSegment, tag: string | undefined): KnownSegment {
+  const isReadBack = known.spans.length > 0 && known.size < STORED_SMALL_SEGMENT_BYTES;
+  return { ...known, tag: tag ?? (isReadBack ? 'unread' : null) };
+}
+
 class Publisher {
   sent = 0;
   hasWritten = false;
@@ -148,14 +157,15 @@ class Publisher {
     const keys = await keyring.fileFor(key);
     const files = made.map(({ file }) => file);
     if (keys !== null) files.splice(keyring.isOffered(key) ? files.length : 0, 0, keys);
-    await session.request((storage) => storage.put(files));
+    const tags = await session.request((storage) => storage.put(files));
     const mergeable = made.filter(({ known }) => known.spans.length > 0 || known.strong !== null);
     await session.own.replace(
       [],
       mergeable.map(({ file }) => file),
     );
     if (keys !== null) await keyring.noteGiven(key);
-    const segments = [...session.memory.segments, ...made.map(({ known }) => known)];
+    const written = made.map(({ known, file }) => withTag(known, tags.get(file[0])));
+    const segments = [...session.memory.segments, ...written];
     const absent = new Set([...session.memory.absent, ...made.flatMap((each) => each.absent)]);
     const isStored = holdsChunkTest(segments);
     await session.keep({ segments, absent: [...absent].filter((chunk) => !isStored(chunk)) });
