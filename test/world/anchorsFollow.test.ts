@@ -131,4 +131,21 @@ describe('wn anchors remove of an anchor with last copies', () => {
       assert.deepEqual(await lags(ann), [undefined, undefined]);
       await assertRestores(ann, commit);
     }));
+
+  it('have their decisions passed on to a copy’s other remotes by one sync', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world, 1);
+      const [server, ben, ticket] = [
+        world.machine('server'),
+        world.machine('ben'),
+        join(world.root, 't'),
+      ];
+      await ann.ok('invite', '--act', 'write,strong', '--out', ticket);
+      for (const machine of [server, ben]) await machine.ok('join', ticket, '.');
+      await ann.ok('remote', 'add', 'server', server.folder);
+      await ann.ok('sync');
+      await ben.ok('set', 't.md', 'build++', '--strong');
+      await ann.ok('sync');
+      assert.match(server.read('t.md'), /^build: 1$/m);
+    }));
 });

@@ -89,6 +89,7 @@ export async function exchangeWithRemotes(
   await here.work.flushGroup();
   if (mode !== 'pull') await shared.write(() => tryIntroduceDevice(context, here));
   const { voided } = here.replica.history;
+  const strongBefore = here.replica.strong.index;
   await shared.settle();
   const { pending } = here.replica.view.waiting();
   // Ignores errors of background updates. The final `flush` meets the same error and throws it.
@@ -121,7 +122,8 @@ export async function exchangeWithRemotes(
   const first = [...named.ends, ...(nearby?.ends ?? [])];
   const seeded =
     mode === 'pull' ? first : mergeExchangeRounds(first, await seedNewRemotes(state, first));
-  const forwarded = mode === 'sync' ? await forwardToOthers(state, all, seeded) : seeded;
+  const forwarded =
+    mode === 'sync' ? await forwardToOthers(state, all, seeded, strongBefore) : seeded;
   const outcomes =
     lan === null ? forwarded : await nameLanOutcomes(state, lan, named.ends.length, forwarded);
   const ends = withFailover ? await markCovered(here, named.remotes, outcomes) : outcomes;
@@ -224,14 +226,22 @@ async function forwardToOthers(
   state: ExchangeContext,
   remotes: readonly Remote[],
   ends: readonly RemoteOutcome[],
+  strongBefore: number,
 ): Promise<readonly RemoteOutcome[]> {
-  if (remotes.length < 2 || ends.every(({ received }) => received === 0)) return ends;
   const { replica } = state.here;
+  const { strong, config } = replica;
+  // Copies take the entries of a deciding storage only from there.
+  const hasEntries = strong.index > strongBefore && strong.storage === null;
+  const hasCommits = ends.some(({ received }) => received > 0);
+  if (remotes.length < 2 || !(hasCommits || hasEntries)) return ends;
   const ours = advertisedLogHeads(replica.history);
-  const lacking = remotes.filter((_, i) => {
-    const { error, holds, mailbox } = ends[i] ?? NOTHING_EXCHANGED;
+  const lacking = remotes.filter(({ url }, i) => {
+    const { error, holds, mailbox, strongIndex = 0 } = ends[i] ?? NOTHING_EXCHANGED;
+    if (mailbox || error !== null || holds === null) return mailbox;
+    // Anchors get their entries from each other.
+    const lacksEntries = strongIndex < strong.index && config.knownAnchors?.includes(url) !== true;
     return (
-      mailbox || (error === null && holds !== null && countMissingCommits(replica, ours, holds) > 0)
+      (hasEntries && lacksEntries) || (hasCommits && countMissingCommits(replica, ours, holds) > 0)
     );
   });
   const again = await mapConcurrent(REMOTES_AT_ONCE_MAX, lacking, (remote) =>

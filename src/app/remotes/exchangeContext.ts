@@ -113,6 +113,8 @@ export interface RemoteOutcome {
   readonly coveredBy?: string;
   /** What the remote holds after the exchange. Null if unknown. */
   readonly holds: readonly AdvertisedLogHead[] | null;
+  /** The last entry of the remote's strong log, if it has said. */
+  readonly strongIndex?: number;
   /** True if the device was offline and its mailbox has all that it is known to lack. */
   readonly mailbox: boolean;
   /** Commits that this copy refused, and those that the remote refused. */

@@ -124,4 +124,6 @@ export interface SyncOutcome {
   readonly wentBack: boolean;
   /** The peer's commits as far as known; null if it hasn't sent its vector. */
   readonly peerHave: readonly AdvertisedLogHead[] | null;
+  /** The last entry of the peer's strong log, if it has said. */
+  readonly peerStrongIndex?: number | null;
 }

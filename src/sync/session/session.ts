@@ -544,6 +544,7 @@ export class SyncSession {
       // Forked logs are sent as missing, which doesn't mean that the peer lost commits.
       wentBack: forks === 0 && compared?.wentBack === true,
       peerHave: compared === null ? null : this.peerHave(compared, error),
+      peerStrongIndex: this.strong.peerHolds,
     };
   }
 }

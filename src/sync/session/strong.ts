@@ -69,6 +69,11 @@ export class StrongLogTransfer {
     if (!isReadable) this.store = undefined;
   }
 
+  /** The peer's last entry, as far as known. */
+  get peerHolds(): number | null {
+    return this.peerIndex;
+  }
+
   /** True while the store is reading or writing strong log records for this session. */
   get busy(): boolean {
     return (this.isStoring && this.arrived === null) || this.reading;
