@@ -32,7 +32,8 @@ export default class Set extends CommitCommand<typeof Set> {
     '1.10 or NO. A link such as [[my note]] is text; if it has a comma, put it in quotes.\n\n' +
     'If several devices count at once, a counter adds everything up. A field is a counter if ' +
     'wn.yaml declares it so, or if it began with K++. Other numbers have a conflict then.\n\n' +
-    'With --strong, K++ gives each caller the next number, and wn prints it. If another caller ' +
+    'With --strong, K++ gives each caller the next number, and wn prints it; --json has it in ' +
+    'result.values.K. If another caller ' +
     'is faster, wn tries again. The same goes for K--, K+=V and K-=V.\n\n' +
     'If wn.yaml declares a field as strong, the consensus group decides it, as with --strong.';
   static override readonly args = {

@@ -45,7 +45,7 @@ export function renderCommitted(result: CommitCommandResult, out: TextOutput): v
 
 function renderBoundFiles({ bound = [] }: CommitCommandResult, out: TextOutput): void {
   for (const { path, fields } of bound.slice(0, SHOWN_MAX)) {
-    const what = fields.map((name) => (name === 'body' ? 'its content' : name)).join(', ');
+    const what = fields.map((name) => (name === 'body' ? 'its content' : name)).join(' and ');
     out.line`${path}: from now on, only strong commits can change ${what}; ${releaseHint(path, fields)}`;
   }
   const more = bound.length - SHOWN_MAX;
