@@ -41,7 +41,7 @@ export class Bucket {
     else if (request.method === 'PUT') {
       const body = Buffer.concat(pieces);
       this.files.set(name, body);
-      response.writeHead(200, { etag: body.length }).end();
+      response.writeHead(200, { etag: `${body.length}` }).end();
     } else if (request.method === 'DELETE')
       response.writeHead(204).end(String(this.files.delete(name)));
     else if (content === undefined) response.writeHead(request.method === 'POST' ? 501 : 404).end();

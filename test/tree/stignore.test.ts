@@ -1,6 +1,7 @@
 /** What stays out of a folder that another program has synced. */
 import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
+import type { WorkDir } from '../../src/core/ports.js';
 import { IgnoreRules } from '../../src/tree/scan/ignore.js';
 import { rulesInFolder } from '../../src/tree/scan/scan.js';
 import { readStignore } from '../../src/tree/scan/stignore.js';
@@ -51,12 +52,12 @@ describe('the files and rules of other sync programs', () => {
 
   for (const unreadable of ['.stignore', 'more.txt']) {
     it(`let nothing through if ${unreadable} can’t be read`, () => {
-      const read = (path) => {
+      const read = (path: string) => {
         if (path === unreadable) throw new WnError('denied', `no permission for ${path}`);
         return path === '.stignore' ? Buffer.from('#include ../outside\n#include more.txt') : null;
       };
       const message = `no permission for ${unreadable}`;
-      assert.throws(() => rulesInFolder({ read }, '', IgnoreRules.root()), { message });
+      assert.throws(() => rulesInFolder({ read } as WorkDir, '', IgnoreRules.root()), { message });
     });
   }
 
