@@ -23,6 +23,8 @@ type StyleName = (typeof STYLES)[number];
 export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>> & {
   /** Shows an ISO time to the minute. */
   readonly time: (isoTime: string) => string;
+  /** Shows an ISO time to the second, or as it is. */
+  readonly exactTime: (isoTime: string) => string;
 };
 
 type Paint = (text: string) => string;
@@ -42,7 +44,7 @@ export function lineOfFile(text: string): StyledText {
 
 function styleOf(paints: Readonly<Partial<Record<StyleName, Paint>>>): Style {
   const entries = STYLES.map((name) => [name, (text: OutputCell) => styled(text, paints[name])]);
-  return { ...Object.fromEntries(entries), time: shortTime } as Style;
+  return { ...Object.fromEntries(entries), time: shortTime, exactTime: (iso) => iso } as Style;
 }
 
 export const PLAIN_STYLE = styleOf({});
@@ -55,9 +57,9 @@ export async function colourStyle(): Promise<Style> {
 
 /** A terminal shows local times. Other output has UTC, because programs may read it. */
 export function styleFor({ style, stdout }: { style: Style; stdout: { isTty: boolean } }): Style {
-  const time = (iso: string): string =>
-    /^[0-8]\d{3}-/.test(iso) ? localTimeText(Date.parse(iso)) : shortTime(iso);
-  return stdout.isTty ? { ...style, time } : style;
+  const local = (unit: 'minute' | 'second') => (iso: string) =>
+    /^[0-8]\d{3}-/.test(iso) ? localTimeText(Date.parse(iso), unit) : shortTime(iso);
+  return stdout.isTty ? { ...style, time: local('minute'), exactTime: local('second') } : style;
 }
 
 export class TextOutput {

@@ -1,6 +1,6 @@
 /** Lists grants, revocations, and commits that are void because their author lacked the right. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
-import type { StyledText } from '../cli/output.js';
+import type { Style, StyledText } from '../cli/output.js';
 import { listAuditEvents, type AuditItem } from '../app/rights/audit.js';
 import { rightText } from '../app/results/capabilities.js';
 import { holderText } from '../app/rights/holders.js';
@@ -35,16 +35,17 @@ export default class Audit extends WnCommand<typeof Audit, Page<AuditItem>> {
         style.yellow(item.commit.slice(0, 10)),
         style.dim(style.time(item.time)),
         style.cyan(deviceNameOrShortKey(item.by, item.byName)),
-        whatText(item, style.red),
+        whatText(item, style),
       ]),
     );
     renderNextPageHint(page, out);
   }
 }
 
-function whatText(item: AuditItem, red: (text: string) => StyledText): string | StyledText {
+function whatText(item: AuditItem, { red, time }: Style): string | StyledText {
   const message = item.msg?.split('\n', 1)[0];
-  if (item.what === 'ended') return `ended ${holderText(item.right)}: ${rightText(item.right)}`;
+  if (item.what === 'ended')
+    return `ended ${holderText(item.right)}: ${rightText(item.right, time)}`;
   if (item.what !== 'given') {
     return red(`${item.what}: ${message ?? countWithNoun(item.ops, 'operation')}: ${item.why}`);
   }
@@ -52,5 +53,5 @@ function whatText(item: AuditItem, red: (text: string) => StyledText): string | 
   if (right.by === null && right.device === item.by) return 'made the workspace';
   // A device without commits has no name yet, so this shows the one in the grant's message.
   const known = right.deviceName !== null || message === undefined ? '' : ` (${message})`;
-  return `gave ${holderText(right)}${known}: ${rightText(right)}`;
+  return `gave ${holderText(right)}${known}: ${rightText(right, time)}`;
 }

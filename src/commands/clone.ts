@@ -133,7 +133,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     const { path, commits, name, granted, folder, unwritten, note } = result;
     const remote = 'remote' in result ? result.remote : null;
     out.line`cloned ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${remote?.url ?? path}`;
-    if (granted !== undefined) out.line`${granted.deviceName} may ${rightText(granted)}`;
+    if (granted !== undefined)
+      out.line`${granted.deviceName} may ${rightText(granted, out.style.time)}`;
     if (remote !== null)
       out.line`that copy is the remote ${out.style.bold(remote.name)}; next: wn sync -m MESSAGE`;
     if (folder !== undefined) {

@@ -10,7 +10,7 @@ import {
   WnError,
   type TextOutput,
 } from '../cli/command.js';
-import { deviceNameOrShortKey, shortTime } from '../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import {
   commitCommandResult,
   notUndonePartResult,
@@ -207,7 +207,7 @@ function renderList(
     out.line`  kept ${valueText(kept)}`;
     for (const { value, by, byName, time, commit } of lost) {
       const isMine = isDeepStrictEqual(value, mine) ? '  mine' : '';
-      const author = `${deviceNameOrShortKey(by, byName)} ${shortTime(time)}${isMine}`;
+      const author = `${deviceNameOrShortKey(by, byName)} ${out.style.time(time)}${isMine}`;
       out.line`  lost ${valueText(value)}  ${style.dim(author)}`;
       if (kind === 'body' && commit !== null && typeof value !== 'string') {
         out.line`  ${style.dim(`read it: wn show ${argumentOf(path)} --at ${commit.slice(0, 10)} --raw`)}`;
@@ -245,7 +245,7 @@ function renderLateWork(
       deviceNameOrShortKey(by, byName),
       deviceNameOrShortKey(next.owner, next.ownerName),
     ];
-    out.line`  ${author} changed it under the claim on ${claim}  ${style.dim(`token ${token}, ${shortTime(time)}`)}`;
+    out.line`  ${author} changed it under the claim on ${claim}  ${style.dim(`token ${token}, ${out.style.time(time)}`)}`;
     for (const line of String(value).split('\n')) out.line`    ${line}`;
     out.line`  the file has this change, but the next holder, ${holder}, began without it`;
   }
@@ -284,7 +284,7 @@ function renderVersion(
   isMine: boolean,
   out: TextOutput,
 ): void {
-  const who = `${deviceNameOrShortKey(by, byName)} ${shortTime(time)}${isMine ? '  mine' : ''}`;
+  const who = `${deviceNameOrShortKey(by, byName)} ${out.style.time(time)}${isMine ? '  mine' : ''}`;
   const lines = text === '' ? ['nothing'] : text.trimEnd().split('\n');
   for (const [at, each] of lines.entries()) {
     const lead = at === 0 ? label : '    ';

@@ -152,8 +152,8 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     if ('renewed' in result) {
       const what = result.renewed ? 'renewed' : 'the earlier right stays valid for';
       const unless = result.renewed ? '' : ' (unless somebody has ended it: that comes with it)';
-      out.line`${what} ${out.style.bold(name)}: it may ${rightText(result)}; go on with: wn sync${unless}`;
-      for (const right of result.besides) out.line`as before it may ${rightText(right)}`;
+      out.line`${what} ${out.style.bold(name)}: it may ${rightText(result, out)}; go on with: wn sync${unless}`;
+      for (const right of result.besides) out.line`as before it may ${rightText(right, out)}`;
     } else if ('inviter' in result) renderPaired(result, out);
     else out.line`joined ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${path}`;
     if (folder !== undefined) renderAdoptedFiles(folder, out);
@@ -172,8 +172,8 @@ function renderPaired({ name, inviter, files, path, up }: JoinedByWords, out: Te
 /**
  * Describes a right for the user. A right's folder limits only writing; members read everything.
  */
-function rightText({ act, below, expires }: RightSummary): string {
-  const until = expires === null ? '' : ` until ${expires}`;
+function rightText({ act, below, expires }: RightSummary, out: TextOutput): string {
+  const until = expires === null ? '' : ` until ${out.style.exactTime(expires)}`;
   if (!below) return `${act}${until}`;
   if (act === 'read') return `read everything${until}`;
   const rest = act.replace(/^read,/, '');

@@ -1,5 +1,6 @@
 /** Lists commits, newest first. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { styleFor } from '../cli/output.js';
 import { countChangedLines } from '../app/history/changes.js';
 import { depsOf } from '../app/results/commit.js';
 import { CommitLog, type CommitLogOptions } from '../app/history/commitLog.js';
@@ -140,7 +141,7 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       if (entry === null) continue;
       const { commit } = entry;
       items.push({
-        ...logItemOf(replica, entry),
+        ...logItemOf(replica, entry, styleFor(this.context)),
         ...(graph && !('at' in commit) && { deps: depsOf(replica, commit).map(showId) }),
         ...(stat && { stat: countChangedLines(log.changesOf(entry)) }),
         ...(patch && {
@@ -164,7 +165,7 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
     let isEmpty = true;
     for (const entry of log.entries()) {
       if (entry !== null) {
-        const item = logItemOf(replica, entry);
+        const item = logItemOf(replica, entry, out.style);
         if (isLong && !isEmpty) out.line();
         isEmpty = false;
         out.table([logLineCells(item, out.style)]);

@@ -123,9 +123,10 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
 
   protected render(joined: PairedDevice, out: TextOutput): void {
     const name = out.style.bold(joined.deviceName);
-    if (joined.fetched) out.line`${name} joined, with the right ${rightText(joined)}`;
+    if (joined.fetched)
+      out.line`${name} joined, with the right ${rightText(joined, out.style.time)}`;
     else {
-      out.line`${name} has the right ${rightText(joined)}, but didn’t fetch the whole workspace`;
+      out.line`${name} has the right ${rightText(joined, out.style.time)}, but didn’t fetch the whole workspace`;
       out.line('see what wn join printed there; for new words, run wn pair again');
     }
     out.line`if that isn’t your device: wn device revoke ${joined.device}`;

@@ -36,6 +36,6 @@ export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   }
 
   protected render({ path, token, until }: ClaimResult, out: TextOutput): void {
-    out.line`${path} token ${token}, until ${until}`;
+    out.line`${path} token ${token}, until ${out.style.exactTime(until)}`;
   }
 }

@@ -1,5 +1,6 @@
 /** Shows a file, a folder or a commit. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { styleFor } from '../cli/output.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { Repository } from '../app/workspace/repository.js';
@@ -122,7 +123,12 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     await repository.flush();
     const { replica } = repository;
     const { each, stat } = this.flags;
-    const options = { isForText: !this.context.json && !this.context.inBatch, each, stat };
+    const options = {
+      isForText: !this.context.json && !this.context.inBatch,
+      each,
+      stat,
+      time: styleFor(this.context).time,
+    };
     return replica.progress.interruptible(() => shownCommit(replica, commit, options));
   }
 

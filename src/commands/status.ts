@@ -307,7 +307,7 @@ function renderIgnored({ ignored = [], unsynced }: StatusResult, out: TextOutput
 
 function renderRemotes({ remotes, problems }: StatusResult, nowMs: number, out: TextOutput): void {
   for (const remote of remotes) {
-    out.line(remoteStatusText(remote, nowMs));
+    out.line(remoteStatusText(remote, nowMs, out.style.time));
     // `renderBackground` shows the failures of wn up and of a schedule.
     if (problems.some(({ kind, subject }) => kind === 'remote' && subject === remote.name))
       continue;

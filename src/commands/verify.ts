@@ -56,7 +56,7 @@ export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult>
   protected render(result: ReceiptCheckResult, out: TextOutput): void {
     const { valid, index, term, outcome, time, effects, latest, signers, workspace } = result;
     if (!valid) return;
-    out.line`${out.style.green('valid')}: entry ${index}, term ${term}, ${time}: ${outcome}`;
+    out.line`${out.style.green('valid')}: entry ${index}, term ${term}, ${time && out.style.exactTime(time)}: ${outcome}`;
     for (const { effect, id, field, value } of effects) {
       const what =
         field === undefined

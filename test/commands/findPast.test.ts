@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { PLAIN_STYLE, styleFor } from '../../src/cli/output.js';
 import { localDay, localTimeText, parseLocalTime } from '../../src/core/text/localTime.js';
 import { parseDate } from '../../src/tree/fields/dates.js';
 import { workspaceOfTwo, type Machine } from './machine.js';
@@ -67,6 +68,11 @@ describe('finding the past', function () {
       assert.equal(parseLocalTime('yesterday 3pm', nowMs), Date.parse('2025-11-02T23:00Z'));
       assert.equal(parseLocalTime('25:00', nowMs), null);
       assert.equal(parseDate(localTimeText(nowMs)), nowMs);
+      const iso = '2025-11-04T03:00:07.000Z';
+      const shown = (isTty: boolean) =>
+        styleFor({ style: PLAIN_STYLE, stdout: { isTty } }).exactTime(iso);
+      assert.deepEqual([shown(true), shown(false)], ['2025-11-03 19:00:07-08:00', iso]);
+      assert.equal(parseDate(shown(true)), Date.parse(iso));
     } finally {
       if (zone === undefined) delete process.env['TZ'];
       else process.env['TZ'] = zone;

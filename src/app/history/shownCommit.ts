@@ -25,13 +25,15 @@ export interface ShownCommitOptions {
   readonly each: boolean;
   /** Count the lines instead of showing them. */
   readonly stat: boolean;
+  /** Prints the time at which a run of autosaves began. */
+  readonly time?: (isoTime: string) => string;
 }
 
 /** All commits made here must be flushed first. */
 export function shownCommit(
   replica: Replica,
   commit: TimelineCommit,
-  { isForText, each, stat }: ShownCommitOptions,
+  { isForText, each, stat, time }: ShownCommitOptions,
 ): ShownCommit {
   const isStrong = 'at' in commit;
   const details = isStrong ? strongCommitDetails(replica, commit) : commitDetails(replica, commit);
@@ -40,7 +42,7 @@ export function shownCommit(
   const autosaves =
     withParts && !isStrong ? listedAutosaves(replica, commit, (seq) => seq <= commit.seq) : null;
   const isRun = autosaves !== null && autosaves.saves > 1;
-  const shown = isRun ? { ...details, run: autosavesText(replica, autosaves) } : details;
+  const shown = isRun ? { ...details, run: autosavesText(replica, autosaves, time) } : details;
   const listed = isRun ? { ...commit, autosaves } : commit;
   const changes = changesOf(new Versions(replica), listed, { only: null, withParts });
   if (stat) return { ...shown, stat: countChangedLines(changes) };

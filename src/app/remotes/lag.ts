@@ -65,13 +65,13 @@ export function isMissingKeyTolerated(lockedAt: string, nowMs: number, forMs: nu
 }
 
 /** The missing commits and the time of the last exchange, for people. */
-export function remoteStatusText(remote: RemoteStatus, nowMs: number): string {
+export function remoteStatusText(remote: RemoteStatus, nowMs: number, time = shortTime): string {
   const { name, ahead, behind, lastOkAt, refusedAt, lockedAt } = remote;
   if (lockedAt !== undefined) {
-    return `${name}: this device can’t read part of it since ${shortTime(lockedAt)}, ${countWithNoun(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
+    return `${name}: this device can’t read part of it since ${time(lockedAt)}, ${countWithNoun(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
   }
   if (refusedAt !== undefined) {
-    return `${name}: refuses this device since ${shortTime(refusedAt)}, ${countWithNoun(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHintSuffix(remote)}`;
+    return `${name}: refuses this device since ${time(refusedAt)}, ${countWithNoun(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHintSuffix(remote)}`;
   }
   if (lastOkAt === null) return `${name}: never reached, ${countWithNoun(ahead, 'commit')} to send`;
   const since = timeAgoText(msSinceLastExchange(remote, nowMs));

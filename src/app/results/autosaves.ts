@@ -55,8 +55,9 @@ export function listedAutosaves(
 export function autosavesText(
   { view }: Replica,
   { saves, sinceHlc, nodes }: ListedAutosaves,
+  time = shortTime,
 ): string {
-  const since = shortTime(showTime(sinceHlc));
+  const since = time(showTime(sinceHlc));
   const what = saves > 1 ? `${countWithNoun(saves, 'autosave')} since ${since}` : 'autosave';
   const paths = [...nodes].slice(0, PATHS_SHOWN_MAX).map((node) => lastKnownPath(view, node));
   const more = nodes.size > paths.length ? ` and ${nodes.size - paths.length} more` : '';

@@ -93,11 +93,14 @@ export function showTimeOrNull(ms: number | null): string | null {
 }
 
 /** `read, write below tasks until 2026-12-24 10:00Z`. The folder limits writing, not reading. */
-export function rightText({ act, path, fields, expires, valid, why }: RightResult): string {
+export function rightText(
+  { act, path, fields, expires, valid, why }: RightResult,
+  time = shortTime,
+): string {
   const below =
     path === null ? ' in a folder that is deleted' : path === '' ? '' : ` below ${path}`;
   const only = fields === undefined ? '' : `, only the fields ${fields.join(', ')}`;
-  const until = expires === null ? '' : ` until ${shortTime(expires)}`;
+  const until = expires === null ? '' : ` until ${time(expires)}`;
   const ended = valid ? '' : ` (${whyInvalidText(why)})`;
   return `${actsText(act)}${below}${only}${until}${ended}`;
 }

@@ -102,9 +102,10 @@ async function seenBy(
 function renderRevoked(result: RevokeCommandResult, out: TextOutput, isOwn: boolean): void {
   const { revoked, kept, left = [], quarantined, strong = [], claims = [], hasRemotes } = result;
   const { voters = [], needsRecovery = false } = result;
-  for (const cap of revoked) out.line`ended: ${out.style.bold(holderText(cap))}, ${rightText(cap)}`;
+  for (const cap of revoked)
+    out.line`ended: ${out.style.bold(holderText(cap))}, ${rightText(cap, out.style.time)}`;
   for (const cap of left) {
-    out.line`not ended: ${rightText(cap)}; the device could still use it with its clock set back; an administrator can end it`;
+    out.line`not ended: ${rightText(cap, out.style.time)}; the device could still use it with its clock set back; an administrator can end it`;
   }
   if (kept.length > 0) {
     const names = kept.map(holderText).join(', ');

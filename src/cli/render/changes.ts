@@ -26,7 +26,7 @@ export function renderCommit(shown: ShownCommit, target: PatchTarget, out: TextO
   const { style } = out;
   const { run, ops, stat = [], changes = [] } = shown;
   out.line`${style.yellow(shown.commit)}${shown.valid ? '' : style.red('  void')}`;
-  out.line`${deviceNameOrShortKey(shown.device, shown.deviceName)}, ${shown.time}`;
+  out.line`${deviceNameOrShortKey(shown.device, shown.deviceName)}, ${out.style.exactTime(shown.time)}`;
   if (shown.level === 'strong') out.line`strong, entry ${shown.index}`;
   const message = run === undefined ? shown.msg : `${run}\nfor the last save alone, add --each`;
   if (message !== null) {

@@ -25,7 +25,11 @@ export type LogItem = (CommitSummary | StrongCommitSummary) & {
 
 const MATCHES_NAMED_MAX = 3;
 
-export function logItemOf(replica: Replica, { commit, matches }: CommitLogEntry): LogItem {
+export function logItemOf(
+  replica: Replica,
+  { commit, matches }: CommitLogEntry,
+  { time }: Style,
+): LogItem {
   const found = matches && { matches: matches.map(({ path, change }) => ({ path, change })) };
   if ('at' in commit) return { ...strongCommitSummary(replica, commit), ...found };
   const item = { ...commitSummary(replica, commit), ...found };
@@ -33,7 +37,7 @@ export function logItemOf(replica: Replica, { commit, matches }: CommitLogEntry)
   if (autosaves !== undefined)
     return {
       ...item,
-      run: { commits: autosaves.commits, text: autosavesText(replica, autosaves) },
+      run: { commits: autosaves.commits, text: autosavesText(replica, autosaves, time) },
     };
   return subjectOf(item) === '' ? { ...item, summary: touchedText(replica, commit) } : item;
 }

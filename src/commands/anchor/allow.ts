@@ -44,7 +44,7 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResu
   }
 
   protected render({ name, address, renewed, expires }: AllowResult, out: TextOutput): void {
-    const until = expires === null ? '' : `, until ${expires}`;
+    const until = expires === null ? '' : `, until ${out.style.exactTime(expires)}`;
     out.line`${renewed ? 'renewed' : 'hosted'}: ${out.style.bold(name)}${until}`;
     if (address === null) out.line`the anchor has no address yet: start it with wn anchor`;
     else if (isWildcardAddress(address))

@@ -62,7 +62,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
 
   protected render(result: GrantResult, out: TextOutput): void {
     const { deviceName, device, next } = result;
-    out.line`${out.style.bold(deviceName)} may ${rightText(result)} (${device})`;
+    out.line`${out.style.bold(deviceName)} may ${rightText(result, out.style.time)} (${device})`;
     out.line`there, run: ${next}`;
   }
 }

@@ -30,7 +30,7 @@ export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> 
       page.items.map((item) => [
         out.style.yellow(item.cap.slice(0, 10)),
         out.style.bold(holderText(item)),
-        rightText(item),
+        rightText(item, out.style.time),
         item.by === null ? '' : out.style.dim(`by ${deviceNameOrShortKey(item.by, item.byName)}`),
       ]),
     );

@@ -27,10 +27,10 @@ export default class CapShow extends WnCommand<typeof CapShow, CapWithChain> {
     const { cap, device, by, byName, chain } = result;
     out.line`${out.style.yellow(cap)}`;
     out.line`held by ${out.style.bold(holderText(result))} ${device}`;
-    out.line`may ${rightText(result)}`;
+    out.line`may ${rightText(result, out.style.time)}`;
     if (by !== null) out.line`given by ${deviceNameOrShortKey(by, byName)} ${by}`;
     for (const link of chain.slice(0, -1).reverse()) {
-      out.line`rests on ${out.style.yellow(link.cap.slice(0, 10))} ${holderText(link)}: ${rightText(link)}`;
+      out.line`rests on ${out.style.yellow(link.cap.slice(0, 10))} ${holderText(link)}: ${rightText(link, out.style.time)}`;
     }
   }
 }

@@ -41,7 +41,7 @@ export default class CapVerify extends WnCommand<typeof CapVerify, CapWithChain>
         link.valid ? style.green('good') : ended,
         style.yellow(link.cap.slice(0, 10)),
         style.bold(holderText(link)),
-        rightText(link),
+        rightText(link, out.style.time),
       ]),
     );
   }

@@ -1,8 +1,9 @@
 /** Lists the devices of a workspace. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
+import type { Style } from '../../cli/output.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { listDevices, listDevicesByTicket, type DeviceResult } from '../../app/rights/devices.js';
-import { deviceNameOrShortKey, shortTime } from '../../app/results/authorship.js';
+import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
 import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
 
@@ -37,9 +38,9 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
       page.items.map((item) => [
         item.self ? '*' : ' ',
         style.bold(nameText(item)),
-        item.right === null ? 'no right' : rightText(item.right),
+        item.right === null ? 'no right' : rightText(item.right, out.style.time),
         grantedByText(item),
-        activityText(item),
+        activityText(item, style),
         style.dim(item.count === undefined ? item.device : `ticket ${item.ticket ?? ''}`),
       ]),
     );
@@ -56,7 +57,7 @@ function grantedByText({ by, byName, right }: DeviceResult): string {
   return right === null ? '' : 'made the workspace';
 }
 
-function activityText({ lastWriteAt, version, self }: DeviceResult): string {
-  const wrote = lastWriteAt === null ? 'never wrote' : `wrote ${shortTime(lastWriteAt)}`;
+function activityText({ lastWriteAt, version, self }: DeviceResult, style: Style): string {
+  const wrote = lastWriteAt === null ? 'never wrote' : `wrote ${style.time(lastWriteAt)}`;
   return version === undefined || self ? wrote : `${wrote}, runs wn ${version}`;
 }

@@ -21,16 +21,17 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
   }
 
   protected render({ items }: RemoteListResult, out: TextOutput): void {
+    const { exactTime } = out.style;
     out.table(
       items.map(({ name, url, ahead, lastOkAt, refusedAt, lockedAt }) => [
         out.style.bold(name),
         url,
         `${ahead} to send`,
-        lastOkAt === null ? 'never reached' : `last ${lastOkAt}`,
+        lastOkAt === null ? 'never reached' : `last ${exactTime(lastOkAt)}`,
         refusedAt !== undefined
-          ? `refuses this device since ${refusedAt}`
+          ? `refuses this device since ${exactTime(refusedAt)}`
           : lockedAt !== undefined
-            ? `partly unreadable since ${lockedAt}`
+            ? `partly unreadable since ${exactTime(lockedAt)}`
             : '',
       ]),
     );

@@ -9,17 +9,18 @@ const DAYS_FROM_TODAY = new Map([
 const DAY_AND_TIME =
   /^(?:(?:last )?([a-z]+)(?: at | |$))?(?:(\d\d?)(?::([0-5]\d)|(?= ?[ap]m)) ?([ap]m)?)?$/;
 
-/** The local date and time of a moment, as `2026-11-20 10:00`. */
+/** The local date and time of a moment, as `2026-11-20 10:00:30`. */
 function localClock(ms: number): string {
   const shifted = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
-  return shifted.toISOString().slice(0, 16).replace('T', ' ');
+  return shifted.toISOString().slice(0, 19).replace('T', ' ');
 }
 
 /** `2026-11-20 10:00-08:00`. With the offset, the text means the same moment when it is pasted back. */
-export function localTimeText(ms: number): string {
+export function localTimeText(ms: number, unit: 'minute' | 'second' = 'minute'): string {
   const minutesWest = new Date(ms).getTimezoneOffset();
   const offset = new Date(Math.abs(minutesWest) * 60_000).toISOString().slice(11, 16);
-  return localClock(ms) + (minutesWest === 0 ? 'Z' : `${minutesWest > 0 ? '-' : '+'}${offset}`);
+  const clock = localClock(ms).slice(0, unit === 'minute' ? 16 : 19);
+  return clock + (minutesWest === 0 ? 'Z' : `${minutesWest > 0 ? '-' : '+'}${offset}`);
 }
 
 /** The local date of a moment, as `2026-11-20`. */
