@@ -38,7 +38,14 @@ const { CACHE_NAME, pack } = createRequire(import.meta.url)('../bin/load.js') as
 const COMMANDS_IN_ONE_PART = ['status', 'commit', 'sync', 'serve', 'list'];
 /** For all other commands, the part of their base class holds the modules of `wn status`. */
 const BASE_CLASS = 'src/cli/command.ts';
-const OTHER_EVERYDAY_LINES = ['set a.md status=done', 'log', 'show a.md'];
+const OTHER_EVERYDAY_LINES = [
+  'set a.md status=done',
+  'log',
+  'show a.md',
+  'set a.md n++ --strong',
+  'claim a.md',
+  'release a.md',
+];
 /** The builder's own variables must not steer the commands. Certificates only slow them down. */
 const IGNORED_VARIABLES = /^(?:WN_|NODE_EXTRA_CA_CERTS$)/;
 const SERVER_EXIT_MS = 60_000;

@@ -55,7 +55,7 @@ export const STRONG_CHECKPOINT_ENTRIES = 4_096;
 /**
  * A command writes a checkpoint only if opening the ledger would evaluate more entries than this.
  */
-export const COMMAND_CHECKPOINT_ENTRIES_MIN = 64;
+export const COMMAND_CHECKPOINT_ENTRIES_MIN = 8;
 
 // Raft (src/consensus/raft): defaults, and limits of a member's queues
 export const RAFT_MSG_BYTES_MAX = 1 * MIB;

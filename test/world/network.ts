@@ -98,6 +98,12 @@ export class SimNetwork {
       ...(Object.fromEntries(unsimulated) as Network),
       dial: (...args) => this.#dial(process, ...args),
       listen: (options) => this.#listen(process, options),
+      dialLoopback: (port, seed, options) => {
+        const device = signerFromSeed(seed).publicKey;
+        return this.#dial(process, { host: '127.0.0.1', port, device }, seed, options);
+      },
+      listenLoopback: (seed, handlers) =>
+        this.#listen(process, { ...handlers, seed, place: { host: '127.0.0.1', port: 0 } }),
       dht: async (access) =>
         this.#dhts.join(access, {
           machine: process.machine,

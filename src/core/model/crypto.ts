@@ -52,6 +52,7 @@ export type HashTag =
   | 'wn/strong-value/1'
   | 'wn/purged-group/1'
   | 'wn/stand-in/1'
+  | 'wn/loopback/1'
   | 'wn/lan-key/1'
   | 'wn/lan-workspace/1'
   | 'wn/lan-device/1'

@@ -57,7 +57,7 @@ describe('wn up', function () {
     upA = await up(a);
     await b.json(['remote', 'add', 'origin', upA.ready['address']!]);
     upB = await up(b);
-    await eventually('a link', async () => textOf(inA('.wn/remotes/up-links')).includes('["'));
+    await eventually('a link', async () => textOf(inA('.wn/remotes/links')).includes('["'));
   });
   after(async () => {
     await Promise.all([upA?.stop(), upB?.stop()]);

@@ -80,8 +80,7 @@ export interface LanAddress {
 export interface UpLinkAddress {
   readonly kind: 'up';
   readonly device: DeviceId;
-  /** This device, and the port on loopback at which its process takes commands. */
-  readonly own: DeviceId;
+  /** The port on loopback at which this device's process takes commands. */
   readonly port: number;
 }
 
@@ -110,7 +109,7 @@ const WN_URL = /^wn:\/\/(z[1-9A-Za-z]+)@(\[[^\]/]*\]|[^:/[\]]*):(\d{1,5})\/([0-9
 const DHT_URL = /^wn:\/\/z[1-9a-z]+\/[0-9a-z]+$/i;
 const RELAY_URL = /^wn\+relay(s|\+wss?)?:\/\/(\[[^\]/]*\]|[^:/[\]]*)(?::(\d{1,5}))?(?:\/(.*))?$/;
 const RELAY_DEVICE = /^(?:did:key:)?(z[1-9A-Za-z]+)(?:\/([0-9A-Za-z]+))?$/;
-const UP_LINK = /^wn\+up:([0-9a-f]{64}):(\d{1,5}):([0-9a-f]{64})$/;
+const UP_LINK = /^wn\+up:(\d{1,5}):([0-9a-f]{64})$/;
 const LAN = /^mdns:(z[1-9A-Za-z]+)?$/;
 
 /** Throws `usage`. Resolves relative folders against `cwd`. */
@@ -126,8 +125,8 @@ export function parseAddress(text: string, cwd: string): Address {
   if (/^wn:\/\//i.test(text)) return wnAddress(text, WN_URL.exec(`wn${text.slice(2)}`));
   if (/^wn\+relay(s|\+wss?)?:\/\//i.test(text)) return relayAddress(text);
   if (/^mdns:/i.test(text)) return lanAddress(text);
-  const [, own, port, device] = UP_LINK.exec(text) ?? [];
-  if (own && device) return { kind: 'up', own, port: Number(port), device };
+  const [, port, device] = UP_LINK.exec(text) ?? [];
+  if (device) return { kind: 'up', port: Number(port), device };
   if (/^https?:\/\//i.test(text)) return { kind: 'storage', storage: parseGitHttpAddress(text) };
   if (/^s3:\/\//i.test(text)) return { kind: 'storage', storage: s3Address(text) };
   if (/^sftp:\/\//i.test(text)) {
@@ -265,8 +264,8 @@ function lanAddress(text: string): LanAddress {
   }));
 }
 
-export function showUpLinkAddress({ own, port, device }: UpLinkAddress): string {
-  return `wn+up:${own}:${port}:${device}`;
+export function showUpLinkAddress({ port, device }: UpLinkAddress): string {
+  return `wn+up:${port}:${device}`;
 }
 
 /** True if the address means every member in the local network. */

@@ -28,8 +28,7 @@ import { refusalError } from '../../../sync/session/refusal.js';
 
 /** The process holds this lock while it has the workspace open. */
 export const UP_LOCK_PATH = 'up.lock';
-const LINKS_PATH = 'remotes/up-links';
-const LOOPBACK = '127.0.0.1';
+const LINKS_PATH = 'remotes/links';
 
 interface OfferedLinks {
   readonly port: number;
@@ -49,10 +48,10 @@ export async function isUpRunning(storage: Storage): Promise<boolean> {
 }
 
 /** The addresses of the links that `wn up` has now. */
-export async function upLinkAddresses({ ports, device: own }: Replica): Promise<UpLinkAddress[]> {
+export async function upLinkAddresses({ ports }: Replica): Promise<UpLinkAddress[]> {
   const links = await readJsonCache<OfferedLinks>(ports.storage, LINKS_PATH);
   if (links === null || !(await isUpRunning(ports.storage))) return [];
-  return links.devices.map((device) => ({ kind: 'up', device, own, port: links.port }));
+  return links.devices.map((device) => ({ kind: 'up', device, port: links.port }));
 }
 
 /** A remote for each linked device. The `@` keeps its state apart from a configured remote's. */
@@ -69,11 +68,11 @@ export async function linkedRemotes(replica: Replica): Promise<readonly LinkedRe
 /** Throws `unreachable`. */
 export async function dialUpLink(
   context: Context,
-  { device, own, port }: UpLinkAddress,
+  { device, port }: UpLinkAddress,
   options?: DialOptions,
 ): Promise<Connection> {
   const { seed } = await deviceKey(context);
-  const local = await context.network.dial({ host: LOOPBACK, port, device: own }, seed, options);
+  const local = await context.network.dialLoopback(port, seed, options);
   await local.channel.send(fromHex(device));
   return { ...local, channel: { ...overrideChannel(local.channel, {}), peer: device } };
 }
@@ -87,15 +86,12 @@ export interface LinkPort {
 /** The process's side. `open` returns a new channel to a linked device, or null. */
 export async function listenForCommands(
   context: Context,
-  { device: own, ports }: Replica,
+  { ports }: Replica,
   open: (device: DeviceId) => Connection | null,
   failed: (error: unknown) => void,
 ): Promise<LinkPort> {
-  const listener = await context.network.listen({
-    place: { host: LOOPBACK, port: 0 },
-    seed: (await deviceKey(context)).seed,
+  const listener = await context.network.listenLoopback((await deviceKey(context)).seed, {
     async serve(channel) {
-      if (channel.peer !== own) return;
       const frames = channel.frames()[Symbol.asyncIterator]();
       const first = await frames.next();
       if (first.done === true) return;
