@@ -371,6 +371,38 @@ describe('the board in a browser', function () {
     assert.equal(await page.locator('body').locator('img, b, script, [onload]').count(), 0);
   });
 
+  for (const who of ['ann', 'phone'] as const) {
+    it(`restores a deleted card for ${who}, gives it an owner, and follows a link in its fields`, async () => {
+      const path = `later/${who}.md`;
+      const file = join(device.root, path);
+      device.write(path, `---\nstatus: someday\nabout: "[[Trip]]"\n---\n# Ask ${who}\n\nSoon.\n`);
+      await device.json(['commit', path]);
+      await device.json(['rm', path]);
+      const page = await open('', who);
+      await page.getByRole('link', { name: 'Activity', exact: true }).click();
+      await page.getByText('Deleted files').click();
+      const restore = page.getByRole('button', { name: `Restore ${path}` });
+      await restore.waitFor();
+      assert.deepEqual(await faultsOf(page), []);
+      await restore.click();
+      await restore.waitFor({ state: 'detached' });
+
+      await open('?query=status%3Dsomeday', who);
+      await page.getByRole('link', { name: `Ask ${who}` }).click();
+      assert.equal(await page.getByLabel(/^due$/i).getAttribute('type'), 'date');
+      await page.getByLabel(/^owner$/i).fill('ben');
+      await page.keyboard.press('Enter');
+      await eventually(
+        'the owner',
+        () => readFileSync(file, 'utf8').includes('owner: ben'),
+        WAIT_MS,
+      );
+      await page.locator('.field-links').getByRole('link', { name: 'Trip' }).click();
+      await page.getByText('The ferry leaves at noon.').waitFor();
+      await device.json(['rm', path]);
+    });
+  }
+
   it('filters in the language of wn list, and keeps the view in its address', async () => {
     const page = await open();
     const filter = page.getByRole('combobox', { name: 'Filter' });
