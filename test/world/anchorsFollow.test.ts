@@ -13,7 +13,8 @@ const video = (version: string): Buffer =>
 
 async function addAnchor(ann: SimMachine, name: string, ...flags: string[]) {
   const anchor = await ann.world.machine(name).serveAnchor();
-  await ann.ok('anchors', 'add', anchor.address, ...flags);
+  // People copy the comma that follows the printed address.
+  await ann.ok('anchors', 'add', `${anchor.address},`, ...flags);
   return anchor;
 }
 

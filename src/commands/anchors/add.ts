@@ -59,7 +59,8 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     const group = new ConsensusClient(this.context, await this.repository());
     const { timeout, 'keep-founder': keepFounder } = this.flags;
     const result = await addAnchor(this.context, group, {
-      url: this.args.url,
+      // In the line that an anchor prints, a comma follows its address.
+      url: this.args.url.replace(/^(wn:\/\/.*),$/, '$1'),
       keepFounder,
       timeoutMs: timeout,
     });
