@@ -66,6 +66,7 @@ describe('finding the past', function () {
       assert.equal(localDay(nowMs), '2025-11-03');
       assert.equal(parseLocalTime('Tuesday noon', nowMs), Date.parse('2025-10-28T19:00Z'));
       assert.equal(parseLocalTime('yesterday 3pm', nowMs), Date.parse('2025-11-02T23:00Z'));
+      assert.equal(parseLocalTime('9:30:15', nowMs), Date.parse('2025-11-03T17:30:15Z'));
       assert.equal(parseLocalTime('25:00', nowMs), null);
       assert.equal(parseDate(localTimeText(nowMs)), nowMs);
       const iso = '2025-11-04T03:00:07.000Z';

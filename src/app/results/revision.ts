@@ -34,7 +34,7 @@ const WORDS_AGO = /^(\d{1,9}) (second|minute|hour|day|week)s? ago$/;
 const COUNTER_MAX = 0xffff;
 const HLC_MAX = 2n ** 64n - 1n;
 const HINT =
-  'write a commit id, @, @~3, a stamp as wn log --json prints it, 2026-11-20T10:00Z or "2h ago"';
+  'write a commit id, @, @~3, a stamp as wn log --json prints it, 2026-11-20T10:00Z, "tuesday 12:00" or "2h ago"';
 
 /**
  * Throws `usage` if the text isn't a REV, `not_found` if this copy lacks it, `invalid` if it is

@@ -7,7 +7,7 @@ const DAYS_FROM_TODAY = new Map([
   ['tomorrow', 1],
 ]);
 const DAY_AND_TIME =
-  /^(?:(?:last )?([a-z]+)(?: at | |$))?(?:(\d\d?)(?::([0-5]\d)|(?= ?[ap]m)) ?([ap]m)?)?$/;
+  /^(?:(?:last )?([a-z]+)(?: at | |$))?(?:(\d\d?)(?::([0-5]\d)(?::([0-5]\d))?|(?= ?[ap]m)) ?([ap]m)?)?$/;
 
 /** The local date and time of a moment, as `2026-11-20 10:00:30`. */
 function localClock(ms: number): string {
@@ -41,12 +41,12 @@ export function isNamedDay(word: string): boolean {
 export function parseLocalTime(text: string, nowMs: number): number | null {
   const match = DAY_AND_TIME.exec(text.toLowerCase().replace(/\bnoon$/, '12:00'));
   if (match === null || text === '') return null;
-  const [, day = 'today', hour = '0', minute = '0', half] = match;
+  const [, day = 'today', hour = '0', minute = '0', second = '0', half] = match;
   const now = new Date(nowMs);
   const weekday = WEEKDAYS.findIndex((name) => name === day || name.slice(0, 3) === day);
   const days = weekday < 0 ? DAYS_FROM_TODAY.get(day) : -((now.getDay() - weekday + 7) % 7 || 7);
   if (days === undefined || Number(hour) > (half === undefined ? 23 : 12)) return null;
   const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + (half === 'pm' ? 12 : 0);
   const date = new Date(now.getFullYear(), now.getMonth(), now.getDate() + days);
-  return date.setHours(hours, Number(minute));
+  return date.setHours(hours, Number(minute), Number(second));
 }
