@@ -30,9 +30,13 @@ const RUN_SPAN = hlcFromMs(64);
 
 /** All ops on a worknode, ordered by time and then by the log's number. */
 export function opRefsOfNode(tables: Tables, node: NodeId): readonly NodeOpRef[] {
-  const first = opRefsOfNewFile(tables, node);
-  const runs = hasNoRuns(tables, first) ? [] : [...tables.prefix(key.touchesOf(node))];
-  return [...first, ...runs.flatMap(([at, run]) => decodeRun(at, run))].sort(compare);
+  const all = opRefsOfNewFile(tables, node);
+  if (hasNoRuns(tables, all)) return all;
+  // A note with many autosaves has a run for each, so this makes no array or view for one.
+  for (const pair of tables.prefix(key.touchesOf(node))) decodeRun(pair[0], pair[1], all);
+  return all.every((ref, at) => at === 0 || compare(all[at - 1]!, ref) <= 0)
+    ? all
+    : all.sort(compare);
 }
 
 /** The same in reverse order. Reads only as far as the caller does. */
@@ -90,12 +94,12 @@ export function keepOpsOfNewFile(tables: Tables, node: NodeId): void {
   tables.put(at, concat([run, tables.get(at) ?? NONE]));
 }
 
-function decodeRun(at: Key, run: Uint8Array): NodeOpRef[] {
+/** Appends to `touches`, and returns it. */
+function decodeRun(at: Key, run: Uint8Array, touches: NodeOpRef[] = []): NodeOpRef[] {
   const log = logNumberOfTouchKey(at);
-  const view = Buffer.from(run.buffer, run.byteOffset, run.byteLength);
-  const touches: NodeOpRef[] = [];
-  for (let from = 0; from < view.length; from += TOUCH_BYTES) {
-    const [time, seq] = [view.readBigUInt64BE(from), uintAt(run, from + 8, 6)];
+  for (let from = 0; from < run.length; from += TOUCH_BYTES) {
+    const time = (BigInt(uintAt(run, from, 6)) << 16n) | BigInt(uintAt(run, from + 6, 2));
+    const seq = uintAt(run, from + 8, 6);
     const flags = run[from + 14] ?? 0;
     const contentMs = (flags & FLAG.content) === 0 ? null : uintAt(run, from + 15, 6);
     touches.push({ time, log, seq, isText: (flags & FLAG.text) !== 0, contentMs });

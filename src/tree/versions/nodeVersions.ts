@@ -40,7 +40,8 @@ export class NodeVersions {
     this.strongRecords = [this.withCreation(EMPTY_NODE)];
     this.document = new DocumentVersions(replica, node, this.present, byKind.get(true) ?? []);
     this.ops = [...liveOpsAmong(replica, byKind.get(false) ?? [])];
-    this.touches = groupBy(all, ({ log }) => replica.history.logOfNumber(log));
+    const byLog = [...groupBy(all, ({ log }) => log)];
+    this.touches = new Map(byLog.map(([log, refs]) => [replica.history.logOfNumber(log), refs]));
     for (const change of this.present.strong === null ? [] : replica.strong.history.changesOf(node))
       if (change.effects.some(isWriteEffect)) this.strongWrites.push(change);
   }
