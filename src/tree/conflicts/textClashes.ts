@@ -26,8 +26,13 @@ export interface TextClash {
   readonly after: string | null;
 }
 
-export function textClashes({ view, fold }: Replica, node: NodeId): readonly TextClash[] {
-  const clashes = fold.documents.clashes(node);
+/** In the order of the text. The clashes of one place begin with the newest lost version. */
+export function textClashes(replica: Replica, node: NodeId): readonly TextClash[] {
+  const { view, fold } = replica;
+  const lostAt = ({ lostBy }: OpenClash): Stamp => stampOfTextOp(replica, lostBy);
+  const clashes = fold.documents
+    .clashes(node)
+    .toSorted((a, b) => a.range[0] - b.range[0] || (lostAt(a) < lostAt(b) ? 1 : -1));
   if (clashes.length === 0 || view.content(node).kind !== 'text') return [];
   if (view.strongText(node) !== null) return [];
   const text = view.text(node);
