@@ -57,7 +57,8 @@ export function missingCommits(history: History, frontier: Frontier): Frontier {
 export function lastSeqAtTime(history: History, log: LogId, time: Hlc): number {
   const record = history.log(log);
   if (record === null) return -1;
-  const { firstSeq, folded } = record;
+  const { firstSeq, folded, stored } = record;
+  if (stored.lastTime <= time) return folded;
   const isBy = (at: number): boolean =>
     (history.record({ log, seq: firstSeq + at })?.hlc ?? 0n) <= time;
   return firstSeq + lowerBound(folded + 1 - firstSeq, isBy) - 1;
