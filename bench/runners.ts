@@ -40,6 +40,7 @@ async function measureBuild(top: string, host: Host, number: number) {
   const stop = await host(at('server'), desk);
   try {
     await desk.json([...INVITE, '--out', at('ticket')]);
+    await desk.json(['sync']);
     const timed = ['/usr/bin/time', '-a', '-o', at('times'), '-f', '%U %S %M'];
     const runner = new Device(at('state'), 'ci').with(env).startedBy(timed);
     await runner.in(top).json(['join', at('ticket'), runner.root, '--as', 'ci']);
@@ -78,7 +79,7 @@ async function compare(folder: string, name: string, host: Host): Promise<Row[]>
 
 await measureSection(
   'bench:runners',
-  'One run of the four commands of the [CI recipe](../guide/ci.md), on loopback. The earlier builds were made in process, and uploaded at once.',
+  'One run of the four commands of the [CI recipe](../guide/ci.md), on loopback. The earlier builds were made in process, and uploaded at once. The owner has just synced, so the late runner begins at a current [starting point](../design/starting-points.md).',
   {
     git: (folder) => compare(folder, 'a Git host', onGitHost),
     anchor: (folder) => compare(folder, 'an anchor', onAnchor),

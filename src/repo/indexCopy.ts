@@ -90,7 +90,7 @@ export async function fitsRepository(replica: ReplicaState): Promise<boolean> {
   }
 }
 
-async function fitsLedger({ strong, genesis, ports }: ReplicaState): Promise<boolean> {
+export async function fitsLedger({ strong, genesis, ports }: ReplicaState): Promise<boolean> {
   if (strong.index === 0) return true;
   if (genesis === null) return false;
   const last = strong.history.lastChange();

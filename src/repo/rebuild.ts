@@ -14,6 +14,7 @@ import { damage } from './log/records.js';
 import { installStagedSegments } from './log/rewrite.js';
 import { segmentPath, type LogKey } from './log/segment.js';
 import type { Replica } from './replica.js';
+import { removeHalfLoadedFiles } from './startingPoint/contents.js';
 import { rankOfEpoch } from './history/movedLogs.js';
 
 /** A log being read, with its next commit. */
@@ -25,6 +26,7 @@ interface LogCursor {
 /** Folds all commits and entries on disk that the index lacks, in causal order. */
 export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   replica.damage = null;
+  await removeHalfLoadedFiles(replica.ports.storage);
   await installStagedSegments(replica.ports.storage);
   replica.store.forgetRead();
   await replica.blobs.indexPacks();

@@ -44,6 +44,7 @@ import {
   indexRestOfLog,
 } from './rebuild.js';
 import { ReplicaState, type ReplicaStatePorts } from './replicaState.js';
+import { KEPT_STARTING_POINT } from './startingPoint/contents.js';
 import type { StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
 import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCommands.js';
 import { writeCommits } from './writer.js';
@@ -253,6 +254,7 @@ export class Replica extends ReplicaState {
     tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
     await reportRebuild(ports, 0);
     await removeIndexCopies(ports.storage);
+    await ports.storage.remove(KEPT_STARTING_POINT);
     await change?.();
     const before = [...tables.prefix(key.table('node'))].map(([at]) => at.slice(2));
     for (const table of TABLE_NAMES) {

@@ -253,7 +253,7 @@ export async function* referencedChunkHashes(
   const { genesis, ports, blobs } = replica;
   const strong = genesis === null ? [] : (await ports.strong(strongAfter, genesis)).changes;
   const seen = new Set<string>();
-  for (const contents of [contentsSince(replica, theirs), blobRefsInStrongChanges(strong)]) {
+  for (const contents of [blobRefsSince(replica, theirs), blobRefsInStrongChanges(strong)]) {
     for (const hash of chunkHashesOfBlobs(blobs, contents)) {
       if (seen.has(hash)) continue;
       seen.add(hash);
@@ -262,7 +262,8 @@ export async function* referencedChunkHashes(
   }
 }
 
-function* contentsSince(
+/** The blobs that the commits beyond `theirs` write. */
+export function* blobRefsSince(
   { history, fold }: ReplicaState,
   theirs: readonly AdvertisedLogHead[],
 ): Iterable<BlobRef> {

@@ -11,6 +11,8 @@ export const REMOTE_STATE_EXTENSIONS = [
   'checkpoint',
   /** Present while it may lack old versions that this copy has left out. */
   'seeding',
+  /** What this copy had when it last left a starting point there. */
+  'start',
   /** Why the last exchange failed. */
   'failed',
   /** Since when the remote has refused this device, and the logins that it has refused. */

@@ -1,14 +1,16 @@
 /** Fills a new copy from the first of its sources that has the workspace. */
 import { assert, WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/configFiles.js';
+import { isRunner } from '../../repo/introduction.js';
 import type { KnownStorageState } from '../../sync/storage/memory.js';
 import { isWnUrl } from '../remotes/connect/address.js';
 import type { OpenedStorage } from '../remotes/connect/openStorage.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { exchangeWithRemotes, type ExchangeResult } from '../remotes/exchangeAll.js';
 import type { OpenedConnection } from '../remotes/exchangeContext.js';
+import { beginAtStartingPoint } from '../remotes/startingPoints.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError } from '../workspace/failure.js';
+import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { closeConnection, firstConnection } from '../../core/firstConnection.js';
 
@@ -37,11 +39,16 @@ export async function pullFromAnySource(
   sources: readonly CopySource[],
 ): Promise<FirstPull> {
   const failures = new Map<Remote, WnError>();
+  const { history } = repository.replica;
   let received = 0;
   while (failures.size < sources.length) {
     const left = sources.filter(({ remote }) => !failures.has(remote));
     const next = await nextSources(context, repository, left);
-    for (const { remote, error, opened = null, openedStorage } of next) {
+    for (const source of next) {
+      const held = history.commitCount();
+      const rest = await afterStartingPoint(context, repository, source);
+      received += history.commitCount() - held;
+      const { remote, error, opened = null, openedStorage } = rest;
       if (error !== undefined) {
         failures.set(remote, error);
         continue;
@@ -86,6 +93,25 @@ async function nextSources(
   );
   if ('connection' in first) return [{ remote: first.attempt.remote, opened: first.connection }];
   return first.failures.map(({ attempt: { remote }, error }) => ({ remote, error }));
+}
+
+/** Begins a runner's copy at the source's starting point. Returns the source for the rest. */
+async function afterStartingPoint(
+  context: Context,
+  { replica, location }: Repository,
+  source: CopySource,
+): Promise<CopySource> {
+  const { remote, error, opened, openedStorage, memory } = source;
+  if (error !== undefined || !isRunner(replica) || replica.history.commitCount() > 0) return source;
+  if (openedStorage !== undefined && memory !== undefined)
+    await beginAtStartingPoint(context, replica, remote, { openedStorage, memory });
+  if (!isWnUrl(remote.url)) return source;
+  const connection =
+    opened ??
+    (await endpointOf(remote, location.root).openSession(context, replica, {}).catch(rethrowIfBug));
+  if (connection instanceof WnError) return { remote, error: connection };
+  await beginAtStartingPoint(context, replica, remote, { connection });
+  return { remote };
 }
 
 /** A source that has answered, if only with a refusal, says more than those that are away. */

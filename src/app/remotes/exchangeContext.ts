@@ -5,6 +5,7 @@ import type { DialOptions } from '../../node/net/tcp.js';
 import type { AdvertisedLogHead, RejectedRun } from '../../repo/history/transfer.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { SlotOptions, SlotOutcome } from '../../sync/storage/slots.js';
+import type { NewStartingPoint } from '../../sync/storage/startingPoints.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { LanDiscovery } from './connect/lanMembers.js';
@@ -54,6 +55,8 @@ export interface ExchangeSettings {
   readonly idleMs?: number;
   /** Sends large files to only one anchor, which passes them on. */
   readonly sharesUploads?: boolean;
+  /** For a storage to keep. */
+  readonly startingPoint?: NewStartingPoint;
   /** Set if others in this process share the replica. */
   readonly shared?: SharedReplica;
   /** An open connection to the only remote. */

@@ -9,6 +9,7 @@ import type { Clock, FileStorage } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { isRunner, isSilentRunner } from '../../repo/introduction.js';
+import { countEndings } from '../../repo/startingPoint/pieces.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { syncWithStorage, type UnusableFileCounts } from '../../sync/storage/exchangeFiles.js';
@@ -109,6 +110,9 @@ async function exchangeInTurn(
           signer: async () => signerFromSeed(await seed()),
           keep: (now) => state.keep((memory = now)),
           signal: context.interruption.signal,
+          startingPoints: isRunner(replica)
+            ? undefined
+            : { endings: () => countEndings(replica), toStore: settings.startingPoint },
           slots: {
             isThisStorage: (url) =>
               url === remote.inPlaceOf ||

@@ -15,6 +15,7 @@ import { runSync, type FollowHooks, type SyncReport } from '../../sync/driver.js
 import { admitAndAnswerGreeting } from '../../sync/handover.js';
 import { denyAndClose, readGreeting, type Greeting } from '../../sync/session/readHello.js';
 import type { RateLimiter, SharedReplica } from '../../sync/shared.js';
+import { answerAboutStartingPoint } from '../../sync/startingPointCall.js';
 import type { FollowSession, WayName } from '../live/followSessions.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { Context } from '../workspace/context.js';
@@ -156,6 +157,16 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       }
       if (mode === 'jobs' && host.acceptWorker !== undefined)
         return await asCall(this.answerWorker(workspace, greeting, caller));
+      if (mode === 'start') {
+        const { shared } = workspace;
+        const answer = (channel: SecureChannel): Promise<void> =>
+          answerAboutStartingPoint(
+            shared,
+            shared.channel(channel, caller.rateLimiter),
+            greeting.hello.device,
+          );
+        return await asCall(whileAdmitted(shared, greeting, caller, answer));
+      }
       if (mode === 'link' && acceptLink !== undefined && caller.isLinked !== true) {
         const accept = (channel: SecureChannel): Promise<void> => acceptLink(channel, caller);
         return await asCall(whileAdmitted(workspace.shared, greeting, caller, accept));

@@ -55,6 +55,7 @@ import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { refusedCommitsText, type WithRefusedCommits } from '../results/refusedCommits.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
+import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
 import { heldCommits, noteLastSync, receivedFiles, type ReceivedFiles } from './lastSync.js';
 
 export interface RemoteResult extends Pick<
@@ -175,6 +176,8 @@ async function exchangeAndReport(
     ? first
     : await exchangeAgain(context, repository, { ...options, mode: secondMode }, first);
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
+  if (mode !== 'pull' && repository.replica.history.hasRunners)
+    await leaveStartingPointsIfDue(context, repository, succeeded(repository, ends));
   const received = await noteLastSync(repository.replica, held);
   const overridden = await takeUnreportedOverrides(context, repository);
   // The exchange may have brought claims that this copy didn't know when it committed.
@@ -197,6 +200,12 @@ async function exchangeAndReport(
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
   return judgeResult(result, options, start, ends, notes);
+}
+
+function succeeded({ replica }: Repository, ends: readonly RemoteOutcome[]): readonly Remote[] {
+  return replica.config.remotes.filter(({ name }) =>
+    ends.some((end) => end.name === name && end.error === null),
+  );
 }
 
 /** Gives the result its exit code, or throws if no remote could be used. */

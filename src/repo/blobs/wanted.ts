@@ -17,7 +17,7 @@ import { PRESENCE_MARKER } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { decodeBlobRef, type BlobRef, type Blobs } from './blobs.js';
 
-const CHUNK = Uint8Array.of(0);
+export const WANTED_CHUNK = Uint8Array.of(0);
 /** A chunk that lists the chunks of a file. */
 const LIST = Uint8Array.of(1);
 
@@ -95,7 +95,7 @@ export class MissingChunkTracker {
 
   private wantChunks(chunks: readonly string[]): void {
     for (const chunk of chunks) {
-      if (!this.blobs.holds(chunk)) this.mark(chunk, CHUNK, chunks.length);
+      if (!this.blobs.holds(chunk)) this.mark(chunk, WANTED_CHUNK, chunks.length);
     }
   }
 

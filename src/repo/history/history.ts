@@ -445,6 +445,11 @@ export class History {
     return newest;
   }
 
+  get hasRunners(): boolean {
+    const [first] = this.tables.prefix(key.table('runner'));
+    return first !== undefined;
+  }
+
   noteRunner(device: DeviceId): void {
     this.tables.put(key.runner(device), PRESENCE_MARKER);
     this.runners.set(device, true);

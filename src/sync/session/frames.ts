@@ -111,11 +111,11 @@ export const FIRST_IGNORABLE_TYPE = 128;
  */
 export type SyncMode = 'push' | 'pull' | 'sync' | 'follow';
 
-const CALL_KINDS = ['group', 'member', 'host', 'link', 'jobs', 'sessions'] as const;
+const CALL_KINDS = ['group', 'member', 'host', 'link', 'jobs', 'sessions', 'start'] as const;
 /**
  * Other uses of a channel after the greetings (`handover.ts`): ask the consensus group, connect as
- * its member, have an anchor host a workspace, run several sessions over one connection, or get
- * jobs from an anchor.
+ * its member, have an anchor host a workspace, run several sessions over one connection, get
+ * jobs from an anchor, or move a starting point.
  */
 export type ChannelPurpose = (typeof CALL_KINDS)[number];
 

@@ -33,6 +33,7 @@ import { FrameImporter } from '../intake.js';
 import type { SegmentHeader } from './segment.js';
 import { StorageSession, type StorageSyncInputs } from './session.js';
 import { SlotLog, type SlotOutcome } from './slots.js';
+import { updateStartingPoints } from './startingPoints.js';
 import { vectorHeldByStorage, compareListing, isCoveredBy } from './survey.js';
 import type { StorageSyncReplica } from './writing.js';
 import { fetchWantedChunks } from './fetchChunks.js';
@@ -142,6 +143,8 @@ class Exchange {
     const filter = (await session.given.store.purgeFilter?.()) ?? null;
     if (this.intake.chunks.size > 0) await filter?.dropStrayChunks(this.intake.chunks);
     if (mode === 'pull' || session.given.readers().length === 0) return;
+    const { startingPoints } = session.given;
+    if (startingPoints !== undefined) await updateStartingPoints(session, keyring, startingPoints);
     if (filter !== null && !skipsLargeFiles) await eraseInStorage(session, keyring, listed, filter);
     const { next } = session.memory;
     this.sent = await uploadSegments(session, keyring, listed);

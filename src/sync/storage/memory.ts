@@ -67,6 +67,8 @@ export interface KnownStorageState {
   readonly checked?: CheckedFiles;
   /** The number of purge orders that were carried out in the whole storage. */
   readonly erasedOrders?: number;
+  /** The storage has no starting point from before this many revocations and purges. */
+  readonly endings?: number;
 }
 
 export const EMPTY_STORAGE_STATE: KnownStorageState = {

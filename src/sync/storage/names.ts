@@ -27,6 +27,10 @@ export function workspaceFolderName(ws: WorkspaceId): string {
   return toHex(hash('wn/storage-folder/1', fromHex(ws)).subarray(0, 16));
 }
 
+export function startingPointsFolderName(ws: WorkspaceId): string {
+  return toHex(hash('wn/storage-starts/1', fromHex(ws)).subarray(0, 16));
+}
+
 /** Returns the name of a copy's folder in a storage. `mark` tells a device's copies apart. */
 export function writerFolderName(ws: WorkspaceId, device: DeviceId, mark: string): string {
   const parts = [fromHex(ws), fromHex(device), utf8(mark)];

@@ -9,6 +9,7 @@ import { OwnSegmentCache } from './ownSegments.js';
 import { fetchSegment, type SegmentOrFailure } from './reading.js';
 import { sealSegment, unsealSegment, type CommitSpan, type Segment } from './segment.js';
 import type { SlotOptions } from './slots.js';
+import type { StartingPointOptions } from './startingPoints.js';
 import type { StorageSyncReplica } from './writing.js';
 import { semaphore } from '../../core/pool.js';
 import { chunkIdsIn } from './storedChunks.js';
@@ -51,6 +52,7 @@ export interface StorageSyncInputs {
   readonly signal?: AbortSignal;
   /** Without this, the entries in slots aren't taken. */
   readonly slots?: SlotOptions;
+  readonly startingPoints?: StartingPointOptions | undefined;
 }
 
 export class StorageSession {

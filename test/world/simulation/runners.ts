@@ -41,4 +41,6 @@ function* job(runner: SimMachine, ticket: string, cluster: Cluster, record: RunR
   }
   yield* waitUntil(() => person.running.length === 0);
   yield* insist(runner, 'sync', '--commit');
+  // Leaves a starting point for the next job, if one is due.
+  yield* attempt(cluster.people[0]!, 'sync');
 }

@@ -1,0 +1,141 @@
+/**
+ * Leaves starting points at the remotes, and begins a runner's copy with one. A starting point only
+ * saves time, so no failure here fails a command.
+ */
+import { WnError } from '../../core/errors.js';
+import { SYNC_ADMISSION_MS } from '../../core/limits.js';
+import type { Connection } from '../../node/net/connection.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import type { Replica } from '../../repo/replica.js';
+import { loadStartingPoint } from '../../repo/startingPoint/load.js';
+import { hasTrustingRunner, makeStartingPoint } from '../../repo/startingPoint/make.js';
+import { countEndings, type StartingPoint } from '../../repo/startingPoint/pieces.js';
+import { greetForPurpose } from '../../sync/handover.js';
+import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
+import { ReplicaStore } from '../../sync/replicaStore.js';
+import { callAboutStartingPoint } from '../../sync/startingPointCall.js';
+import type { KnownStorageState } from '../../sync/storage/memory.js';
+import {
+  fetchStoredStartingPoint,
+  type NewStartingPoint,
+} from '../../sync/storage/startingPoints.js';
+import type { Context } from '../workspace/context.js';
+import { logDebug } from '../workspace/debugLog.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+import type { OpenedStorage } from './connect/openStorage.js';
+import { endpointOrNull } from './endpoint.js';
+import { ExchangeContext } from './exchangeContext.js';
+import { exchangeOne } from './exchangeOne.js';
+
+/** A larger starting point takes longer to upload, so it may lack this share of the history. */
+const MISSING_SHARE = 1 / 50;
+
+/** What this copy had when it last made a starting point for a remote. */
+interface Progress {
+  /** The number of commits and entries. */
+  readonly work: number;
+  readonly endings: number;
+}
+
+/** Call this with the remotes that have just taken all commits of this copy. */
+export async function leaveStartingPointsIfDue(
+  context: Context,
+  here: Repository,
+  synced: readonly Remote[],
+): Promise<void> {
+  const { replica, location } = here;
+  if (!hasTrustingRunner(replica)) return;
+  const work = replica.history.commitCount() + replica.strong.index;
+  const now = { work, endings: countEndings(replica) };
+  let point: StartingPoint | null | undefined;
+  for (const remote of synced) {
+    const endpoint = endpointOrNull(remote, location.root);
+    if (endpoint === null || (endpoint.storage === null && !endpoint.isDirect)) continue;
+    const path = remoteStatePath(remote.name, 'start');
+    if (!isDue(replica, await readJsonCache<Progress>(replica.ports.storage, path), now)) continue;
+    await unlessFailing(context, remote, async () => {
+      try {
+        point ??= await makeStartingPoint(replica, await here.signer());
+        if (point === null) return;
+        if (endpoint.storage === null)
+          await call(replica, await endpoint.openSession(context, replica, {}), point);
+        else await storeIn(context, here, remote, { point, work });
+      } catch (error) {
+        // Otherwise each sync would make one in vain, as for an anchor of an earlier version.
+        const { code } = rethrowIfBug(error);
+        if (code !== 'busy' && code !== 'interrupted')
+          await writeJsonCache(replica.ports.storage, path, now);
+        throw error;
+      }
+      await writeJsonCache(replica.ports.storage, path, now);
+    });
+  }
+}
+
+function isDue({ ports }: Replica, last: Progress | null, now: Progress): boolean {
+  const covered = last?.endings === now.endings ? last.work : 0;
+  const least = (ports.indexFiles?.commitsPerCopy ?? Infinity) / 2;
+  return now.work - covered >= Math.max(least, now.work * MISSING_SHARE);
+}
+
+async function storeIn(
+  context: Context,
+  here: Repository,
+  remote: Remote,
+  startingPoint: NewStartingPoint,
+): Promise<void> {
+  const exchange = new ExchangeContext(context, here, { startingPoint });
+  const { error } = await exchangeOne(exchange, remote, 'push');
+  if (error !== null) throw error;
+}
+
+/** A connection to an anchor, or an open storage with its keys. */
+export type StartingPointSource =
+  | { readonly connection: Connection }
+  | { readonly openedStorage: OpenedStorage; readonly memory: KnownStorageState };
+
+/** Fills an empty copy if the source has a starting point that this runner trusts. */
+export function beginAtStartingPoint(
+  context: Context,
+  replica: Replica,
+  remote: Remote,
+  source: StartingPointSource,
+): Promise<void> {
+  return unlessFailing(context, remote, async () => {
+    const point = await ('connection' in source
+      ? call(replica, source.connection, [])
+      : fetchStoredStartingPoint(
+          source.openedStorage.storage,
+          replica.ws,
+          source.memory.keys,
+          replica.ports.deflate,
+        ));
+    if (point.length === 0) return;
+    await loadStartingPoint(replica, point);
+    logDebug(context, 'exchange', () => `began at the starting point of ${remote.name}`);
+  });
+}
+
+async function call(
+  replica: Replica,
+  { channel: opened }: Connection,
+  point: StartingPoint,
+): Promise<StartingPoint> {
+  const { ports } = replica;
+  const { channel } = await greetForPurpose('start', new ReplicaStore(replica), opened, ports, {
+    timeoutMs: SYNC_ADMISSION_MS,
+  });
+  return callAboutStartingPoint(channel, ports.clock, point);
+}
+
+async function unlessFailing(
+  context: Context,
+  { name }: Remote,
+  work: () => Promise<void>,
+): Promise<void> {
+  const error = await work().catch(rethrowIfBug);
+  if (!(error instanceof WnError)) return;
+  if (error.code === 'interrupted') throw error;
+  logDebug(context, 'exchange', () => `no starting point with ${name}: ${error.message}`);
+}

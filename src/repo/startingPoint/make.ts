@@ -1,0 +1,78 @@
+/** Makes a starting point of this copy, for the runners that trust its device. */
+import { LARGE_FILE_BYTES } from '../../core/limits.js';
+import type { Signer } from '../../core/model/crypto.js';
+import { chunkHashesOfBlobs, blobRefsInStrongChanges, WANTED_CHUNK } from '../blobs/wanted.js';
+import { repositoryFormat } from '../config/configFiles.js';
+import { INDEX_VERSION, key, TABLE_NAMES } from '../index/tables.js';
+import { LOGS_FOLDER } from '../log/segment.js';
+import { hasUnerasedCommits } from '../purge/standIns.js';
+import type { Replica } from '../replica.js';
+import { advertisedLogHeads, blobRefsSince } from '../runs.js';
+import { isSharedFile, LEDGER_FILES, PURGES_FOLDER, sharedRowTest } from './contents.js';
+import {
+  countEndings,
+  permitsEverything,
+  PieceWriter,
+  trustedSigners,
+  type StartingPoint,
+} from './pieces.js';
+
+/** True if this device may do everything, and the ticket of some runner descends from it. */
+export function hasTrustingRunner({ authority, device, ports, tables }: Replica): boolean {
+  const nowMs = ports.clock.wallMs();
+  if (!authority.capsInForce(device, nowMs).some(({ cap }) => permitsEverything(cap))) return false;
+  for (const [at] of tables.prefix(key.table('runner'))) {
+    for (const { id } of authority.capsInForce(at.slice(2), nowMs))
+      if (trustedSigners(authority.chainOf(id)?.slice(1) ?? []).includes(device)) return true;
+  }
+  return false;
+}
+
+/** Null while this copy lacks something, or still has purged content. Throws `too_large` and `busy`. */
+export async function makeStartingPoint(
+  replica: Replica,
+  signer: Signer,
+): Promise<StartingPoint | null> {
+  if (!isSettled(replica)) return null;
+  const { tables, ports } = replica;
+  // This reads every commit, so it comes before the lock.
+  const heads = advertisedLogHeads(replica.history);
+  const refs = [...blobRefsSince(replica, [])];
+  return replica.transact(async () => {
+    const { genesis } = replica;
+    if (genesis === null || !isSettled(replica)) return null;
+    const writer = new PieceWriter(ports.deflate);
+    const listed = await Promise.all(
+      [LOGS_FOLDER, PURGES_FOLDER].map((at) => ports.storage.list(at)),
+    );
+    for (const name of [...listed.flat().filter(isSharedFile), ...LEDGER_FILES]) {
+      const content = await ports.storage.read(name);
+      if (content !== null) await writer.add({ kind: 'file', name, content });
+    }
+    const isShared = sharedRowTest();
+    for (const table of TABLE_NAMES.filter((name) => name !== 'blob')) {
+      for (const [name, content] of tables.prefix(key.table(table)))
+        if (isShared(name)) await writer.add({ kind: 'row', name, content });
+    }
+    // A starting point has no chunks. Those of large files are fetched only if a file shows them.
+    const { changes } = await ports.strong(0, genesis);
+    const all = [...refs, ...blobRefsSince(replica, heads), ...blobRefsInStrongChanges(changes)];
+    const small = all.filter(({ size }) => size <= LARGE_FILE_BYTES);
+    for (const hash of new Set(chunkHashesOfBlobs(replica.blobs, small)))
+      await writer.add({ kind: 'row', name: key.blob(hash), content: WANTED_CHUNK });
+    const format = repositoryFormat(ports.storage) ?? 1;
+    const terms = { ws: replica.ws, indexVersion: INDEX_VERSION, format };
+    return writer.sign({ ...terms, endings: countEndings(replica) }, signer);
+  });
+}
+
+function isSettled({ tables, purges, strong, damage }: Replica): boolean {
+  const [waiting] = tables.prefix(key.table('pending'));
+  const [incomplete] = tables.prefix(key.table('incomplete'));
+  const isErasing =
+    purges.isDue('logs') ||
+    purges.isDue('ledger') ||
+    strong.unreadOrders.length > 0 ||
+    hasUnerasedCommits(tables);
+  return damage === null && waiting === undefined && incomplete === undefined && !isErasing;
+}

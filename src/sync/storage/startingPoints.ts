@@ -1,0 +1,94 @@
+/**
+ * Starting points in a storage. They have a top folder of their own, so that a Git host doesn't send
+ * them with every sync. Each is a folder of segments, whose items are its head and pieces.
+ *
+ *   STARTS/ENDINGS WORK RANDOM/NUMBER-NUMBER       8, 12 and 12 hex digits
+ *
+ * So the newest starting point has the last name.
+ */
+import { toHex } from '../../core/bytes.js';
+import { groupBy } from '../../core/collections.js';
+import type { WorkspaceId } from '../../core/model/ids.js';
+import type { Deflate, FileStorage } from '../../core/ports.js';
+import { STARTING_POINT_BYTES_MAX, type StartingPoint } from '../../repo/startingPoint/pieces.js';
+import type { Keyring } from './keyring.js';
+import type { StorageKey } from './keys.js';
+import { segmentName, segmentsInListing, startingPointsFolderName } from './names.js';
+import { readAhead } from './readAhead.js';
+import { fetchSegment } from './reading.js';
+import { sealSegment } from './segment.js';
+import type { StorageSession } from './session.js';
+
+const PIECES_PER_SEGMENT = 64;
+const ENDINGS_DIGITS = 8;
+
+export interface NewStartingPoint {
+  readonly point: StartingPoint;
+  /** The number of commits and entries in it. */
+  readonly work: number;
+}
+
+export interface StartingPointOptions {
+  /** The number of revocations and purges in this copy. */
+  readonly endings: () => number;
+  readonly toStore?: NewStartingPoint | undefined;
+}
+
+/** Stores the new starting point, if any, and deletes those that are replaced or have ended. */
+export async function updateStartingPoints(
+  session: StorageSession,
+  keyring: Keyring,
+  { endings: countEndings, toStore }: StartingPointOptions,
+): Promise<void> {
+  const endings = countEndings();
+  if (toStore === undefined && endings <= (session.memory.endings ?? 0)) return;
+  const { store, rng } = session.given;
+  const folder = startingPointsFolderName(store.workspace);
+  const listed = segmentsInListing(await session.request((storage) => storage.list(folder)));
+  const outdated = listed
+    .filter(({ writer }) => toStore || parseInt(writer.slice(0, ENDINGS_DIGITS), 16) < endings)
+    .map((part) => segmentName(folder, part));
+  if (toStore !== undefined) {
+    const writer = digits(endings, ENDINGS_DIGITS) + digits(toStore.work, 12) + toHex(rng.bytes(6));
+    const key = Buffer.from((await keyring.current()).key, 'hex');
+    const files: (readonly [string, Uint8Array])[] = [];
+    for (let at = 0; at < toStore.point.length; at += PIECES_PER_SEGMENT) {
+      const name = segmentName(folder, { writer, first: files.length, last: files.length });
+      const pieces = toStore.point.slice(at, at + PIECES_PER_SEGMENT);
+      const frames = pieces.map((frame) => ({ time: 0n, frame }));
+      const segment = { spans: [], strong: null, absent: [], frames };
+      files.push([name, await sealSegment(segment, name, key, session.given)]);
+    }
+    await session.request((storage) => storage.put(files));
+  }
+  if (outdated.length > 0) await session.request((storage) => storage.delete(outdated, 'now'));
+  await session.keep({ endings });
+}
+
+/** The newest starting point. Empty if there is none, or if it can't be read. */
+export async function fetchStoredStartingPoint(
+  storage: FileStorage,
+  workspace: WorkspaceId,
+  known: readonly StorageKey[],
+  deflate: Deflate,
+): Promise<StartingPoint> {
+  const folder = startingPointsFolderName(workspace);
+  const listed = segmentsInListing(await storage.list(folder));
+  const parts = [...groupBy(listed, ({ writer }) => writer).values()].at(-1) ?? [];
+  const keys = known.map(({ key }) => Buffer.from(key, 'hex'));
+  const point: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const [, segment] of readAhead(parts, (part) =>
+    fetchSegment(storage, segmentName(folder, part), keys, deflate),
+  )) {
+    if (typeof segment === 'string') return [];
+    for (const { frame } of segment.frames) bytes += frame.byteLength;
+    if (bytes > STARTING_POINT_BYTES_MAX || segment.frames.length > PIECES_PER_SEGMENT) return [];
+    point.push(...segment.frames.map(({ frame }) => frame));
+  }
+  return point;
+}
+
+function digits(number: number, count: number): string {
+  return number.toString(16).padStart(count, '0');
+}
