@@ -28,6 +28,8 @@ export class FrameImporter {
   falseBlobs = 0;
   /** True if the entries need no confirmation by the storage that has ordered them. */
   trustsEntries = false;
+  /** True if a file with earlier commits couldn't be read. */
+  hasGap = false;
   private runs: CommitRun[] = [];
   private unstored: Chunk[] = [];
   private entries: { readonly after: number; readonly records: readonly Uint8Array[] }[] = [];
@@ -73,8 +75,8 @@ export class FrameImporter {
     this.blobs += chunks.length - refused;
     this.falseBlobs += refused;
     const { strong } = this.store;
-    // An entry may rest on a commit that was refused, and must not show without it.
-    const isWithoutCommits = this.rejected.length > 0;
+    // An entry may rest on a commit that was refused or is missing, and must not show without it.
+    const isWithoutCommits = this.hasGap || this.rejected.length > 0;
     for (const { after, records } of this.entries.splice(0)) {
       if (after <= (strong?.index() ?? -1))
         await strong?.take(after, records, isWithoutCommits, () => this.trustsEntries);

@@ -101,14 +101,24 @@ export async function importSegments(
   intake: FrameImporter,
 ): Promise<{ readonly read: readonly SegmentReadResult[]; readonly fault: Error | null }> {
   const read: SegmentReadResult[] = [];
+  const fetchOrNoteGap = async (part: ListedSegment): Promise<SegmentOrFailure> => {
+    const opened = await fetch(part);
+    intake.hasGap ||= typeof opened === 'string';
+    return opened;
+  };
   const lanes = [...groupBy(parts, ({ writer }) => writer).values()].map((own): Lane => {
-    return { next: null, frames: framesOf(own, fetch, read), parts: new MessageAssemblers() };
+    return {
+      next: null,
+      frames: framesOf(own, fetchOrNoteGap, read),
+      parts: new MessageAssemblers(),
+    };
   });
   let fault: Error | null = null;
   const goOn = async (...moving: readonly Lane[]): Promise<void> => {
     await Promise.all(moving.map(advance)).catch((error: unknown) => {
       if (!(error instanceof Error)) throw error;
       fault = error;
+      intake.hasGap = true;
     });
   };
   await goOn(...lanes);
