@@ -12,7 +12,7 @@ import {
   Repository,
 } from '../../src/app/workspace/repository.js';
 import { prepareCommand } from '../../src/cli/run.js';
-import { INDEX_VERSION, storedIndexVersion, Tables } from '../../src/repo/index/tables.js';
+import { INDEX_VERSION, key, storedIndexVersion, Tables } from '../../src/repo/index/tables.js';
 import { Replica } from '../../src/repo/replica.js';
 import type { MemoryContext } from '../cli/memory.js';
 import type { Json } from '../commands/machine.js';
@@ -56,6 +56,12 @@ export class CopyObserver {
     // Tells the index that other processes may have run.
     this.process.events += 1;
     return this.process.enter(() => this.#read());
+  }
+
+  /** True if a killed command has left entries in the ledger, which the next one folds first. */
+  get hasUnfoldedEntries(): boolean {
+    const { session } = this.context.shared;
+    return session instanceof Repository && session.replica.tables.has(key.meta('takingStrong'));
   }
 
   async #read(): Promise<CopyState> {

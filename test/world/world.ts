@@ -125,6 +125,10 @@ export class SimMachine extends Machine {
     return this.#observer.state();
   }
 
+  get hasUnfoldedEntries(): boolean {
+    return this.#observer?.hasUnfoldedEntries === true;
+  }
+
   /** What this machine's anchor holds, as a text that is equal for anchors that hold the same. */
   observeAnchor(): Promise<string> {
     const { process, context } = this.newProcess(new Seeded(0), { cwd: this.folder, env: {} });

@@ -20,7 +20,7 @@ export function checkNoUnexpectedError(world: SimWorld, record: RunRecord): void
     if (failure?.code === 'not_found' && argv[1] === 'remove') continue;
     if (failure === undefined || EXPECTED_ERRORS.has(failure.code)) continue;
     // A request may fetch somebody's delete of the task.
-    if (failure.code === 'not_found' && record.wasDeleted(argv[1])) continue;
+    if (failure.code === 'not_found' && argv.some((path) => record.wasDeleted(path))) continue;
     if (failure.code === 'not_found' && SECRETS.includes(argv[1] ?? '')) continue;
     if (failure.code === 'damage' && /cut short/.test(failure.message)) continue;
     if (machine.name === record.revoked && failure.code === 'denied') continue;

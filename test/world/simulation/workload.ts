@@ -50,6 +50,7 @@ export class Person {
   /** The labels that the copy held when the present command began. */
   #saw: Labels = new Set();
   #sawEntries = 0;
+  #hasUnfoldedEntries = false;
   #count = 0;
   /** Until then the person types nothing, so that a lease expires. */
   #stalledUntilMs = 0;
@@ -89,6 +90,7 @@ export class Person {
     if (this.#current !== null || machine.clock.monotonicMs() < this.#stalledUntilMs) return null;
     const state = await machine.observe();
     [this.#saw, this.#sawEntries] = [this.record.heldBy(state), state.entries];
+    this.#hasUnfoldedEntries = machine.hasUnfoldedEntries;
     const action = this.#choose(`${machine.name}-${++this.#count}`);
     this.#current = { command: machine.start(...action.argv), action };
     return this.#current.command;
@@ -121,7 +123,11 @@ export class Person {
       ],
       [this.record.bundles.length > 0 ? 20 : 3, () => this.#carry(label)],
       [this.#mayRevoke() ? 2 : 0, () => this.#revoke()],
-      [this.cluster.follower ? 5 : 0, () => this.#submit(label)],
+      // The runners' ticket lacks the right to submit jobs.
+      [
+        this.cluster.follower && this.cluster.people.includes(machine) ? 5 : 0,
+        () => this.#submit(label),
+      ],
       [secrets.length > 0 ? 10 : 0, () => this.#writeOrPurge(random.pick(secrets), label)],
     ]);
   }
@@ -153,12 +159,15 @@ export class Person {
   #recordWrite(plan: Plan, mayBeEmpty = false): NonNullable<Action['ended']> {
     const { machine, record } = this;
     const [saw, claim] = [this.#saw, plan.level === 'token' ? this.#claim : null];
-    const isAlone = machine.world.commands.every(
-      (one) => one.machine !== machine || !one.isRunning,
-    );
+    const isAlone =
+      !this.#hasUnfoldedEntries &&
+      machine.world.commands.every((one) => one.machine !== machine || !one.isRunning);
     // A killed command's commit may be missing from `saw`. This command first finishes that commit.
     const own = [...record.writes.values()]
-      .filter(({ by, label }) => by === machine.name && !record.isDecision(label))
+      .filter(
+        ({ by, label, fate }) =>
+          by === machine.name && (fate === 'unknown' || !record.isDecision(label)),
+      )
       .map(({ label }) => label);
     const mayHaveSeen = (label: string): boolean =>
       !isAlone || saw.has(label) || own.includes(label);
