@@ -1,9 +1,19 @@
 /**
- * Limits on elapsed time and on memory. Both depend on what else the machine is doing, so only
- * `npm run soak -- measured` checks them. It runs the tests that import this file, one at a time.
+ * Limits on what a program uses. Elapsed time depends on what else the machine is doing, so only
+ * `npm run soak -- measured` checks it. That runs the tests that import this file, one at a time.
  */
 import assert from 'node:assert/strict';
 
+const IS_ALONE = process.env['MEASURED'] === '1';
+/** On a busy machine, garbage waits longer for its collection. */
+const BUSY_MEMORY_FACTOR = 1.5;
+
 export function assertMeasured(isWithinLimit: boolean, figures: string): void {
-  if (process.env['MEASURED'] === '1') assert.ok(isWithinLimit, figures);
+  if (IS_ALONE) assert.ok(isWithinLimit, figures);
+}
+
+/** Always checks. Beside other tests, the limit is more generous. */
+export function assertMemoryBelow(used: number, limit: number, figures = `${used}`): void {
+  const allowed = IS_ALONE ? limit : limit * BUSY_MEMORY_FACTOR;
+  assert.ok(used < allowed, `more memory than ${allowed}: ${figures}`);
 }

@@ -9,7 +9,7 @@ import type { CommitRun } from '../../../src/sync/session/store.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import type { Member } from '../../support/hostileMember.js';
 import { MEMORY_MAX, Stage } from './stage.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 
 const FLOOD_COMMITS = 2_000;
 const LOGS = 100;
@@ -137,6 +137,6 @@ describe('an anchor that is sent forged commits', function () {
   it('has served the other member, in bounded memory', async () => {
     const { peak, text } = await stage.finish();
     console.log(`      ${text}`);
-    assertMeasured(peak < MEMORY_MAX, text);
+    assertMemoryBelow(peak, MEMORY_MAX, text);
   });
 });

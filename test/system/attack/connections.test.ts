@@ -10,7 +10,7 @@ import { allow, eventually } from '../../support/anchor.js';
 import { descriptorsOf, peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { MEMORY_MAX } from './stage.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const CALLERS = 300;
@@ -110,7 +110,7 @@ for (const [name, start] of Object.entries(DAEMONS)) {
       const text = `at most ${Math.round(peak / 2 ** 20)} MiB, ${most} descriptors; ${served}`;
       console.log(`      ${text}`);
       assert.ok(most <= DESCRIPTORS_MAX, text);
-      assertMeasured(peak < MEMORY_MAX, text);
+      assertMemoryBelow(peak, MEMORY_MAX, text);
     });
   });
 }

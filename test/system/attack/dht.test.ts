@@ -9,7 +9,7 @@ import type { DhtDevice } from '../../../src/node/dht/dht.js';
 import { callingKeyPair, listeningKeyOf } from '../../../src/node/dht/keys.js';
 import { showDhtAddress } from '../../../src/app/remotes/connect/address.js';
 import { discard, scratch, type Device } from '../../support/device.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 import { rounds } from '../../support/seed.js';
 import {
   deviceAt,
@@ -113,7 +113,7 @@ describe('a device that listens in a DHT', () => {
     }
     const grown = residentBytes() - before;
     // Without a limit, each message would keep over 2 KB.
-    assertMeasured(grown < 50e6, `grew by ${grown} bytes`);
+    assertMemoryBelow(grown, 50e6, `grew by ${grown} bytes`);
     // The flood came from this host, whose share is used up for ten seconds.
     const clone = ['clone', showDhtAddress(target.device, target.workspace), '../copy'];
     let status: number | null = null;

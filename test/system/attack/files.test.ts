@@ -13,7 +13,7 @@ import { peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { Member, targetOf } from '../../support/hostileMember.js';
 import { MEMORY_MAX } from './stage.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 /**
@@ -121,6 +121,6 @@ describe('wn serve, sent files that no honest program makes', function () {
     assert.doesNotMatch(stdout, /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/);
     const peak = peakOf(served.child.pid ?? -1);
     console.log(`      at most ${Math.round(peak / 2 ** 20)} MiB; ${text}`);
-    assertMeasured(peak < MEMORY_MAX, `${peak} bytes`);
+    assertMemoryBelow(peak, MEMORY_MAX, `${peak} bytes`);
   });
 });

@@ -6,7 +6,7 @@ import { SYNC_FRAME_BYTES_MAX } from '../../../src/core/limits.js';
 import { FIRST_VERSION_WITH_MOVES } from '../../../src/sync/session/frames.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { MEMORY_MAX, Stage } from './stage.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 
 const bytes = (hex: string): Uint8Array => Buffer.from(hex.replaceAll(' ', ''), 'hex');
 
@@ -137,6 +137,6 @@ describe('an anchor that is told nonsense', function () {
   it('has served the other member, in bounded memory', async () => {
     const { peak, text } = await stage.finish();
     console.log(`      ${text}`);
-    assertMeasured(peak < MEMORY_MAX, text);
+    assertMemoryBelow(peak, MEMORY_MAX, text);
   });
 });

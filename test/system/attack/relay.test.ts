@@ -24,7 +24,7 @@ import { eventually } from '../../support/anchor.js';
 import { descriptorsOf, peakOf } from '../../support/usage.js';
 import { Honest } from './honest.js';
 import { MEMORY_MAX } from './stage.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('wn relay, filled up', function () {
@@ -94,7 +94,7 @@ describe('wn relay, filled up', function () {
 
     const peak = peakOf(pid);
     console.log(`      at most ${Math.round(peak / 2 ** 20)} MiB, ${most} descriptors; ${text}`);
-    assertMeasured(peak < MEMORY_MAX, `${peak} bytes`);
+    assertMemoryBelow(peak, MEMORY_MAX, `${peak} bytes`);
     const onDisk = fs
       .readdirSync(join(folder, 'home-relay/relay'), { recursive: true, encoding: 'utf8' })
       .map((path) => fs.statSync(join(folder, 'home-relay/relay', path)))

@@ -8,7 +8,7 @@ import { nodeNetwork } from '../../../src/node/world/network.js';
 import { encodeMessage, SYNC_VERSIONS } from '../../../src/sync/session/frames.js';
 import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { targetOf } from '../../support/hostileMember.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMeasured, assertMemoryBelow } from '../../support/measured.js';
 import { descriptorsOf, rssOf } from '../../support/usage.js';
 import { deviceAt, startServer } from '../support/privateDht.js';
 
@@ -61,7 +61,9 @@ describe('wn up, called by strangers', function () {
       console.log(`      ${text}`);
       assert.equal(up.log(), '');
       const [earlier, later] = [sizes.slice(0, ROUNDS / 2), sizes.slice(ROUNDS / 2)];
-      assertMeasured(Math.max(...later) - Math.max(...earlier) < 10, text);
+      const grownMiB = Math.max(...later) - Math.max(...earlier);
+      assertMeasured(grownMiB < 10, text);
+      assertMemoryBelow(grownMiB, 25, text);
     } finally {
       await up.stop();
       discard(folder);

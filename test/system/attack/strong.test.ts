@@ -9,7 +9,7 @@ import { withFragmentation } from '../../../src/consensus/driver/pieces.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { Flood, requests, TERMS } from './flood.js';
 import { Stage } from './stage.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 
 /** Allows for the greatest number of waiting requests, each with its proof and log entry. */
 const MEMORY_MAX = 512 * 2 ** 20;
@@ -82,6 +82,6 @@ describe('an anchor that votes, flooded with strong requests', function () {
   it('has served the other member, in bounded memory', async () => {
     const { peak, text } = await stage.finish();
     console.log(`      ${text}`);
-    assertMeasured(peak < MEMORY_MAX, text);
+    assertMemoryBelow(peak, MEMORY_MAX, text);
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Board, Card, NoteSearch } from '../../../src/board/api.js';
 import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { BoardProcess, Browser } from '../../support/browser.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMeasured, assertMemoryBelow } from '../../support/measured.js';
 
 const [CARDS, FAST_MS] = [10_000, 1_000];
 
@@ -82,7 +82,7 @@ describe('a board with many notes', function () {
       const { history } = await browser.get<Card>(`api/cards/${hit?.id}`);
       assert.equal(history[0]?.changed[0]?.phrases[0]?.verb, 'created');
       const [, peakKb] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${board.pid}/status`, 'utf8'))!;
-      assertMeasured(Number(peakKb) * 1024 < 200e6, `${peakKb} KiB`);
+      assertMemoryBelow(Number(peakKb) * 1024, 200e6, `${peakKb} KiB`);
     } finally {
       await board.stop();
       discard(folder);

@@ -17,7 +17,7 @@ import { skip } from '../../support/skip.js';
 import { wiretap } from '../support/wiretap.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 
 /** A sync is cut at this point: after its greetings, and far from its end. */
 const CUT_BYTES = 65_536;
@@ -207,7 +207,7 @@ describe('wn relay, in trouble', function () {
       await refused('pending of an address');
       const open = fs.readdirSync(`/proc/${relay.child.pid}/fd`).length;
       assert.ok(open < RELAY_PENDING_PER_ADDRESS_MAX + 64, `${open} descriptors`);
-      assertMeasured(rss() < before + 64, `${before} MB became ${rss()} MB`);
+      assertMemoryBelow(rss() - before, 64, `${before} MB became ${rss()} MB`);
       assert.ok(relay.log().length < 1_000_000);
     });
   });

@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { finished, startWn } from '../../support/program.js';
 import { type Device } from '../../support/device.js';
 import { eventually } from '../../support/anchor.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMemoryBelow } from '../../support/measured.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const MIB = 1024 * 1024;
@@ -110,7 +110,7 @@ export async function keepInStep(
       `${nodes} nodes, ${all} commits in ${seconds} s: all on every node ${lateMs.toFixed(0)} ms ` +
       `after the last push; a follower at most ${mib(rss)}`;
     assert.ok(lateMs < (lateMsMax ?? Infinity), figures);
-    assertMeasured(rss < CLIENT_RSS_MAX, figures);
+    assertMemoryBelow(rss, CLIENT_RSS_MAX, figures);
     return figures;
   } finally {
     await Promise.all(followers.map((follower) => follower.stop()));
