@@ -14,7 +14,7 @@ import { damage } from './log/records.js';
 import { installStagedSegments } from './log/rewrite.js';
 import { segmentPath, type LogKey } from './log/segment.js';
 import type { Replica } from './replica.js';
-import { removeHalfLoadedFiles } from './startingPoint/contents.js';
+import { removeHalfLoadedFiles } from './index/startingPointContents.js';
 import { rankOfEpoch } from './history/movedLogs.js';
 
 /** A log being read, with its next commit. */

@@ -44,7 +44,7 @@ import {
   indexRestOfLog,
 } from './rebuild.js';
 import { ReplicaState, type ReplicaStatePorts } from './replicaState.js';
-import { KEPT_STARTING_POINT } from './startingPoint/contents.js';
+import { KEPT_STARTING_POINT } from './index/startingPointContents.js';
 import type { StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
 import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCommands.js';
 import { writeCommits } from './writer.js';

@@ -14,7 +14,7 @@ import type { DeviceId } from '../core/model/ids.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { SilenceTimer } from '../core/silenceTimer.js';
 import type { Replica } from '../repo/replica.js';
-import { KEPT_STARTING_POINT } from '../repo/startingPoint/contents.js';
+import { KEPT_STARTING_POINT } from '../repo/index/startingPointContents.js';
 import {
   countEndings,
   permitsEverything,

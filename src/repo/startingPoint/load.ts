@@ -16,7 +16,7 @@ import {
   PURGES_FOLDER,
   removeHalfLoadedFiles,
   sharedRowTest,
-} from './contents.js';
+} from '../index/startingPointContents.js';
 import { itemsOfPiece, trustedSigners, verifyStartingPoint, type StartingPoint } from './pieces.js';
 
 /** Each file of one write stays open until all are on disk. */

@@ -8,7 +8,12 @@ import { LOGS_FOLDER } from '../log/segment.js';
 import { hasUnerasedCommits } from '../purge/standIns.js';
 import type { Replica } from '../replica.js';
 import { advertisedLogHeads, blobRefsSince } from '../runs.js';
-import { isSharedFile, LEDGER_FILES, PURGES_FOLDER, sharedRowTest } from './contents.js';
+import {
+  isSharedFile,
+  LEDGER_FILES,
+  PURGES_FOLDER,
+  sharedRowTest,
+} from '../index/startingPointContents.js';
 import {
   countEndings,
   permitsEverything,

@@ -1,6 +1,6 @@
 /** Which files and rows a starting point may have. The others describe one copy, not the workspace. */
 import type { Path, Storage } from '../../core/ports.js';
-import { key, type Key } from '../index/tables.js';
+import { key, type Key } from './tables.js';
 import { LOGS_FOLDER, parseSegmentPath } from '../log/segment.js';
 
 /** In this order, because a voter may be appending, and each file must have all that those before need. */
