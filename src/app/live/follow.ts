@@ -13,7 +13,10 @@ import { rethrowIfBug, toWnError } from '../workspace/failure.js';
 import { RemoteFollower, type FollowerOptions, type FollowReport } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { RemotePoller } from './poller.js';
+import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
+import { ExchangeContext } from '../remotes/exchangeContext.js';
+import { exchangeOne } from '../remotes/exchangeOne.js';
 import { POLL_MIN_MS } from '../remotes/pace.js';
 
 /** Interval for reading the list of remotes again, and for saving their states. */
@@ -58,6 +61,7 @@ class RemoteSupervisor {
   /** The monotonic times at which learned remotes that have failed get another try. */
   private readonly retryAtMs = new WeakMap<RemoteFollower, number>();
   private readonly paused = new WeakSet<RemoteFollower>();
+  private storageAskedMs = -Infinity;
   private readonly running: Promise<void>[] = [];
   /** Aborted when the last remote fails, so that the command needn't wait for the next refresh. */
   private readonly lastFailed = new AbortController();
@@ -112,8 +116,26 @@ class RemoteSupervisor {
     // The configuration may be unreadable while somebody edits it.
     if (!(remotes instanceof WnError)) await this.followOnly(this.pollSome(remotes));
     if (this.followers.size === 0) return;
+    // Otherwise a poller asks the storage.
+    if (this.options.poll === undefined) await this.fetchAwaitedDecisions();
     if (await this.live.shared.settle()) this.live.files.schedule();
     await this.saveStates();
+  }
+
+  /** Commits wait for the decisions that their authors had seen. A storage's come only from there. */
+  private async fetchAwaitedDecisions(): Promise<void> {
+    const { context, live } = this;
+    const { repository, shared } = live;
+    const nowMs = context.clock.monotonicMs();
+    if (nowMs < this.storageAskedMs + POLL_MIN_MS) return;
+    const remote = await shared.read(() =>
+      repository.replica.intake.entryWait.isOn ? decidingRemoteOf(repository) : null,
+    );
+    if (remote === null) return;
+    this.storageAskedMs = nowMs;
+    const settings = { shared, backOffAfterRefusedLogin: true };
+    await exchangeOne(new ExchangeContext(context, repository, settings), remote, 'pull');
+    live.files.schedule();
   }
 
   /** Keeps a poller for each remote that needs one, and returns the other remotes. */

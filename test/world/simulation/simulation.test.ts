@@ -21,6 +21,11 @@ describe('the simulated application', function () {
     await runApplication(SEED, { steps: rounds(60), shape });
   });
 
+  it('keeps a follower current if a bucket decides', async () => {
+    const shape = { people: 2, anchors: 0, hasWorkers: true, bucketDecides: true };
+    await runApplication(SEED, { steps: 3, shape });
+  });
+
   it('keeps its guarantees while an operator moves the decisions', async () => {
     const shape = { ...operatedShapeOf(0), changes: ['renameStorage', 'moveToAnchor'] as const };
     await runApplication(SEED, { steps: 10, shape });
