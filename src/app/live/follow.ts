@@ -62,6 +62,8 @@ class RemoteSupervisor {
   private readonly retryAtMs = new WeakMap<RemoteFollower, number>();
   private readonly paused = new WeakSet<RemoteFollower>();
   private storageAskedMs = -Infinity;
+  /** The commits that an exchange with the storage has left waiting, such as those from the future. */
+  private stillPending = 0;
   private readonly running: Promise<void>[] = [];
   /** Aborted when the last remote fails, so that the command needn't wait for the next refresh. */
   private readonly lastFailed = new AbortController();
@@ -128,13 +130,20 @@ class RemoteSupervisor {
     const { repository, shared } = live;
     const nowMs = context.clock.monotonicMs();
     if (nowMs < this.storageAskedMs + POLL_MIN_MS) return;
-    const remote = await shared.read(() =>
-      repository.replica.intake.entryWait.isOn ? decidingRemoteOf(repository) : null,
-    );
+    const countPending = (): Promise<number> =>
+      shared.read(() => repository.replica.view.waiting().pending);
+    const pending = await countPending();
+    this.stillPending = Math.min(this.stillPending, pending);
+    if (pending === this.stillPending) return;
+    const remote = await shared.read(() => decidingRemoteOf(repository));
     if (remote === null) return;
     this.storageAskedMs = nowMs;
-    const settings = { shared, backOffAfterRefusedLogin: true };
-    await exchangeOne(new ExchangeContext(context, repository, settings), remote, 'pull');
+    const exchange = new ExchangeContext(context, repository, {
+      shared,
+      backOffAfterRefusedLogin: true,
+    });
+    const { error } = await exchangeOne(exchange, remote, 'pull');
+    if (error === null) this.stillPending = Math.min(pending, await countPending());
     live.files.schedule();
   }
 
