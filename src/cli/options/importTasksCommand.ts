@@ -33,7 +33,7 @@ export abstract class ImportTasksCommand extends WnCommand<
   };
   static override readonly reports = true;
   static override readonly result =
-    '{folder, commit, added, updated, deleted, unchanged, refused: [{where, why}], replaced: [{path, parts}]}';
+    '{folder, commit, added, updated, deleted, unchanged, refused: [{where, why}], replaced: [{path, parts}], warnings?: [{path, why}]}';
 
   protected abstract readonly source: TaskSource;
 
@@ -56,6 +56,7 @@ export abstract class ImportTasksCommand extends WnCommand<
     if (refused.length > LINES_SHOWN) {
       out.line`  and ${refused.length - LINES_SHOWN} more; --json lists all`;
     }
+    for (const { path, why } of result.warnings ?? []) out.line`  ${path}: ${why}`;
     for (const { path, parts } of replaced) {
       out.line`  ${path}: replaced your change of ${parts.join(', ')}; to see it: wn log ${pathAsShellArgument(path)}`;
     }

@@ -6,6 +6,7 @@ import {
   objectsIn,
   section,
   textOf,
+  type ImportedTask,
   type JsonObject,
   type TaskSource,
 } from './exported.js';
@@ -23,6 +24,8 @@ const FIELD_OF_DEPENDENCY = new Map([
   ['conditional-blocks', 'blocked_by'],
   ['parent-child', 'parent'],
 ]);
+const ANY_CHILD_WARNING =
+  'in beads it waits for any one child of an issue (waits-for); here it waits for all';
 const UNFINISHED = ['open', 'in_progress', 'blocked', 'deferred', 'hooked'];
 const FINISHED = ['closed', 'pinned'];
 const NO_WORK = ['merge-request', 'gate', 'molecule', 'message', 'agent', 'role', 'rig'];
@@ -49,7 +52,31 @@ export const BEADS: TaskSource = {
       section(name, textOf(record[key])),
     );
     const text = `${textOf(record['description']).trimEnd()}\n\n${sections.join('')}${commentsSection(comments)}`;
-    return { id, content: { fields, text } };
+    const waitsForAny = objectsIn(record['dependencies'], 'dependencies').some(
+      ({ type, metadata = '' }) =>
+        type === 'waits-for' && JSON.stringify(metadata).includes('any-children'),
+    );
+    return { id, content: { fields, text }, ...(waitsForAny && { warning: ANY_CHILD_WARNING }) };
+  },
+
+  /** An issue that `waits-for` another is blocked by the children of that issue. */
+  link(tasks) {
+    const children = groupBy(
+      tasks.flatMap((task) =>
+        namesIn(task, 'parent').map((parent) => ({ parent, name: fileStemOf(task.id) })),
+      ),
+      ({ parent }) => parent,
+    );
+    return tasks.map((task) => {
+      const awaited = namesIn(task, 'links_waits_for')
+        .flatMap((parent) => children.get(parent) ?? [])
+        .map(({ name }) => name)
+        .filter((name) => name !== fileStemOf(task.id));
+      if (task.content === null || awaited.length === 0) return task;
+      const blockers = [...new Set([...namesIn(task, 'blocked_by'), ...awaited])].sort();
+      const fields = new Map([...task.content.fields, ['blocked_by', blockers]]);
+      return { ...task, content: { ...task.content, fields } };
+    });
   },
 
   declaration: (statuses) => ({
@@ -72,6 +99,10 @@ export const BEADS: TaskSource = {
     },
   }),
 };
+
+function namesIn({ content }: ImportedTask, field: string): readonly string[] {
+  return [content?.fields.get(field)].flat().filter((name) => typeof name === 'string');
+}
 
 /** One field for each kind of dependency. `bd list --json` has other keys than `bd export`. */
 function referencesOf(record: JsonObject): readonly (readonly [string, unknown])[] {

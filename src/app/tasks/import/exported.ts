@@ -12,6 +12,8 @@ export interface ImportedTask {
     readonly fields: ReadonlyMap<string, unknown>;
     readonly text: string;
   } | null;
+  /** What the file lacks, or what `wn` treats differently than the other program. */
+  readonly warning?: string;
 }
 
 export interface TaskSource {
@@ -21,6 +23,8 @@ export interface TaskSource {
   readonly exportCommand: string;
   /** Throws `invalid` for a record that is no task. */
   read(record: JsonObject): ImportedTask;
+  /** Adds what follows from other tasks of the export. */
+  link?<Task extends ImportedTask>(tasks: readonly Task[]): readonly Task[];
   /** The type's `task` and `fields`. `statuses` has those of the imported tasks. */
   declaration(statuses: readonly string[]): object;
 }

@@ -10,6 +10,8 @@ import {
 } from './exported.js';
 
 const NOT_COPIED = new Set(['id', 'number', 'state', 'body', 'comments', 'blockedBy']);
+/** `gh issue list` fetches only the first page of an issue's comments. */
+const COMMENTS_LISTED_MAX = 100;
 const ISSUE_URL = /^(.*)\/issues\/(\d+)$/;
 
 export const GITHUB: TaskSource = {
@@ -44,7 +46,12 @@ export const GITHUB: TaskSource = {
       text: textOf(comment['body']),
     }));
     const text = `${textOf(record['body']).trimEnd()}\n\n${commentsSection(comments)}`;
-    return { id, content: { fields, text } };
+    const warning = `gh lists only the first ${COMMENTS_LISTED_MAX} comments; to read all: gh issue view ${id} --comments`;
+    return {
+      id,
+      content: { fields, text },
+      ...(comments.length === COMMENTS_LISTED_MAX && { warning }),
+    };
   },
 
   declaration: (statuses) => ({

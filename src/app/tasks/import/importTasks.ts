@@ -31,6 +31,8 @@ export interface TaskImportResult {
   readonly refused: readonly RefusedRecord[];
   /** Changes made here that the import replaced. The history has them. */
   readonly replaced: readonly { readonly path: string; readonly parts: readonly string[] }[];
+  /** Tasks that came in with less than the other program has. Absent if there are none. */
+  readonly warnings?: readonly { readonly path: string; readonly why: string }[];
 }
 
 interface RefusedRecord {
@@ -101,6 +103,9 @@ export async function importTasks(
   });
   const count = (kind: FileChange['kind']): number =>
     changes.filter((each) => each.kind === kind).length;
+  const warnings = located.flatMap(({ task: { warning }, path }) =>
+    warning === undefined ? [] : { path, why: warning },
+  );
   return {
     folder,
     commit: commit && showId(commit.id),
@@ -116,6 +121,7 @@ export async function importTasks(
     replaced: changes.flatMap(({ path, replaced: parts }) =>
       parts.length > 0 ? { path, parts } : [],
     ),
+    ...(warnings.length > 0 && { warnings }),
   };
 }
 
@@ -170,7 +176,7 @@ function readTasks(
     tasks.set(name, kept);
     if (lost) refused.push({ where: lost.where, why: `${kept.where} has ${kept.id}, too` });
   }
-  return [...tasks.values()];
+  return source.link?.([...tasks.values()]) ?? [...tasks.values()];
 }
 
 function orRefuse<T>(where: string, refused: RefusedRecord[], read: () => T): readonly T[] {
