@@ -31,6 +31,17 @@ export class FormerPaths {
 
   /** Worknodes that had this path below a folder; the last to leave it comes last. */
   at(path: string, folder: NodeId = this.replica.root): readonly NodeId[] {
+    return [...new Set(this.intervalsAt(path, folder).map(({ node }) => node))];
+  }
+
+  /** Worknodes that had this path at some time between two stamps; the first to leave it comes first. */
+  between(path: string, from: Stamp, to: Stamp): readonly NodeId[] {
+    return this.intervalsAt(path, this.replica.root)
+      .filter(({ since, until }) => since < to && until > from)
+      .map(({ node }) => node);
+  }
+
+  private intervalsAt(path: string, folder: NodeId): readonly PlacementInterval[] {
     this.stays ??= placementIntervals(this.replica);
     let there: readonly PlacementInterval[] = [{ node: folder, since: FIRST, until: LAST }];
     for (const name of splitPath(path)) {
@@ -38,8 +49,7 @@ export class FormerPaths {
         (this.stays?.get(placeOf(above.node, name)) ?? []).flatMap((stay) => overlap(above, stay)),
       );
     }
-    const byEnd = [...there].sort((a, b) => (a.until < b.until ? -1 : 1));
-    return [...new Set(byEnd.map(({ node }) => node))];
+    return [...there].sort((a, b) => (a.until < b.until ? -1 : 1));
   }
 }
 

@@ -17,7 +17,7 @@ import type { FieldValue } from '../fields/field.js';
 import type { Schema } from '../fields/schema.js';
 import { defaultTaskRules, isAmong, STATUS } from '../fields/taskRules.js';
 import { valueForMessage } from '../fields/yamlText.js';
-import { fieldOfFile } from '../text/readFields.js';
+import { fieldOfFile, readFields } from '../text/readFields.js';
 import { findCycles } from './cycles.js';
 import { TaskReferences, type Reference, type Task } from './references.js';
 
@@ -148,7 +148,11 @@ export class TaskReadiness {
   }
 
   private whyHeldBack(task: Task): string | null {
-    const { neverReady, notBefore } = this.schema.taskRulesOf(task.path);
+    const { id, neverReady, notBefore } = this.schema.taskRulesOf(task.path);
+    // Backlog.md doesn't list such a file, though it lists a task without a status.
+    const mayBeBare = id !== null && this.field(task, STATUS) === undefined;
+    if (mayBeBare && readFields(this.replica, task.node, task.path).size === 0)
+      return 'it has no front matter';
     for (const [name, values] of neverReady) {
       const value = this.field(task, name) ?? null;
       if (isAmong(value, values)) return `${name} is ${valueForMessage(value)}`;

@@ -1,11 +1,11 @@
 /**
  * Finds the task that a reference names. A reference is a task's id, a worknode's id, a link such
  * as `[[api]]` or `[API](api.md)`, or a path from the top or beside the task. A former path still
- * works after a rename.
+ * works after a rename, and after another file has taken the name.
  */
 import { groupBy } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
-import { stampLog } from '../../core/model/hlc.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { parseId, type NodeId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { liveOpLocationsOnNode, liveOpsOnNode } from '../../repo/nodeOps.js';
@@ -13,7 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { isList, isMap, type FieldValue } from '../fields/field.js';
 import type { Schema } from '../fields/schema.js';
-import { STATUS } from '../fields/taskRules.js';
+import { isAmong, STATUS } from '../fields/taskRules.js';
 import { flowText } from '../fields/yamlText.js';
 import { FormerPaths, placementsOf } from '../history/formerPath.js';
 import { lastKnownPath } from '../paths/lastPath.js';
@@ -87,7 +87,12 @@ export class TaskReferences {
     const link = LINK.exec(text)?.[1]?.trim();
     const name = link ?? pathIn(text, from);
     const present = this.fileAt(name, from) ?? this.fileAt(`${name}.md`, from);
-    if (present !== null) return this.meantByAuthor(present, from, field, text);
+    if (present !== null) {
+      return (
+        this.earlierBearer(present, from, field, text) ??
+        this.meantByAuthor(present, from, field, text)
+      );
+    }
     return (
       byNodeId(this.replica.view, name) ??
       this.findFormer(name, from) ??
@@ -103,6 +108,34 @@ export class TaskReferences {
   }
 
   /**
+   * The file that had the name when the reference was written, if `present` took the name later. A
+   * file that was deleted unfinished doesn't count: `present` replaces it.
+   */
+  private earlierBearer(present: Task, from: Task, field: string, text: string): Task | null {
+    const { view } = this.replica;
+    const { created, placed } = view.record(present.node);
+    const [arrived, source] = [(placed ?? created)?.at, view.record(from.node).created?.at];
+    if (arrived === undefined || source === undefined || arrived <= source) return null;
+    const written = this.opThatWrote(from.node, field, text);
+    if (written === null || arrived <= written.at) return null;
+    const node = this.former.between(present.path, written.at, arrived).find((other) => {
+      const made = this.firstCommitOn(other);
+      return made === null || this.isAuthors(made, written.ref);
+    });
+    if (node === undefined) return null;
+    const moved = view.entryOf(node);
+    if (moved !== null) return moved;
+    const path = lastKnownPath(view, node);
+    const status = readField(this.replica, node, path, STATUS);
+    return isAmong(status, this.schema.taskRulesOf(path).done) ? { node, path } : null;
+  }
+
+  /** The author may also have made the file only after the reference. */
+  private isAuthors(made: CommitRef, written: CommitRef): boolean {
+    return made.log === written.log || this.replica.history.inPast(made, written);
+  }
+
+  /**
    * If two devices made a file of one name, only one file shows under it. A reference still means
    * the file that its author had, also after that file got another name.
    */
@@ -112,15 +145,12 @@ export class TaskReferences {
     if (target === undefined || source === undefined) return present;
     if (stampLog(target) === stampLog(source) && target < source) return present;
     const made = this.firstCommitOn(present.node);
-    const written = made && this.commitThatWrote(from.node, field, text);
+    const written = made && this.opThatWrote(from.node, field, text);
     if (made === null || written === null) return present;
-    // The author may also have made the file only after the reference.
-    const isAuthors = (ref: CommitRef): boolean =>
-      ref.log === written.log || history.inPast(ref, written);
-    if (isAuthors(made)) return present;
+    if (this.isAuthors(made, written.ref)) return present;
     const rival = this.former.at(present.path).findLast((node) => {
       const other = this.firstCommitOn(node);
-      return other !== null && isAuthors(other) && !history.inPast(other, made);
+      return other !== null && this.isAuthors(other, written.ref) && !history.inPast(other, made);
     });
     if (rival === undefined) return present;
     return view.entryOf(rival) ?? present;
@@ -132,7 +162,11 @@ export class TaskReferences {
   }
 
   /** A list that no command has changed is still part of the text, so text ops count, too. */
-  private commitThatWrote(node: NodeId, field: string, text: string): CommitRef | null {
+  private opThatWrote(
+    node: NodeId,
+    field: string,
+    text: string,
+  ): { readonly ref: CommitRef; readonly at: Stamp } | null {
     const spelled = JSON.stringify(text).slice(1, -1);
     const mentions = [...liveOpsOnNode(this.replica, node)].filter(
       ({ op }) =>
@@ -141,7 +175,7 @@ export class TaskReferences {
           spelled,
         ),
     );
-    return (mentions.findLast(({ op }) => op.op === 'field') ?? mentions[0])?.ref ?? null;
+    return mentions.findLast(({ op }) => op.op === 'field') ?? mentions[0] ?? null;
   }
 
   /** Links in notes name a file without its folder. */
