@@ -1,11 +1,18 @@
 /** Creates a file with fields and a body. */
-import { Args, Flags, type ResultWithExitCode } from '../cli/command.js';
+import { Args, Flags, ResultWithExitCode, type TextOutput } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readStdin } from '../app/workspace/input.js';
 import { createWorknode } from '../tree/commit/edit.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
+import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { baseName } from '../tree/paths/names.js';
+import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+
+/** `path` is present with `--task`. */
+type Created = CommitCommandResult & { readonly path?: string };
 
 export default class New extends CommitCommand<typeof New> {
   static override readonly summary = 'Create a file with fields';
@@ -13,6 +20,8 @@ export default class New extends CommitCommand<typeof New> {
   static override readonly description =
     'Creates the file and any missing folders, and commits them. For a folder, end the path with ' +
     '/. The fields of a Markdown file are in its front matter.\n\n' +
+    'With --task, the argument is a title. wn chooses the path and the status of a new task, and ' +
+    'prints the path.\n\n' +
     'With --strong, only one device can create a given path. The others exit with 14, until ' +
     'somebody deletes the file with --strong. You can use this as a lock. Files from ordinary ' +
     'commits that haven’t arrived here don’t count.';
@@ -23,6 +32,7 @@ export default class New extends CommitCommand<typeof New> {
     }),
   };
   static override readonly flags = {
+    task: Flags.boolean({ description: 'Make a task, with the argument as its title.' }),
     type: Flags.string({
       helpValue: 'TYPE',
       description: 'A type from wn.yaml, which sets default fields.',
@@ -36,28 +46,48 @@ export default class New extends CommitCommand<typeof New> {
   };
   static override readonly examples = [
     'wn new tasks/7.md --set status=todo --set due=2026-12-01 --body "Rotate the keys"',
+    'wn new --task "Fix the login bug" --set priority=high',
   ];
+  static override readonly result = '{commit, hlc, ops, level, path?}';
 
-  protected async execute(): Promise<
-    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
-  > {
+  protected async execute(): Promise<Created | ResultWithExitCode<Created>> {
     const repository = await this.repository();
-    const { path } = this.args;
-    const { type, set, message } = this.flags;
+    const { path: word } = this.args;
+    const { task, type, set, message } = this.flags;
     const body = this.flags.body === '-' ? await this.standardInput() : (this.flags.body ?? '');
+    const { path, ...file } = task
+      ? newTaskFile(repository.replica, repository.work, {
+          title: word,
+          body,
+          priority: undefined,
+          blockedBy: [],
+        })
+      : { path: repository.path(word), body };
+    const folder = !task && word.endsWith('/');
     const committed = await createWorknode(
       repository.work,
       {
-        path: repository.path(path),
-        folder: path.endsWith('/'),
+        path,
+        folder,
         type: type ?? null,
-        assignments: withWorkspacePaths(repository, repository.path(path), set ?? []),
-        body,
+        assignments: withWorkspacePaths(repository, path, set ?? []),
+        body: file.body,
         message: message ?? null,
       },
       await committerOf(this.context, repository, this.flags),
     );
-    return commitCommandResult(committed);
+    if (!task && !folder && isTitleAmongTasks(repository, path)) {
+      await this.notice(
+        `${path} is a plain file, not a task; to make a task instead: wn rm ${pathAsShellArgument(word)} && wn new --task ${shellQuoteIfNeeded(baseName(path))}`,
+      );
+    }
+    const result = commitCommandResult(committed);
+    return task && !(result instanceof ResultWithExitCode) ? { ...result, path } : result;
+  }
+
+  protected override render(result: Created, out: TextOutput): void {
+    if (result.path !== undefined) out.line`${result.path}`;
+    super.render(result, out);
   }
 
   private async standardInput(): Promise<string> {

@@ -3,10 +3,14 @@ import { orNull, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { toJson } from '../../tree/fields/field.js';
 import { STATUS } from '../../tree/fields/taskRules.js';
+import { baseName } from '../../tree/paths/names.js';
+import { placeOfNewTasks } from '../../tree/tasks/newTask.js';
 import { TaskReferences, type Task } from '../../tree/tasks/references.js';
 import { PRIORITY } from '../../tree/tasks/urgency.js';
+import { supportsFields } from '../../tree/text/renderFields.js';
 import { findUpToDateItems, type Warn } from '../claims/findCurrent.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
+import { findItems } from '../results/findFiles.js';
 import type { QueryableFile } from '../results/listing.js';
 import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../results/worknode.js';
 import type { Context } from '../workspace/context.js';
@@ -59,6 +63,13 @@ export function taskNamed(repository: Repository, word: string): Task {
   throw new WnError('not_found', `there is no task ${shellQuoteIfNeeded(word)}`, {
     hint: 'nothing was changed; see wn list; a new file is known once it is committed',
   });
+}
+
+/** True if the workspace has tasks, and a file's name looks like the title of one, but makes none. */
+export function isTitleAmongTasks(repository: Repository, path: string): boolean {
+  if (supportsFields(path) || !/\s|^[^.]*$/.test(baseName(path))) return false;
+  if (placeOfNewTasks(schemaOrEmpty(repository.work)).type !== undefined) return true;
+  return findItems(repository, ['ready'], repository.replica.ports.clock.wallMs()).length > 0;
 }
 
 /** The matches of a query, the most urgent first. */
