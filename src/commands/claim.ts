@@ -56,6 +56,9 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       helpValue: 'QUERY',
       description: 'Claim a free match of a query, as in wn list: ready, status=todo, …',
     }),
+    'by-path': Flags.boolean({
+      description: 'With --next: take the first match by path, whatever its priority.',
+    }),
     show: Flags.boolean({ description: 'Also print the task’s fields and text.' }),
     for: leaseFlag,
     wait: Flags.duration({ description: 'If the task is taken, wait this long for it.' }),
@@ -85,7 +88,12 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       next === undefined
         ? { path: taskPath(repository, words[0] ?? '') }
         : { query: [next, ...words] };
-    const options = { ...terms, waitMs, warn: (text: string) => this.notice(text) };
+    const options = {
+      ...terms,
+      waitMs,
+      byPath: this.flags['by-path'],
+      warn: (text: string) => this.notice(text),
+    };
     const { claimed, sinceMs } = await claimTask(this.context, group, task, options);
     // Claiming fetched the group's latest decisions, which may show that the task is already done.
     if (next === undefined && isTaskDone(repository, claimed.path)) {

@@ -1,5 +1,5 @@
 /** Releases a claim. */
-import { Args, WnCommand, type TextOutput } from '../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { tokenFromArguments } from '../app/claims/claims.js';
 import { pushAndReleaseClaim, uncommittedWork, uncommittedWorkText } from '../app/claims/handIn.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
@@ -23,10 +23,17 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
   static override readonly args = {
     path: Args.string({ description: 'The claimed file.' }),
   };
-  static override readonly flags = { token: tokenFlag, timeout: timeoutFlag };
+  static override readonly flags = {
+    skip: Flags.boolean({
+      description: 'For an hour, wn claim --next here takes this task only if no other is free.',
+    }),
+    token: tokenFlag,
+    timeout: timeoutFlag,
+  };
   static override readonly examples = [
     'wn release --token 901702395547215',
     'wn release tasks/7.md',
+    'wn release tasks/7.md --skip',
   ];
   static override readonly reports = true;
   static override readonly result = '{path, token, uncommitted?}';
@@ -51,7 +58,7 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
     let token: number | undefined;
     try {
       token = tokenFromArguments(context, repository, args.path, flags.token);
-      return await pushAndReleaseClaim(context, group, token, flags.timeout);
+      return await pushAndReleaseClaim(context, group, token, flags.timeout, { skip: flags.skip });
     } catch (error) {
       // A sync may have brought the outcome of an earlier attempt.
       const earlier = await acceptedEarlierRelease(group, error, (claim) =>

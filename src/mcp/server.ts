@@ -4,6 +4,7 @@ import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import type { LeaseOptions } from '../app/claims/claims.js';
 import { withInterruptSignal, type Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
+import { ReleaseWatchdog } from './releaseWatchdog.js';
 import { TaskSession } from './taskSession.js';
 import { TOOLS, type Tool } from './tools.js';
 
@@ -21,7 +22,8 @@ export async function serveMcp(
     interactive: false,
     json: true,
   };
-  const session = new TaskSession(unattended, terms);
+  const watchdog = new ReleaseWatchdog(context, terms.timeoutMs);
+  const session = new TaskSession(unattended, terms, (tokens) => watchdog.watch(tokens));
   const { interruption } = context;
   const forget = interruption.onInterrupt(() => undefined, 2 * terms.timeoutMs);
   const served = serveStdio(() => serverOf(session, version));
@@ -30,6 +32,7 @@ export async function serveMcp(
     interruption.signal.addEventListener('abort', resolve);
   });
   await session.end();
+  watchdog.close();
   await served.close();
   forget();
 }
@@ -38,13 +41,33 @@ function serverOf(session: TaskSession, version: string): McpServer {
   const server = new McpServer({ name: 'wn', version }, { instructions: INSTRUCTIONS });
   for (const [name, tool] of Object.entries(TOOLS)) {
     const { description, annotations } = tool;
-    const inputSchema = fromJsonSchema<Parameters<Tool['run']>[1]>(tool.input);
+    const inputSchema = inputSchemaOf(tool);
     const outputSchema = fromJsonSchema(tool.output);
-    server.registerTool(name, { description, annotations, inputSchema, outputSchema }, (given) =>
-      tool.run(session, given).then(resultOf, failureOf),
+    server.registerTool(
+      name,
+      { description, annotations, inputSchema, outputSchema },
+      (given, { mcpReq }) => tool.run(session, given, mcpReq.signal).then(resultOf, failureOf),
     );
   }
   return server;
+}
+
+type InputSchema = ReturnType<typeof fromJsonSchema<Parameters<Tool['run']>[1]>>;
+
+/** Refuses unknown arguments. The validator's own message wouldn't name them, nor the right ones. */
+function inputSchemaOf({ input }: Tool): InputSchema {
+  const { '~standard': schema }: InputSchema = fromJsonSchema({
+    ...input,
+    additionalProperties: false,
+  });
+  const known = Object.keys(input.properties ?? {});
+  const validate: typeof schema.validate = (given) => {
+    const unknown = Object.keys(given ?? {}).filter((name) => !known.includes(name));
+    if (unknown.length === 0) return schema.validate(given);
+    const message = `unknown argument ${unknown.join(', ')}; nothing was changed; the tool takes ${known.join(', ')}`;
+    return { issues: [{ message }] };
+  };
+  return { '~standard': { ...schema, validate } };
 }
 
 /** Older clients read only the text. */

@@ -1,6 +1,6 @@
 /** The work of one agent on the tasks: runs its calls one at a time, and keeps its claims alive. */
 import { WnError } from '../core/errors.js';
-import { renewClaim, type LeaseOptions } from '../app/claims/claims.js';
+import { releaseClaim, renewClaim, type LeaseOptions } from '../app/claims/claims.js';
 import { pushAndReleaseClaim } from '../app/claims/handIn.js';
 import { claimTask } from '../app/claims/wait.js';
 import { ConsensusClient } from '../app/group/client.js';
@@ -42,6 +42,8 @@ export class TaskSession {
   constructor(
     private readonly context: Context,
     private readonly terms: LeaseOptions,
+    /** Gets the tokens of all claims after each step. */
+    private readonly onTokens: (tokens: readonly number[]) => void,
   ) {}
 
   list(query: string, limit: number): Promise<object> {
@@ -69,9 +71,14 @@ export class TaskSession {
     });
   }
 
-  /** Without a name, takes the most urgent ready task. Null if there is none. */
-  claim(name: string | undefined): Promise<TaskDetails | null> {
+  /**
+   * Without a name, takes the most urgent ready task. Null if there is none. The agent never sees
+   * the answer to a cancelled call, so such a call keeps no claim.
+   */
+  claim(name: string | undefined, cancelled: AbortSignal): Promise<TaskDetails | null> {
+    const isCancelled = (): boolean => cancelled.aborted;
     return this.inTurn(async (group) => {
+      if (isCancelled()) return null;
       const { repository } = group;
       const wanted = name === undefined ? { query: ['ready'] } : taskNamed(repository, name);
       try {
@@ -79,6 +86,10 @@ export class TaskSession {
           ...this.terms,
           waitMs: 0,
         });
+        if (isCancelled()) {
+          await releaseClaim(group, claimed.token, this.terms.timeoutMs);
+          return null;
+        }
         const task =
           repository.replica.view.entry(claimed.path) ?? taskNamed(repository, claimed.path);
         this.tokens.set(task.node, claimed.token);
@@ -104,18 +115,22 @@ export class TaskSession {
   release(name: string): Promise<TaskChanged> {
     return this.onTask(name, true, async (group, { token, timeoutMs }) => {
       if (token === undefined) throw new WnError('usage', `you haven’t claimed ${name}`);
-      return { path: (await pushAndReleaseClaim(this.context, group, token, timeoutMs)).path };
+      const { path } = await pushAndReleaseClaim(this.context, group, token, timeoutMs, {
+        skip: true,
+      });
+      return { path };
     });
   }
 
-  /** Waits for the running call, and releases all claims. One that can't be released runs out. */
+  /** Waits for the running call, and releases all claims. */
   async end(): Promise<void> {
     this.isEnding = true;
     this.cancelRenewal?.();
     await this.last;
-    await this.forEachClaim((group, token) =>
-      pushAndReleaseClaim(this.context, group, token, this.terms.timeoutMs),
-    );
+    await this.forEachClaim(async (group, token, node) => {
+      await pushAndReleaseClaim(this.context, group, token, this.terms.timeoutMs);
+      this.tokens.delete(node);
+    });
   }
 
   private onTask<T>(
@@ -154,21 +169,23 @@ export class TaskSession {
 
   /** Ignores failures: the agent learns of a lost claim with its next call on that task. */
   private async forEachClaim(
-    act: (group: ConsensusClient, token: number) => Promise<unknown>,
+    act: (group: ConsensusClient, token: number, node: NodeId) => Promise<unknown>,
   ): Promise<void> {
     for (const node of [...this.tokens.keys()]) {
       await this.inTurn((group) => {
         const token = this.tokens.get(node);
-        return token === undefined ? null : act(group, token);
+        return token === undefined ? null : act(group, token, node);
       }).catch(() => null);
     }
   }
 
   /** Opens the workspace at the first call, so that the server also starts where there is none. */
   private inTurn<T>(work: (group: ConsensusClient) => T | Promise<T>): Promise<T> {
-    const done = this.last.then(async () =>
-      work(new ConsensusClient(this.context, await openCurrentRepository(this.context))),
-    );
+    const done = this.last
+      .then(async () =>
+        work(new ConsensusClient(this.context, await openCurrentRepository(this.context))),
+      )
+      .finally(() => this.onTokens([...this.tokens.values()]));
     this.last = done.catch(() => null);
     return done;
   }

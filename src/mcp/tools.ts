@@ -3,6 +3,8 @@
  * are constant, too: what users wrote into tasks appears only as data in results.
  */
 import type { JsonSchemaType, ToolAnnotations } from '@modelcontextprotocol/server';
+import type { TaskDetails } from '../app/tasks/findTasks.js';
+import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import type { TaskDraft, TaskSession } from './taskSession.js';
 
 /** The server has checked the arguments against `input`. */
@@ -20,7 +22,7 @@ export interface Tool {
   readonly input: JsonSchemaType;
   readonly output: JsonSchemaType;
   readonly annotations: ToolAnnotations;
-  run(session: TaskSession, given: Arguments): Promise<object>;
+  run(session: TaskSession, given: Arguments, cancelled: AbortSignal): Promise<object>;
 }
 
 const TEXT = { type: 'string' } as const;
@@ -28,6 +30,8 @@ const TASK = { type: 'string', description: 'Path or id' } as const;
 const READS = { readOnlyHint: true, openWorldHint: false };
 const WRITES = { destructiveHint: false, openWorldHint: false };
 const LISTED_DEFAULT = 20;
+/** A longer text would fill the agent's context, and clients refuse large results. */
+const BODY_CHARS_MAX = 30_000;
 
 function object(properties: Record<string, JsonSchemaType>, ...required: string[]): JsonSchemaType {
   return { type: 'object', properties, ...(required.length > 0 && { required }) };
@@ -77,8 +81,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     input: object({ task: TASK }),
     output: object({ claimed: { type: 'boolean' }, ...DETAILS }, 'claimed'),
     annotations: WRITES,
-    async run(session, { task }) {
-      const details = await session.claim(task);
+    async run(session, { task }, cancelled) {
+      const details = await session.claim(task, cancelled);
       return { claimed: details !== null, ...(details && withText(details)) };
     },
   },
@@ -104,7 +108,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     run: (session, { task, note, status }) => session.finish(task, note, status),
   },
   release: {
-    description: 'Give a claimed task back unfinished.',
+    description: 'Give a claimed task back unfinished. claim then prefers others.',
     input: object({ task: TASK }, 'task'),
     output: CHANGED,
     annotations: WRITES,
@@ -112,6 +116,13 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   },
 };
 
-function withText<Details extends { readonly body: string | null }>(details: Details): Details {
-  return { ...details, body: details.body ?? '' };
+/** Of a long text, keeps the beginning, and the end with the newest notes. */
+function withText(details: TaskDetails): TaskDetails & { readonly truncated?: string } {
+  const body = details.body ?? '';
+  if (body.length <= BODY_CHARS_MAX) return { ...details, body };
+  const half = BODY_CHARS_MAX / 2;
+  // A cut may go through a surrogate pair.
+  const kept = `${body.slice(0, half)}\n[…]\n${body.slice(-half)}`.replace(/\p{Surrogate}/gu, '');
+  const truncated = `the middle of the body is left out; to read all: wn show ${pathAsShellArgument(details.path)}`;
+  return { ...details, body: kept, truncated };
 }

@@ -33,6 +33,7 @@ import { sendStrongRequest } from '../group/send.js';
 import { showEarlierWork } from './earlierWork.js';
 import { warnOfMissingTasks, type Warn } from './findCurrent.js';
 import { holderName, isClaimedHere, noteWorktreeOfClaim } from './worktreeClaims.js';
+import { withSkippedLast } from './skippedTasks.js';
 import { tokenFromFlagOrEnv } from './token.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { acceptedEarlierRelease, noteUnansweredRelease } from './repeatRelease.js';
@@ -59,6 +60,8 @@ export interface ClaimOptions extends LeaseOptions {
   readonly resendMs?: number;
   /** Gets a line for each remote that failed, and if work that was handed in is lost. */
   readonly warn?: Warn;
+  /** Takes the matches of a query in the order of their paths, whatever their priority. */
+  readonly byPath?: boolean;
 }
 
 const SILENT: Warn = () => Promise.resolve();
@@ -126,10 +129,10 @@ export async function claimNext(
     const found = matches.found
       .filter(({ claimed }) => !claimed)
       .map(({ entry: { node }, urgency }) => ({ node, urgency }))
-      .sort((a, b) => a.urgency - b.urgency)
+      .sort((a, b) => (options.byPath === true ? 0 : a.urgency - b.urgency))
       .map(({ node }) => node);
     // The group refuses a whole request if one of its candidates isn't allowed.
-    const free = claimableNodes(replica, found);
+    const free = claimableNodes(replica, withSkippedLast(group.repository, found));
     if (free.length === 0) {
       for (const line of matches.deadEnds()) await options.warn?.(line);
       if (!mayClaimAnything(replica)) await options.warn?.(MISSING_RIGHT_WARNING);

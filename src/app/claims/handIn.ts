@@ -12,6 +12,7 @@ import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { releaseClaim, renewClaim, requireClaimedNode } from './claims.js';
+import { skipTask } from './skippedTasks.js';
 
 /** True if this device has changed files in commits that no request has named. */
 export function hasWorkToHandIn(replica: Replica): boolean {
@@ -73,19 +74,21 @@ async function handInCommits(
 /**
  * Releases a claim. The release brings this copy's commits to the group. This also pushes the task's
  * changes to the remotes, for members that only sync there; `isSent` is false if none has them.
- * Throws `fenced`.
+ * With `skip`, the next claim of a query prefers other tasks. Throws `fenced`.
  */
 export async function pushAndReleaseClaim(
   context: Context,
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
+  { skip = false }: { readonly skip?: boolean } = {},
 ): Promise<{ readonly path: string; readonly token: number; readonly isSent: boolean }> {
   const { repository } = group;
   // The claim's command has committed in another process.
   repository.replica.catchUp();
   const node = await requireClaimedNode(group, token, timeoutMs);
   const path = lastKnownPath(repository.replica.view, node);
+  if (skip) await skipTask(repository, node);
   // A storage that decides gets the commits with the release, in one push.
   const isSent =
     repository.replica.strong.storage !== null ||

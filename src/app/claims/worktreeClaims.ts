@@ -48,7 +48,7 @@ export function holderName(repository: Repository, node: NodeId, claim: Claim): 
 }
 
 /** Git's name for the worktree, which survives a move. Null in the one that has the workspace. */
-function currentWorktree({ location: { root, seenFrom } }: Repository): string | null {
+export function currentWorktree({ location: { root, seenFrom } }: Repository): string | null {
   if (seenFrom === undefined || seenFrom.top === gitWorkTreeRoot(root)) return null;
   return basename(gitFolder(seenFrom.top) ?? seenFrom.top);
 }

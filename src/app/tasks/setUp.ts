@@ -114,7 +114,7 @@ The tasks are Markdown files${where && ` in \`${where}\``}. Other agents work on
 2. Do the work. To leave a finding for others: \`wn note PATH "text"\`
 3. \`wn close PATH -m "what you did"\` marks the task as done. Tasks that waited for it become ready.
 
-If you can't finish a task, say why in a note and run \`wn release PATH\`. Exit code 14 means that another agent has the task: take the next one.
+If you can't finish a task, say why in a note and run \`wn release PATH --skip\`, so that you get another one next. Exit code 14 means that another agent has the task: take the next one.
 
 \`wn ready\` lists what can start. To add a task: ${adding}
 `;
