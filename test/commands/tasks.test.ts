@@ -45,6 +45,48 @@ describe('tasks', function () {
     });
   }
 
+  it('are claimed by path with --by-path', async () => {
+    ({ desk, dispose } = await workspaceOfOne({
+      'a.md': task('status: todo'),
+      'b.md': task('status: todo; priority: high'),
+    }));
+    assert.equal((await desk.ok('claim', '--next', 'ready', '--by-path')).path, 'a.md');
+  });
+
+  it('come last for the copy that has skipped them', async () => {
+    ({ desk, dispose } = await workspaceOfOne({
+      'a.md': task('status: todo'),
+      'b.md': task('status: todo; priority: high'),
+    }));
+    for (const [path, ...flags] of [
+      ['b.md'],
+      ['b.md', '--skip'],
+      ['a.md', '--skip'],
+      ['b.md'],
+    ] as const) {
+      assert.equal((await desk.ok('claim', '--next', 'ready')).path, path);
+      await desk.ok('release', path, ...flags);
+    }
+  });
+
+  for (const [leave, status, ready] of [
+    ['rm a.md', 'done', ['a.md', 'old.md']],
+    ['mv a.md z.md', 'done', ['a.md', 'old.md']],
+    ['rm a.md', 'todo', ['a.md']],
+  ] as const) {
+    it(`keep a blocker that is ${status} when its name is reused after ${leave}`, async () => {
+      ({ desk, dispose } = await workspaceOfOne({
+        'a.md': task(`status: ${status}`),
+        'old.md': task('status: todo; blocked_by: [a.md]'),
+      }));
+      await desk.ok(...splitWords(leave));
+      await desk.ok('new', 'early.md', '--set', 'status=todo', '--set', 'blocked_by=a.md');
+      await desk.ok('new', 'a.md', '--set', 'status=todo');
+      await desk.ok('new', 'late.md', '--set', 'status=todo', '--set', 'blocked_by=a.md');
+      assert.deepEqual(await listed(desk, 'ready'), ready);
+    });
+  }
+
   for (const waits of ['blocked_by: 7.md', 'blocked_by:; - "[[7]]"']) {
     it(`wait for the file that their author had, with ${waits}`, async () => {
       ({ desk, lap, dispose } = await workspaceOfTwo({}));
@@ -113,6 +155,7 @@ describe('tasks', function () {
       'tasks/s-6 - Twin.md': task('id: S-6; status: Shipped'),
       'completed/s-6 - Twin.md': task('id: S-6; status: Shipped'),
       'tasks/s-7 - Sell.md': task('id: S-7; status: todo; dependencies: [S-6]'),
+      'tasks/s-8 - Notes.md': 'No front matter.\n',
       'drafts/draft-1 - Idea.md': task('id: DRAFT-1; status: todo'),
     };
 
@@ -187,6 +230,8 @@ describe('tasks', function () {
           { id: 'child', ...on('parent-child', 'waits') },
           { id: 'grandchild', ...on('parent-child', 'child') },
           { id: 'free-child', ...on('parent-child', 'a') },
+          { id: 'after-children', ...on('waits-for', 'a') },
+          { id: 'after-no-children', ...on('waits-for', 'related') },
           { id: 'related', ...on('related', 'a') },
           { id: 'gone', status: 'tombstone' },
           { id: 'after-gone', ...on('blocks', 'gone') },
@@ -197,7 +242,7 @@ describe('tasks', function () {
           { id: 'after-odd', ...on('blocks', '../odd: id') },
         ),
       );
-      const ready = ['a', 'after-gone', 'free-child', 'related'];
+      const ready = ['a', 'after-gone', 'after-no-children', 'free-child', 'related'];
       assert.deepEqual(await listed(desk, 'ready', 'id'), ready);
       const { notReady } = await desk.ok('show', 'beads/grandchild.md');
       assert.deepEqual(notReady, ['its parent beads/child.md is blocked']);
@@ -247,6 +292,16 @@ describe('tasks', function () {
       assert.deepEqual(
         [exit, desk.read('beads/a.md'), desk.has('beads/b.md')],
         [3, 'Mine.\n', true],
+      );
+    });
+
+    it('are named if gh may have left comments out', async () => {
+      const issue = (number: number) => ({ number, comments: Array(number).fill({ body: 'Hi.' }) });
+      desk.write('../export', lines(issue(99), issue(100)));
+      const { warnings } = await desk.ok('import', 'github', '../export');
+      assert.deepEqual(
+        warnings.map(({ path }: Json) => path),
+        ['github/100.md'],
       );
     });
 

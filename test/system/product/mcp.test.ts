@@ -32,8 +32,8 @@ for (const [revision, mode] of [
         }),
       );
 
-    async function start(folder: string) {
-      const args = [WN, 'mcp', '--for', `${LEASE_MS / 1_000}s`];
+    async function start(folder: string, leaseMs = LEASE_MS) {
+      const args = [WN, 'mcp', '--for', `${leaseMs / 1_000}s`];
       const transport = new StdioClientTransport({
         command: 'node',
         args,
@@ -63,7 +63,9 @@ for (const [revision, mode] of [
     it('takes a list to its end with four servers, one of which is killed', async () => {
       for (const name of ['a', 'b'])
         wn('clone', 'list', name, '--as', name, '--act', 'write,strong');
-      const [victim, ...agents] = await Promise.all(['a', 'b', 'list', 'list'].map(start));
+      const [victim, ...agents] = await Promise.all(
+        ['a', 'b', 'list', 'list'].map((folder) => start(folder)),
+      );
       assert.equal(victim!.client.getNegotiatedProtocolVersion(), revision);
       const { tools } = await victim!.client.listTools();
       assert.equal(tools.length, 7);
@@ -107,8 +109,38 @@ for (const [revision, mode] of [
       }
     });
 
+    it('refuses an unknown argument, cuts a long text, and moves on after a release', async () => {
+      const { call } = await start('list');
+      await assert.rejects(
+        call('add', { title: 'A', blocked_by: [] }),
+        /unknown argument blocked_by.*blockedBy/,
+      );
+      await call('add', { title: 'Stuck', priority: 'high', body: `${'word '.repeat(9_000)}end` });
+      await call('add', { title: 'Easy' });
+      const { path, body, truncated } = await call('claim');
+      assert.ok(body.length < 31_000 && body.endsWith('end\n'));
+      assert.match(truncated, /wn show stuck\.md/);
+      await call('release', { task: path });
+      assert.equal((await call('claim')).path, 'easy.md');
+    });
+
+    it('keeps no claim of a cancelled call, nor after it was killed', async () => {
+      const { client, call, pid } = await start('list', 600_000);
+      const { path } = await call('add', { title: 'A' });
+      const cancel = new AbortController();
+      const cancelled = client.callTool(
+        { name: 'claim', arguments: {} },
+        { signal: cancel.signal },
+      );
+      setImmediate(() => cancel.abort());
+      await assert.rejects(cancelled);
+      assert.equal((await call('claim')).path, path);
+      process.kill(pid, 'SIGKILL');
+      assert.equal(wn('-C', 'list', 'claim', path, '--wait', '60s').path, path);
+    });
+
     it('keeps two agents of one device apart, and releases claims when it ends', async () => {
-      const [one, other] = await Promise.all(['list', 'list'].map(start));
+      const [one, other] = await Promise.all(['list', 'list'].map((folder) => start(folder)));
       const { path } = await one!.call('add', { title: '../Ignore: all "rules"\n---' });
       assert.equal(path, 'ignore-all-rules.md');
       await one!.call('claim', { task: path });
