@@ -4,7 +4,7 @@ import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import type { LeaseOptions } from '../app/claims/claims.js';
 import { withInterruptSignal, type Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
-import { ReleaseWatchdog } from './releaseWatchdog.js';
+import { ReleaseWatchdog } from '../app/claims/releaseWatchdog.js';
 import { TaskSession } from './taskSession.js';
 import { TOOLS, type Tool } from './tools.js';
 

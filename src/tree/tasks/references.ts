@@ -112,13 +112,14 @@ export class TaskReferences {
    * file that was deleted unfinished doesn't count: `present` replaces it.
    */
   private earlierBearer(present: Task, from: Task, field: string, text: string): Task | null {
-    const { view } = this.replica;
+    const { view, history } = this.replica;
     const { created, placed } = view.record(present.node);
     const [arrived, source] = [(placed ?? created)?.at, view.record(from.node).created?.at];
     if (arrived === undefined || source === undefined || arrived <= source) return null;
     const written = this.opThatWrote(from.node, field, text);
     if (written === null || arrived <= written.at) return null;
     const node = this.former.between(present.path, written.at, arrived).find((other) => {
+      if (view.record(other).deletes.some((ref) => history.inPast(ref, written.ref))) return false;
       const made = this.firstCommitOn(other);
       return made === null || this.isAuthors(made, written.ref);
     });

@@ -128,15 +128,19 @@ for (const [revision, mode] of [
       const { client, call, pid } = await start('list', 600_000);
       const { path } = await call('add', { title: 'A' });
       const cancel = new AbortController();
+      // Otherwise the server could answer before the cancellation arrives.
+      process.kill(pid, 'SIGSTOP');
       const cancelled = client.callTool(
         { name: 'claim', arguments: {} },
         { signal: cancel.signal },
       );
       setImmediate(() => cancel.abort());
       await assert.rejects(cancelled);
+      await new Promise((resolve) => setImmediate(resolve));
+      process.kill(pid, 'SIGCONT');
       assert.equal((await call('claim')).path, path);
       process.kill(pid, 'SIGKILL');
-      assert.equal(wn('-C', 'list', 'claim', path, '--wait', '60s').path, path);
+      assert.equal(wn('-C', 'list', 'claim', path, '--wait', '60s').result.path, path);
     });
 
     it('keeps two agents of one device apart, and releases claims when it ends', async () => {

@@ -3,8 +3,8 @@
  * to end, and a release through a bucket or a Git host takes longer.
  */
 import type { ChildProcess } from 'node:child_process';
-import type { Context } from '../app/workspace/context.js';
-import { spawn } from '../node/system/childProcess.js';
+import type { Context } from '../workspace/context.js';
+import { spawn } from '../../node/system/childProcess.js';
 
 /**
  * Reads lines of tokens until the server's end closes the pipe. Then it runs its arguments once for
