@@ -24,8 +24,13 @@ async function setUp(world: SimWorld, act = 'write') {
   const run = async (name: string): Promise<void> => {
     await write(await joined(name, '--as', 'ci'), name);
   };
-  const folders = (): number => new Set([...bucket.files.keys()].map((n) => n.split('/')[1])).size;
-  return { desk, bucket, cap, joined, run, folders };
+  const [home] = [...bucket.files.keys()][0]!.split('/');
+  /** The files that every sync reads, or else those of starting points. */
+  const filesOf = (part: 'history' | 'starting points' = 'history') =>
+    [...bucket.files].filter(([name]) => name.startsWith(home!) === (part === 'history'));
+  const folders = (part?: 'starting points'): number =>
+    new Set(filesOf(part).map(([name]) => name.split('/')[1])).size;
+  return { desk, bucket, cap, joined, run, folders, filesOf };
 }
 
 function write(machine: SimMachine, name: string): Promise<{ note?: string }> {
@@ -55,7 +60,7 @@ describe('runners', function () {
 
   it('leave few folders, a small download and one line, and cause no warning', () =>
     inWorld(async (world) => {
-      const { desk, bucket, cap, joined, run, folders } = await setUp(world);
+      const { desk, cap, joined, run, folders, filesOf } = await setUp(world);
       const count = rounds(30);
       for (let number = 1; number <= count; number++) {
         await run(`r${number}`);
@@ -65,7 +70,8 @@ describe('runners', function () {
       assert.equal(runsAt(await joined('last', '--as', 'ci')), 1 + count + Math.floor(count / 6));
       await desk.ok('pull');
       await desk.ok('bundle', join(world.root, 'bundle'));
-      const stored = [...bucket.files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0);
+      assert.equal(folders('starting points'), 1);
+      const stored = filesOf().reduce((sum, [, { bytes }]) => sum + bytes.length, 0);
       const packed = deflateRawSync(readFileSync(join(world.root, 'bundle'))).byteLength;
       assert(stored <= 2 * packed, `${stored} bytes for a history of ${packed}`);
       const lines = async (...flags: string[]): Promise<string[]> =>
