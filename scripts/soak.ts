@@ -80,7 +80,7 @@ async function runTests(args: readonly string[], env: Record<string, string>): P
 }
 
 function measuredTests(): string[] {
-  const search = ['grep', '-l', 'assertMeasured', '--', 'test/*.test.ts'];
+  const search = ['grep', '-l', 'support/measured', '--', 'test/*.test.ts'];
   return execFileSync('git', search, { encoding: 'utf8' }).trimEnd().split('\n');
 }
 
