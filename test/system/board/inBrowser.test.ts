@@ -6,7 +6,6 @@ import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-c
 
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { eventually } from '../../support/anchor.js';
-import { assertMeasured } from '../../support/measured.js';
 import { dragByTouch, faultsOf, openBrowser } from '../support/chromium.js';
 import { BoardProcess } from '../../support/browser.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
@@ -533,7 +532,7 @@ describe('the board in a browser', function () {
       scroll(100);
     })`);
     const ms = ((await busyMs()) - before) / 100;
-    assertMeasured(ms < 16, `${ms} ms`);
+    assert.ok(ms < 16, `${ms} ms`);
     assert.ok((await page.getByRole('article').count()) < 100);
     assert.match(await page.getByRole('article').nth(10).innerText(), /^Card [1-9]\d{2,}/);
   });
