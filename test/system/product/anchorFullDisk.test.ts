@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { AnchorProcess } from '../../support/anchor.js';
 import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { skip } from '../../support/skip.js';
 import { SmallDisk } from '../support/smalldisk.js';
 
 describe('an anchor with a full disk', function () {
   this.timeout(PRODUCT_TEST_MS);
 
   it('says so at /readyz, in its log and to members, and goes on once there is room', async function () {
-    if (process.getuid?.() !== 0) this.skip();
+    if (process.getuid?.() !== 0) skip(this, 'mounting a small disk needs root');
     const folder = scratch();
     const disk = new SmallDisk(join(folder, 'anchor'), 32);
     const anchor = await AnchorProcess.start(disk.path);
