@@ -19,9 +19,8 @@ describe('anchors that vote', function () {
     await group.clear();
   });
 
-  const claim = async (): Promise<number> => {
-    task += 1;
-    const { result } = await group.desk.json(['claim', `tasks/${task}.md`, '--timeout', '20s']);
+  const claim = async (path = `tasks/${++task}.md`): Promise<number> => {
+    const { result } = await group.desk.json(['claim', path, '--timeout', '20s']);
     return Number(result?.['token']);
   };
 
@@ -139,7 +138,13 @@ describe('anchors that vote', function () {
     let done = false;
     const work = (async () => {
       const tokens: number[] = [];
-      while (!done) tokens.push(await claim());
+      // One task again and again, because a fast machine would use up any number of them.
+      const path = 'tasks/100.md';
+      while (!done) {
+        const token = await claim(path);
+        tokens.push(token);
+        await group.desk.json(['release', path, '--token', `${token}`, '--timeout', '20s']);
+      }
       return tokens;
     })();
     work.catch(() => undefined);
