@@ -1,6 +1,6 @@
 /** Writes the files with their history to a new Git repository. */
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
-import { exportGit, type GitExportResult } from '../../app/copies/exportGit.js';
+import { exportGit, type GitExportResult } from '../../app/git/exportGit.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { Args, EXIT, ResultWithExitCode, WnCommand, type TextOutput } from '../../cli/command.js';
 import { renderOldVersionsLeftOut } from '../../cli/render/oldVersions.js';

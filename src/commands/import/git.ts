@@ -1,8 +1,8 @@
 /** Makes a workspace of a Git repository's files and their history. */
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { WHOLE_REPOSITORY } from '../../app/copies/gitLeftBehind.js';
-import { importGit, type GitImportResult } from '../../app/copies/importGit.js';
+import { WHOLE_REPOSITORY } from '../../app/git/gitLeftBehind.js';
+import { importGit, type GitImportResult } from '../../app/git/importGit.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 
 export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResult> {

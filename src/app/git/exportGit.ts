@@ -19,7 +19,7 @@ import type { StrongCommit } from '../../repo/strongHistory.js';
 import { timeline } from '../results/timeline.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { checkEmpty } from './create.js';
+import { checkEmpty } from '../copies/create.js';
 import { runGit } from './runGit.js';
 import { withOldVersionsLeftOut, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';

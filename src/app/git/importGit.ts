@@ -17,7 +17,7 @@ import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { withRepositoryAt } from '../workspace/repository.js';
-import { checkEmpty, makeWorkspace } from './create.js';
+import { checkEmpty, makeWorkspace } from '../copies/create.js';
 import { GitAttributes } from './gitAttributes.js';
 import {
   GitTreeCheckout,
