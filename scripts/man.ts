@@ -22,7 +22,7 @@ import {
 } from './manualText.js';
 
 /** Date of the last change to the manual's form. Fixed, so that the pages are reproducible. */
-const DATE = '2026-11-21';
+const DATE = '2026-12-28';
 
 /** Escapes text for roff. */
 function escapeRoff(text: string): string {
