@@ -17,7 +17,7 @@ import type { Replica } from '../repo/replica.js';
 import { KEPT_STARTING_POINT } from '../repo/index/startingPointContents.js';
 import {
   countEndings,
-  permitsEverything,
+  hasAllRights,
   STARTING_POINT_BYTES_MAX,
   startingPointTooLarge,
   verifyStartingPoint,
@@ -48,16 +48,11 @@ export function answerAboutStartingPoint(
 ): Promise<void> {
   const { replica } = shared;
   return withTransfer(channel, replica.ports.clock, async ({ send, receive }) => {
-    const point = await receive(await shared.read(() => mayDoEverything(replica, caller)));
+    const point = await receive(await shared.read(() => hasAllRights(replica, caller)));
     if (point.length === 0) return send(await shared.read(() => keptStartingPoint(replica)));
     await shared.write(() => replica.transact(() => keep(replica, point)));
     await send([]);
   });
-}
-
-function mayDoEverything({ authority, ports }: Replica, device: DeviceId): boolean {
-  const caps = authority.capsInForce(device, ports.clock.wallMs());
-  return caps.some(({ cap }) => permitsEverything(cap));
 }
 
 async function keep(replica: Replica, point: StartingPoint): Promise<void> {
@@ -77,7 +72,7 @@ async function keptStartingPoint(replica: Replica): Promise<StartingPoint> {
 
 function isCurrent(replica: Replica, point: StartingPoint): boolean {
   const { ws, signer, endings } = verifyStartingPoint(point);
-  return ws === replica.ws && endings === countEndings(replica) && mayDoEverything(replica, signer);
+  return ws === replica.ws && endings === countEndings(replica) && hasAllRights(replica, signer);
 }
 
 interface Transfer {

@@ -39,6 +39,8 @@ export class SimBucket {
   timeMs: () => number | null = () => null;
   /** Set to overwrite a file although the write has a condition, as some services do. */
   ignoresConditions = false;
+  /** Set to cut the connection when some folders are listed. */
+  cutsListing: (prefix: string) => boolean = () => false;
 
   get files(): Files {
     return this.states.at(-1) ?? new Map();
@@ -98,6 +100,10 @@ class Connection implements FileStorage {
   async list(prefix: string): Promise<readonly StoredFile[]> {
     if (prefix !== '') checkStoredName(prefix);
     await this.begin();
+    if (this.bucket.cutsListing(prefix))
+      throw new WnError('unreachable', 'the connection broke', {
+        details: { reason: 'cut_short' },
+      });
     const files =
       this.random !== null && this.happens()
         ? this.bucket.olderFiles(this.random)

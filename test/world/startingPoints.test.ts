@@ -2,6 +2,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { signerFromSeed } from '../../src/core/model/crypto.js';
+import { encodeRecord, readRecord } from '../../src/core/model/frame.js';
+import { nodeDeflate } from '../../src/node/deflate.js';
+import { loadOrCreateDeviceKey } from '../../src/node/home.js';
+import {
+  itemsOfPiece,
+  PieceWriter,
+  verifyStartingPoint,
+} from '../../src/repo/startingPoint/pieces.js';
+import { SimRng } from '../sim/random.js';
 import { filesBelow } from '../support/findSecrets.js';
 import { inWorld } from './load.js';
 import { assertCopiesAgree, binaryWith, secretsIn } from './purge/secrets.js';
@@ -9,7 +19,7 @@ import type { SimMachine, SimWorld } from './world.js';
 
 const PLACES = ['bucket', 'anchor'] as const;
 
-async function setUp(world: SimWorld, place: (typeof PLACES)[number]) {
+async function setUp(world: SimWorld, place: (typeof PLACES)[number], ownerSyncs = true) {
   const desk = world.machine('desk');
   desk.write('number.md', '---\nbuild: 0\n---\n');
   desk.write('small.bin', binaryWith('first', 40_000));
@@ -54,7 +64,7 @@ async function setUp(world: SimWorld, place: (typeof PLACES)[number]) {
     return { runner, hasSkipped, number: values.build };
   };
   assert.equal((await build('first')).hasSkipped, false);
-  await desk.ok('sync');
+  if (ownerSyncs) await desk.ok('sync');
   /** The files that hold a starting point, with functions that replace them. */
   const stored = (): (readonly [Uint8Array, (bytes: Uint8Array) => void])[] => {
     if (place === 'anchor')
@@ -91,6 +101,15 @@ for (const place of PLACES) {
         await assertCopiesAgree(desk, third.runner, person.runner);
         await third.runner.reboot();
         await assertCopiesAgree(desk, third.runner);
+      }));
+
+    it('comes from wn up, too', () =>
+      inWorld(async (world) => {
+        const { desk, build } = await setUp(world, place, false);
+        await desk.serve('up', '--foreground', '--listen', '127.0.0.1:6000');
+        await world.advance(310_000);
+        const { hasSkipped, number } = await build('second');
+        assert.deepEqual([hasSkipped, number], [true, 2]);
       }));
 
     it('is left alone if it is damaged', () =>
@@ -145,6 +164,66 @@ for (const place of PLACES) {
       }));
   });
 }
+
+describe('a bucket whose starting points can’t be reached', () => {
+  function cutOff(world: SimWorld) {
+    const bucket = world.network.buckets[0]!;
+    const home = [...bucket.files.keys()].find((name) => name.endsWith('keys'))!.split('/')[0]!;
+    bucket.cutsListing = (prefix) => prefix !== '' && !prefix.startsWith(home);
+    return () => (bucket.cutsListing = () => false);
+  }
+
+  it('gets a starting point at the next sync', () =>
+    inWorld(async (world) => {
+      const { desk, build, stored } = await setUp(world, 'bucket', false);
+      const heal = cutOff(world);
+      await desk.ok('sync');
+      assert.deepEqual(stored(), []);
+      heal();
+      await desk.ok('sync');
+      assert.equal((await build('second')).hasSkipped, true);
+    }));
+
+  it('still takes commits after a revocation', () =>
+    inWorld(async (world) => {
+      const { desk, invite, joined } = await setUp(world, 'bucket');
+      const { cap } = await invite(desk, 'other', 'read');
+      cutOff(world);
+      await desk.ok('cap', 'revoke', cap);
+      await desk.run('sync');
+      desk.write('late.md', 'late\n');
+      assert.equal((await desk.run('sync', '-m', 'late')).failure?.code, 'unreachable');
+      assert.equal((await joined('ben', [])).runner.read('late.md'), 'late\n');
+    }));
+});
+
+describe('a starting point with the owner’s signature', () => {
+  it('is not used if it has a foreign file, or lacks the logs or the ledger', () =>
+    inWorld(async (world) => {
+      const { desk, joined, stored } = await setUp(world, 'anchor');
+      const [[file, replace]] = stored() as [ReturnType<typeof stored>[0]];
+      const point = [];
+      for (let read = readRecord(file, 0); read.ok; read = readRecord(file, read.next))
+        point.push(read.payload);
+      const items = point.slice(1).flatMap((piece) => itemsOfPiece(piece, nodeDeflate));
+      const { seed } = await loadOrCreateDeviceKey(desk.home, { rng: new SimRng(world.random) });
+      const contents = {
+        whole: items,
+        foreign: [...items, { ...items[0]!, name: '../planted' }],
+        nologs: items.filter(({ name }) => !name.startsWith('logs/')),
+        noledger: items.filter(({ name }) => !name.startsWith('strong/')),
+      };
+      for (const [name, content] of Object.entries(contents)) {
+        const writer = new PieceWriter(nodeDeflate);
+        for (const item of content) await writer.add(item);
+        const signed = await writer.sign(verifyStartingPoint(point), signerFromSeed(seed));
+        replace(Buffer.concat(signed.map(encodeRecord)));
+        const { runner, hasSkipped } = await joined(name);
+        assert.deepEqual([hasSkipped, runner.has('planted')], [name === 'whole', false], name);
+        await assertCopiesAgree(desk, runner);
+      }
+    }));
+});
 
 describe('a runner that is killed while it loads a starting point', () => {
   it('gets the whole workspace with the same command', () =>

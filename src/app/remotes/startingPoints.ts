@@ -4,6 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
+import { isTransient } from '../../core/retry.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { Replica } from '../../repo/replica.js';
@@ -13,19 +14,17 @@ import { countEndings, type StartingPoint } from '../../repo/startingPoint/piece
 import { greetForPurpose } from '../../sync/handover.js';
 import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
+import { SharedReplica } from '../../sync/shared.js';
 import { callAboutStartingPoint } from '../../sync/startingPointCall.js';
 import type { KnownStorageState } from '../../sync/storage/memory.js';
-import {
-  fetchStoredStartingPoint,
-  type NewStartingPoint,
-} from '../../sync/storage/startingPoints.js';
+import { fetchStoredStartingPoint } from '../../sync/storage/startingPoints.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { OpenedStorage } from './connect/openStorage.js';
 import { endpointOrNull } from './endpoint.js';
-import { ExchangeContext } from './exchangeContext.js';
+import { ExchangeContext, type ExchangeSettings } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
 
 /** A larger starting point takes longer to upload, so it may lack this share of the history. */
@@ -43,9 +42,10 @@ export async function leaveStartingPointsIfDue(
   context: Context,
   here: Repository,
   synced: readonly Remote[],
+  shared = new SharedReplica(here.replica, context.clock),
 ): Promise<void> {
   const { replica, location } = here;
-  if (!hasTrustingRunner(replica)) return;
+  if (!(await shared.read(() => hasTrustingRunner(replica)))) return;
   const work = replica.history.commitCount() + replica.strong.index;
   const now = { work, endings: countEndings(replica) };
   let point: StartingPoint | null | undefined;
@@ -56,15 +56,15 @@ export async function leaveStartingPointsIfDue(
     if (!isDue(replica, await readJsonCache<Progress>(replica.ports.storage, path), now)) continue;
     await unlessFailing(context, remote, async () => {
       try {
-        point ??= await makeStartingPoint(replica, await here.signer());
+        point ??= await shared.write(async () => makeStartingPoint(replica, await here.signer()));
         if (point === null) return;
         if (endpoint.storage === null)
-          await call(replica, await endpoint.openSession(context, replica, {}), point);
-        else await storeIn(context, here, remote, { point, work });
+          await call(context, replica, await endpoint.openSession(context, replica, {}), point);
+        else await storeIn(context, here, remote, { startingPoint: { point, work }, shared });
       } catch (error) {
-        // Otherwise each sync would make one in vain, as for an anchor of an earlier version.
-        const { code } = rethrowIfBug(error);
-        if (code !== 'busy' && code !== 'interrupted')
+        // After a lasting refusal, as by an anchor of an earlier version, each sync would try in vain.
+        const failure = rethrowIfBug(error);
+        if (!isTransient(failure) && failure.code !== 'interrupted')
           await writeJsonCache(replica.ports.storage, path, now);
         throw error;
       }
@@ -83,9 +83,9 @@ async function storeIn(
   context: Context,
   here: Repository,
   remote: Remote,
-  startingPoint: NewStartingPoint,
+  settings: ExchangeSettings,
 ): Promise<void> {
-  const exchange = new ExchangeContext(context, here, { startingPoint });
+  const exchange = new ExchangeContext(context, here, settings);
   const { error } = await exchangeOne(exchange, remote, 'push');
   if (error !== null) throw error;
 }
@@ -104,7 +104,7 @@ export function beginAtStartingPoint(
 ): Promise<void> {
   return unlessFailing(context, remote, async () => {
     const point = await ('connection' in source
-      ? call(replica, source.connection, [])
+      ? call(context, replica, source.connection, [])
       : fetchStoredStartingPoint(
           source.openedStorage.storage,
           replica.ws,
@@ -118,6 +118,7 @@ export function beginAtStartingPoint(
 }
 
 async function call(
+  { interruption: { signal } }: Context,
   replica: Replica,
   { channel: opened }: Connection,
   point: StartingPoint,
@@ -126,7 +127,11 @@ async function call(
   const { channel } = await greetForPurpose('start', new ReplicaStore(replica), opened, ports, {
     timeoutMs: SYNC_ADMISSION_MS,
   });
-  return callAboutStartingPoint(channel, ports.clock, point);
+  const close = (): void => void channel.close();
+  signal.addEventListener('abort', close);
+  return callAboutStartingPoint(channel, ports.clock, point).finally(() =>
+    signal.removeEventListener('abort', close),
+  );
 }
 
 async function unlessFailing(

@@ -24,6 +24,7 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import { checkWorkspaceIsThere, type RepositoryLocation } from '../workspace/location.js';
 import { deviceKey, openRepositoryAt, type Repository } from '../workspace/repository.js';
 import { isolationProblem } from './isolation.js';
+import { leaveStartingPoints } from './leaveStartingPoints.js';
 import { PeerLinks } from './links.js';
 import { PeerTable } from './peers.js';
 import { UP_STATE_PATH, type UpState } from './state.js';
@@ -204,6 +205,7 @@ export class UpWorkspace {
       connectByLink: (device) => links.connect(device),
     }).start();
     watchPurges(live);
+    leaveStartingPoints(live);
     await this.saveState();
   }
 

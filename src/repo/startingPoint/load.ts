@@ -14,7 +14,6 @@ import {
   isSharedFile,
   LOADING_MARK,
   PURGES_FOLDER,
-  removeHalfLoadedFiles,
   sharedRowTest,
 } from '../index/startingPointContents.js';
 import { itemsOfPiece, trustedSigners, verifyStartingPoint, type StartingPoint } from './pieces.js';
@@ -44,7 +43,7 @@ export async function loadStartingPoint(replica: Replica, point: StartingPoint):
       await fill(replica, point.slice(1));
     } catch (error) {
       replica.abandon();
-      await replica.renew(() => removeHalfLoadedFiles(ports.storage));
+      await replica.renew();
       throw error;
     }
     await ports.storage.remove(LOADING_MARK);

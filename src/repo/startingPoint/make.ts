@@ -16,16 +16,17 @@ import {
 } from '../index/startingPointContents.js';
 import {
   countEndings,
-  permitsEverything,
+  hasAllRights,
   PieceWriter,
   trustedSigners,
   type StartingPoint,
 } from './pieces.js';
 
 /** True if this device may do everything, and the ticket of some runner descends from it. */
-export function hasTrustingRunner({ authority, device, ports, tables }: Replica): boolean {
+export function hasTrustingRunner(replica: Replica): boolean {
+  const { authority, device, ports, tables } = replica;
   const nowMs = ports.clock.wallMs();
-  if (!authority.capsInForce(device, nowMs).some(({ cap }) => permitsEverything(cap))) return false;
+  if (!hasAllRights(replica, device)) return false;
   for (const [at] of tables.prefix(key.table('runner'))) {
     for (const { id } of authority.capsInForce(at.slice(2), nowMs))
       if (trustedSigners(authority.chainOf(id)?.slice(1) ?? []).includes(device)) return true;

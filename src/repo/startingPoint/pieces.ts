@@ -64,8 +64,13 @@ export function countEndings({ authority, purges }: ReplicaState): number {
 }
 
 /** Its holder could have written all that a starting point says. */
-export function permitsEverything({ act, scope, fields }: Cap): boolean {
+function permitsEverything({ act, scope, fields }: Cap): boolean {
   return hasRights(act, ALL_RIGHTS) && scope.length === 1 && fields === null;
+}
+
+export function hasAllRights({ authority, ports }: ReplicaState, device: DeviceId): boolean {
+  const caps = authority.capsInForce(device, ports.clock.wallMs());
+  return caps.some(({ cap }) => permitsEverything(cap));
 }
 
 /** The devices whose starting points a runner with this chain trusts. The chain lacks the root. */

@@ -33,7 +33,7 @@ import { FrameImporter } from '../intake.js';
 import type { SegmentHeader } from './segment.js';
 import { StorageSession, type StorageSyncInputs } from './session.js';
 import { SlotLog, type SlotOutcome } from './slots.js';
-import { updateStartingPoints } from './startingPoints.js';
+import { deleteEndedStartingPoints, storeStartingPoint } from './startingPoints.js';
 import { vectorHeldByStorage, compareListing, isCoveredBy } from './survey.js';
 import type { StorageSyncReplica } from './writing.js';
 import { fetchWantedChunks } from './fetchChunks.js';
@@ -143,12 +143,17 @@ class Exchange {
     const filter = (await session.given.store.purgeFilter?.()) ?? null;
     if (this.intake.chunks.size > 0) await filter?.dropStrayChunks(this.intake.chunks);
     if (mode === 'pull' || session.given.readers().length === 0) return;
-    const { startingPoints } = session.given;
-    if (startingPoints !== undefined) await updateStartingPoints(session, keyring, startingPoints);
-    if (filter !== null && !skipsLargeFiles) await eraseInStorage(session, keyring, listed, filter);
+    if (filter !== null && !skipsLargeFiles) {
+      // A storage must not count as erased while a starting point has the purged content.
+      await deleteEndedStartingPoints(session);
+      await eraseInStorage(session, keyring, listed, filter);
+    }
     const { next } = session.memory;
     this.sent = await uploadSegments(session, keyring, listed);
     await noteOwnSegmentsErased(session, next);
+    // These follow the upload, so that their failure keeps no commit or revocation back.
+    await deleteEndedStartingPoints(session);
+    await storeStartingPoint(session, keyring);
   }
 
   /** Returns false if something seems to be missing. */

@@ -10,10 +10,19 @@ import { toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import type { Deflate, FileStorage } from '../../core/ports.js';
-import { STARTING_POINT_BYTES_MAX, type StartingPoint } from '../../repo/startingPoint/pieces.js';
+import {
+  STARTING_POINT_BYTES_MAX,
+  verifyStartingPoint,
+  type StartingPoint,
+} from '../../repo/startingPoint/pieces.js';
 import type { Keyring } from './keyring.js';
 import type { StorageKey } from './keys.js';
-import { segmentName, segmentsInListing, startingPointsFolderName } from './names.js';
+import {
+  segmentName,
+  segmentsInListing,
+  startingPointsFolderName,
+  type SegmentRange,
+} from './names.js';
 import { readAhead } from './readAhead.js';
 import { fetchSegment } from './reading.js';
 import { sealSegment } from './segment.js';
@@ -34,35 +43,49 @@ export interface StartingPointOptions {
   readonly toStore?: NewStartingPoint | undefined;
 }
 
-/** Stores the new starting point, if any, and deletes those that are replaced or have ended. */
-export async function updateStartingPoints(
-  session: StorageSession,
-  keyring: Keyring,
-  { endings: countEndings, toStore }: StartingPointOptions,
-): Promise<void> {
-  const endings = countEndings();
-  if (toStore === undefined && endings <= (session.memory.endings ?? 0)) return;
-  const { store, rng } = session.given;
-  const folder = startingPointsFolderName(store.workspace);
-  const listed = segmentsInListing(await session.request((storage) => storage.list(folder)));
-  const outdated = listed
-    .filter(({ writer }) => toStore || parseInt(writer.slice(0, ENDINGS_DIGITS), 16) < endings)
-    .map((part) => segmentName(folder, part));
-  if (toStore !== undefined) {
-    const writer = digits(endings, ENDINGS_DIGITS) + digits(toStore.work, 12) + toHex(rng.bytes(6));
-    const key = Buffer.from((await keyring.current()).key, 'hex');
-    const files: (readonly [string, Uint8Array])[] = [];
-    for (let at = 0; at < toStore.point.length; at += PIECES_PER_SEGMENT) {
-      const name = segmentName(folder, { writer, first: files.length, last: files.length });
-      const pieces = toStore.point.slice(at, at + PIECES_PER_SEGMENT);
-      const frames = pieces.map((frame) => ({ time: 0n, frame }));
-      const segment = { spans: [], strong: null, absent: [], frames };
-      files.push([name, await sealSegment(segment, name, key, session.given)]);
-    }
-    await session.request((storage) => storage.put(files));
-  }
-  if (outdated.length > 0) await session.request((storage) => storage.delete(outdated, 'now'));
+/** Deletes the starting points that lack a revocation or a purge. */
+export async function deleteEndedStartingPoints(session: StorageSession): Promise<void> {
+  const endings = session.given.startingPoints?.endings() ?? 0;
+  if (endings <= (session.memory.endings ?? 0)) return;
+  const ended = (await listFiles(session)).filter(
+    ({ writer }) => parseInt(writer.slice(0, ENDINGS_DIGITS), 16) < endings,
+  );
+  await deleteFiles(session, ended);
   await session.keep({ endings });
+}
+
+/** Stores the new starting point, if there is one, in place of all others. */
+export async function storeStartingPoint(session: StorageSession, keyring: Keyring): Promise<void> {
+  const { store, rng, startingPoints } = session.given;
+  if (startingPoints?.toStore === undefined) return;
+  const { point, work } = startingPoints.toStore;
+  const { endings } = verifyStartingPoint(point);
+  // A revocation or a purge may have arrived since the starting point was made.
+  if (endings < startingPoints.endings()) return;
+  const folder = startingPointsFolderName(store.workspace);
+  const writer = digits(endings, ENDINGS_DIGITS) + digits(work, 12) + toHex(rng.bytes(6));
+  const key = Buffer.from((await keyring.current()).key, 'hex');
+  const files: (readonly [string, Uint8Array])[] = [];
+  for (let at = 0; at < point.length; at += PIECES_PER_SEGMENT) {
+    const name = segmentName(folder, { writer, first: files.length, last: files.length });
+    const frames = point.slice(at, at + PIECES_PER_SEGMENT).map((frame) => ({ time: 0n, frame }));
+    const segment = { spans: [], strong: null, absent: [], frames };
+    files.push([name, await sealSegment(segment, name, key, session.given)]);
+  }
+  const replaced = await listFiles(session);
+  await session.request((storage) => storage.put(files));
+  await deleteFiles(session, replaced);
+}
+
+async function listFiles(session: StorageSession): Promise<readonly SegmentRange[]> {
+  const folder = startingPointsFolderName(session.given.store.workspace);
+  return segmentsInListing(await session.request((storage) => storage.list(folder)));
+}
+
+async function deleteFiles(session: StorageSession, parts: readonly SegmentRange[]): Promise<void> {
+  const folder = startingPointsFolderName(session.given.store.workspace);
+  const names = parts.map((part) => segmentName(folder, part));
+  if (names.length > 0) await session.request((storage) => storage.delete(names, 'now'));
 }
 
 /** The newest starting point. Empty if there is none, or if it can't be read. */
