@@ -15,7 +15,7 @@ import { strongCommitRows } from './strongCommit.js';
 
 await measureSection(
   'bench:cost',
-  'Ours and the peer alternate in one run, and times are medians. Memory is the peak resident size.',
+  'Ours and the peer alternate in one run, and times are medians. The rows on large files, the first commit, the clone, `wn fsck` and the rebuild are single runs. Memory is the peak resident size.',
   {
     large: largeFileRows,
     tasks: manyTasksRows,

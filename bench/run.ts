@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { historyRows } from './history.js';
 import { flatRows, textRows } from './inprocess.js';
-import { paired, row, run, type Row } from './measure.js';
+import { median, row, run, type Row } from './measure.js';
 import { writeSection } from './results.js';
 
 const ROOT = join(import.meta.dirname, '..');
@@ -60,10 +60,20 @@ function batchRows(): Row[] {
     ['loop of `git commit`, synced', () => gitLoop(gitFolder, GIT_AS_DURABLE, n++)],
     ['`git fast-import`', () => gitImport(lines)],
   ];
-  return peers.map(([peer, perSecond]) => {
-    const { a, b, ratio } = paired(RUNS, batch, perSecond);
-    const measure = '`wn batch`, durable commits a second';
-    return row(measure, a.toFixed(0), `${peer} ${b.toFixed(0)}`, ratio);
+  const rounds = Array.from({ length: RUNS }, () => ({
+    ours: batch(),
+    theirs: peers.map(([, perSecond]) => perSecond()),
+  }));
+  const ours = median(rounds.map((round) => round.ours));
+  return peers.map(([peer], at) => {
+    const theirs = median(rounds.map((round) => round.theirs[at]!));
+    const measure = at === 0 ? '`wn batch`, durable commits a second' : 'the same';
+    return row(
+      measure,
+      at === 0 ? ours.toFixed(0) : '',
+      `${peer} ${theirs.toFixed(0)}`,
+      ours / theirs,
+    );
   });
 }
 
@@ -160,7 +170,7 @@ try {
 if (chosen.length === 0) {
   writeSection(
     'bench',
-    `Medians of ${RUNS} or more, interleaved with the peer in one run; whole\nprocesses but where the measure says otherwise.`,
+    `Medians of ${RUNS} or more, interleaved with the peer in one run; whole\nprocesses, unless the measure says otherwise.`,
     rows,
   );
 }

@@ -5,35 +5,39 @@
  */
 import { median, row, type Row } from './measure.js';
 import { measureSection } from './results.js';
-import { etcdName, oneClientRow, withBothGroups, type Swapping } from './strongCommit.js';
+import { etcdName, withBothGroups, type Swapping } from './strongCommit.js';
 
 const ROUNDS = 5;
-const IN_FLIGHT = 256;
-/**
- * Operations in one request: as from eight clients, and as from one client with two parallel
- * requests.
- */
-const IN_A_REQUEST = [32, 128];
+/** Operations in flight, and in one request of ours. Only the first load is the same for etcd. */
+const LOADS = [
+  { inFlight: 8, together: 1 },
+  { inFlight: 256, together: 32 },
+];
 const WINDOW_MS = 3_000;
 
 async function manyInFlight(ours: Swapping, peer: Swapping): Promise<readonly Row[]> {
-  const mine = IN_A_REQUEST.map((together) => ({ together, rates: [] as number[] }));
-  const theirs: number[] = [];
-  for (let n = 0; n < ROUNDS; n++) {
-    for (const { together, rates } of mine) {
-      rates.push(await ours.perSecond(IN_FLIGHT, WINDOW_MS, together));
+  const rows: Row[] = [];
+  for (const { inFlight, together } of LOADS) {
+    const [a, b]: [number[], number[]] = [[], []];
+    for (let n = 0; n < ROUNDS; n++) {
+      a.push(await ours.perSecond(inFlight, WINDOW_MS, together));
+      b.push(await peer.perSecond(inFlight, WINDOW_MS, 1));
     }
-    theirs.push(await peer.perSecond(IN_FLIGHT, WINDOW_MS, 1));
+    const how =
+      together === 1
+        ? 'one in each request'
+        : `our batches of ${together} against etcd's single writes`;
+    const [mine, theirs] = [median(a), median(b)];
+    rows.push(
+      row(
+        `compare-and-set, ${inFlight} in flight, ${how}`,
+        `${mine.toFixed(0)}/s`,
+        `etcd ${theirs.toFixed(0)}/s`,
+        mine / theirs,
+      ),
+    );
   }
-  const text = (rate: number): string => `${rate.toFixed(0)}/s`;
-  return mine.map(({ together, rates }) =>
-    row(
-      `compare-and-set, ${IN_FLIGHT} in flight (ours ${together} to a request)`,
-      text(median(rates)),
-      `etcd ${text(median(theirs))}`,
-      median(rates) / median(theirs),
-    ),
-  );
+  return rows;
 }
 
 async function failOvers(ours: Swapping, peer: Swapping): Promise<Row> {
@@ -54,8 +58,6 @@ await measureSection(
     all: (folder) =>
       withBothGroups(folder, async (ours, peer) => [
         ...(await manyInFlight(ours, peer)),
-        // By now V8 has compiled the hot code, as in a server that has run for weeks.
-        await oneClientRow('one client, servers at work for a while, p50', 'etcd', ours, peer),
         await failOvers(ours, peer),
       ]),
   },

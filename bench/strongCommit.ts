@@ -63,7 +63,7 @@ export function strongCommitRows(folder: string): Promise<Row[]> {
   });
 }
 
-export async function oneClientRow(
+async function oneClientRow(
   measure: string,
   peerName: string,
   ours: Swapping,
