@@ -33,7 +33,6 @@ const EXTERNAL = [
   'bonjour-service',
   'diamond-types-node',
   'hyperdht',
-  'isomorphic-git',
   'jsonc-parser',
   'prom-client',
   'sodium-universal',

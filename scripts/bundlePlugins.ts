@@ -328,7 +328,33 @@ const bundledSsdp: Plugin = {
   },
 };
 
-const NATIVE_PLUGINS = [bundledLmdb, nativeLmdb, bundledLocks];
+/**
+ * isomorphic-git is made for browsers, too. It compresses through web streams and `Response`, hashes
+ * through Web Crypto, and inflates in JavaScript. Those are slow to load, so it gets Node's own zlib
+ * and SHA-1, and loads its larger packages on first use.
+ */
+const nativeGit: Plugin = {
+  name: 'native-git',
+  setup(builder) {
+    builder.onLoad({ filter: inPackage('isomorphic-git/index.cjs') }, ({ path }) => {
+      const edits = [
+        ['? browserDeflate(buffer)', "? require('node:zlib').deflateSync(buffer)"],
+        ['= testCompressionStream()', '= true'],
+        ['pako.inflate(buffer)', "require('node:zlib').inflateSync(buffer)"],
+        ['= await testSubtleSHA1()', '= false'],
+        [
+          /^var (\w+) = _interopDefault\(require\('(pako|crc-32|clean-git-ref)'\)\);$/gm,
+          "var $1 = new Proxy({}, { get: (_, name) => require('$2')[name] });",
+        ],
+      ] as const;
+      let contents = readFileSync(path, 'utf8');
+      for (const [pattern, text] of edits) contents = replaceOrFail(contents, pattern, text);
+      return { contents };
+    });
+  },
+};
+
+const NATIVE_PLUGINS = [bundledLmdb, nativeLmdb, bundledLocks, nativeGit];
 
 export const PACKAGE_PLUGINS: readonly Plugin[] = [
   lazyOclif,

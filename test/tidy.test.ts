@@ -71,6 +71,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'node/net/metrics.ts': ['prom-client'],
   'node/net/mdns.ts': ['bonjour-service'],
   'node/relay/webSocket.ts': ['ws'],
+  'node/storage/git/gitObjects.ts': ['isomorphic-git'],
   'node/readGit.ts': ['isomorphic-git'],
   'node/': ['lmdb', 'fs-native-extensions', 'ssh2'],
   'board/eventStreams.ts': ['ws'],

@@ -1,6 +1,7 @@
 /** What an import reads from a Git repository, and a reader for machines without the program `git`. */
 import * as disk from 'node:fs';
 import { join } from 'node:path';
+import * as git from 'isomorphic-git';
 import { WnError } from '../core/errors.js';
 import { readText } from './disk/readFile.js';
 
@@ -91,7 +92,6 @@ export async function openWithIsomorphicGit(folder: string): Promise<GitReposito
   }
   const shallow = shallowCommits(gitFolder);
   const ids = new Set<string>();
-  const git = await import('isomorphic-git');
   const repository = { fs: disk, gitdir: gitFolder, cache: {} };
   const resolve = (ref: string): Promise<string | undefined> =>
     git.resolveRef({ ...repository, ref }).catch(() => undefined);

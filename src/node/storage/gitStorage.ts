@@ -25,6 +25,7 @@ import {
   type BranchChange,
   type BranchUpdate,
 } from './git/gitBranches.js';
+import { filesOfCommit } from './git/gitObjects.js';
 import {
   makeGitObject,
   readPack,
@@ -309,11 +310,13 @@ export class GitStorage implements FileStorage {
     answer.end();
     const objects = new Map([...salvaged, ...readPack(pack, STORED_FILE_BYTES_MAX)]);
     for (const [id, object] of objects) if (object.kind === 'blob') this.#fetched.set(id, object);
-    const incomplete = wanted.filter(([folder, tip]) => {
-      const branch = branchIn(objects, tip, this.#branches.get(folder));
-      if (branch !== null) this.#branches.set(folder, branch);
-      return branch === null;
-    });
+    const incomplete: (typeof wanted)[number][] = [];
+    for (const [folder, tip] of wanted) {
+      const files = await filesOfCommit(objects, tip);
+      const branch = files && branchIn(objects, tip, files, this.#branches.get(folder));
+      if (branch === null) incomplete.push([folder, tip]);
+      else this.#branches.set(folder, branch);
+    }
     if (incomplete.length === 0) return;
     // The server left out a tree or a file that it took for known, as after a deletion.
     if (newOnly) return this.#fetch(incomplete, false);
@@ -343,10 +346,12 @@ export class GitStorage implements FileStorage {
    */
   async #push(changes: readonly BranchChange[], mayForce = true): Promise<readonly BranchChange[]> {
     if (changes.length === 0) return [];
-    const updates = changes.map((change) => ({
-      ...change,
-      ...planUpdate(change, this.#deleted, mayForce),
-    }));
+    const updates = await Promise.all(
+      changes.map(async (change) => ({
+        ...change,
+        ...(await planUpdate(change, this.#deleted, mayForce)),
+      })),
+    );
     const refusals = await this.#send(updates);
     const refused = updates.filter(({ folder }) => refusals.has(this.#refOf(folder)));
     for (const update of updates) if (!refused.includes(update)) this.#notePushed(update);

@@ -1,13 +1,7 @@
 /** What this device knows of a storage's branches, and the commits that change them. */
 import { utf8 } from '../../../core/bytes.js';
-import {
-  makeCommitObject,
-  makeTreeObject,
-  parseTreeEntries,
-  treeOfCommit,
-  type GitObjectWithId,
-  type PackedObject,
-} from './gitPack.js';
+import { makeCommit, type GitTreeEntry } from './gitObjects.js';
+import type { GitObjectWithId, PackedObject } from './gitPack.js';
 import type { ObjectId } from './gitProtocol.js';
 
 interface File {
@@ -47,11 +41,11 @@ export interface BranchUpdate {
  * With `mayForce`, drops the commits that had deleted or replaced files, and deletes a branch that has no file
  * left. Otherwise adds a commit on top.
  */
-export function planUpdate(
+export async function planUpdate(
   { folder, old, added }: BranchChange,
   deleted: ReadonlySet<string>,
   mayForce: boolean,
-): BranchUpdate {
+): Promise<BranchUpdate> {
   const files = new Map(
     [...(old?.files ?? [])].filter(([name]) => !deleted.has(`${folder}/${name}`)),
   );
@@ -66,9 +60,9 @@ export function planUpdate(
     : all.findIndex(({ names }) => names.some((name) => !files.has(name)));
   const isForced = mayForce && firstGone !== -1;
   const before = isForced ? all.slice(0, firstGone) : all;
-  const tree = makeTreeObject([...files].map(([name, { id }]) => ({ name, id })));
+  const entries = [...files].map(([name, { id }]) => ({ name, id }));
   const parent = before.at(-1)?.commit ?? null;
-  const commit = makeCommitObject(tree.id, parent, Math.floor(Date.now() / 1_000));
+  const [commit, tree] = await makeCommit(entries, parent, Math.floor(Date.now() / 1_000));
   const steps = tidied([...before, { commit: commit.id, names: [...files.keys()] }], files);
   const objects = [commit, tree, ...added.values()];
   return { branch: { tip: commit.id, files, steps }, objects, isForced };
@@ -115,18 +109,16 @@ export function decodeBranches(bytes: Uint8Array | null): Map<string, Branch> {
   }
 }
 
-/** The files of a commit; null if something is missing. `old` tells the sizes of known files. */
+/** The branch with these files; null if one is missing. `old` tells the sizes of known files. */
 export function branchIn(
   objects: ReadonlyMap<ObjectId, PackedObject>,
   tip: ObjectId,
+  entries: readonly GitTreeEntry[],
   old: Branch | undefined,
 ): Branch | null {
-  const commit = objects.get(tip);
-  const tree = commit === undefined ? undefined : objects.get(treeOfCommit(commit.read()));
-  if (tree === undefined) return null;
   const sizes = new Map([...(old?.files.values() ?? [])].map(({ id, size }) => [id, size]));
   const files = new Map<string, File>();
-  for (const { name, id } of parseTreeEntries(tree.read())) {
+  for (const { name, id } of entries) {
     const size = objects.get(id)?.size ?? sizes.get(id);
     if (size === undefined) return null;
     files.set(name, { id, size });

@@ -1,6 +1,6 @@
 /**
- * Reads and writes Git's objects and packs (gitformat-pack(5)). A storage's packs are small, and most
- * of their content is sealed and can't be compressed.
+ * Reads and writes Git's packs (gitformat-pack(5)). isomorphic-git would hold a whole download in
+ * memory, put no limit on its objects, and try to compress sealed files.
  */
 import { createHash } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
@@ -18,7 +18,7 @@ const HEAD_BYTES = 12;
 const OBJECT_HEAD_BYTES_MAX = 7 + ID_BYTES;
 const PIECE_BYTES = 1 << 20;
 
-export interface GitObject {
+interface GitObject {
   readonly kind: Kind;
   readonly bytes: Buffer;
 }
@@ -31,61 +31,6 @@ export function makeGitObject(kind: Kind, content: Uint8Array): GitObjectWithId 
   const bytes = Buffer.from(content.buffer, content.byteOffset, content.byteLength);
   const id = createHash('sha1').update(`${kind} ${bytes.byteLength}\0`).update(bytes).digest('hex');
   return { id, kind, bytes };
-}
-
-export interface GitTreeEntry {
-  readonly name: string;
-  readonly id: ObjectId;
-}
-
-/** A tree of plain files. */
-export function makeTreeObject(entries: readonly GitTreeEntry[]): GitObjectWithId {
-  const sorted = [...entries].sort((a, b) => (a.name < b.name ? -1 : 1));
-  const parts = sorted.map(({ name, id }) => [
-    Buffer.from(`100644 ${name}\0`),
-    Buffer.from(id, 'hex'),
-  ]);
-  return makeGitObject('tree', Buffer.concat(parts.flat()));
-}
-
-/** The plain files in a tree. */
-export function parseTreeEntries(bytes: Buffer): readonly GitTreeEntry[] {
-  const entries: GitTreeEntry[] = [];
-  for (let at = 0; at < bytes.byteLength;) {
-    const end = bytes.indexOf(0, at) + 1;
-    if (end === 0 || end + ID_BYTES > bytes.byteLength) throw damaged();
-    const [, mode, name = ''] = /^(\d+) (.*)\0$/s.exec(bytes.toString('utf8', at, end)) ?? [];
-    at = end + ID_BYTES;
-    if (mode?.startsWith('100') === true) {
-      entries.push({ name, id: bytes.toString('hex', end, at) });
-    }
-  }
-  return entries;
-}
-
-export function makeCommitObject(
-  tree: ObjectId,
-  parent: ObjectId | null,
-  seconds: number,
-): GitObjectWithId {
-  const who = `wn <wn@localhost> ${seconds} +0000`;
-  const lines = [
-    `tree ${tree}`,
-    ...(parent === null ? [] : [`parent ${parent}`]),
-    `author ${who}`,
-    `committer ${who}`,
-    '',
-    // Most build services skip a commit with this mark.
-    'wn [skip ci]',
-    '',
-  ];
-  return makeGitObject('commit', Buffer.from(lines.join('\n')));
-}
-
-export function treeOfCommit(bytes: Buffer): ObjectId {
-  const [, tree] = /^tree ([0-9a-f]{40})\n/.exec(bytes.toString('latin1', 0, 64)) ?? [];
-  if (tree === undefined) throw damaged();
-  return tree;
 }
 
 export function writePack(objects: readonly GitObjectWithId[]): Buffer {

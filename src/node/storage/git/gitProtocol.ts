@@ -2,9 +2,9 @@
  * The part of Git's wire protocol (version 0, gitprotocol-pack(5)) that a storage needs: list
  * branches, fetch commits, push branches. HTTPS and SSH carry the same bytes.
  *
- * A library such as isomorphic-git takes 100 ms to load, more than a whole sync, and asks the server
- * for the branches again before each fetch and push. The program `git` needs a repository on disk, and
- * five requests where three do.
+ * isomorphic-git has no SSH, pushes one branch at a time, and asks the server for the branches again
+ * before each fetch and push. The program `git` needs a repository on disk, and five requests where
+ * three do.
  */
 import { WnError } from '../../../core/errors.js';
 import type { SpillBuffer } from '../../disk/spool.js';
