@@ -1,4 +1,4 @@
-/** New files take short ways through commit, fold and writing. Each must give the general result. */
+/** New files take fast paths through commit and fold. Each must give the general result. */
 import assert from 'node:assert/strict';
 import { toHex } from '../../src/core/bytes.js';
 import { encodeCanonical, type Canonical } from '../../src/core/encoding/canonical.js';
@@ -6,6 +6,7 @@ import { ATTRIBUTE, encodeOp, type FieldPath, type Op } from '../../src/core/mod
 import { diffToTextRuns } from '../../src/crdt/diff/diff.js';
 import { encodeNode } from '../../src/repo/fold/node.js';
 import { Fold } from '../../src/repo/fold/fold.js';
+import { decodeNewFile } from '../../src/repo/index/newFiles.js';
 import { key, TABLE_NAMES } from '../../src/repo/index/tables.js';
 import { newestOpRefsOfNode, opRefsOfNode } from '../../src/repo/index/touches.js';
 import type { Replica } from '../../src/repo/replica.js';
@@ -13,10 +14,8 @@ import { fieldOps } from '../../src/tree/fields/fieldOps.js';
 import { parseSchema } from '../../src/tree/fields/parseSchema.js';
 import { newTextOps } from '../../src/tree/text/newText.js';
 import { parseSavedFile } from '../../src/tree/text/parseFile.js';
-import { renderDocumentAtPath, renderNode } from '../../src/tree/text/renderFile.js';
-import { renderNewFile } from '../../src/tree/text/renderNewFile.js';
+import { renderDocumentAtPath } from '../../src/tree/text/renderFile.js';
 import { textOps } from '../../src/tree/text/textOps.js';
-import { lastChangeMs } from '../../src/tree/write/lastChange.js';
 import { isUpToDate } from '../../src/tree/write/upToDate.js';
 import type { Seeded } from '../sim/random.js';
 import { checkAtRest, treeOf } from '../simulation/agreement.js';
@@ -73,8 +72,8 @@ function foldedRows(replica: Replica): unknown {
   return { rows, records };
 }
 
-function shortRecords({ view, fold }: Replica): number {
-  return [...view.walk()].filter(({ node }) => fold.newFile(node) !== null).length;
+function shortRecords({ view, tables }: Replica): number {
+  return [...view.walk()].filter(({ node }) => decodeNewFile(tables.get(key.node(node)))).length;
 }
 
 async function checkAgainstGeneralFold(device: Device): Promise<void> {
@@ -86,22 +85,6 @@ async function checkAgainstGeneralFold(device: Device): Promise<void> {
   await device.reindex().finally(() => (hooks.isUnknown = isUnknown));
   assert.equal(shortRecords(device.replica), 0);
   assert.deepEqual(short, foldedRows(device.replica));
-}
-
-function checkRendering({ replica }: Device): void {
-  let count = 0;
-  for (const { node, path } of replica.view.walk()) {
-    const [short, general] = [renderNewFile(replica, node, path), renderNode(replica, node, path)];
-    if (short === null) continue;
-    assert.ok(general?.type === 'file');
-    const plain = (file: typeof short) => ({ ...file, read: toHex(file.read()!), pieces: null });
-    assert.deepEqual(plain(short), {
-      ...plain(general),
-      lastChangeMs: lastChangeMs(replica, node),
-    });
-    count += 1;
-  }
-  assert.ok(count > 20);
 }
 
 describe('tree, with new files', () => {
@@ -148,7 +131,6 @@ describe('tree, with new files', () => {
       for (const entry of (await device.work.treeState()).entries.values())
         assert.ok(isUpToDate(device.replica, entry), entry.path);
     }
-    checkRendering(bea);
     for (const [path, text] of files.slice(0, 20)) {
       random.pick([ann, bea]).files.save(path, `${text}More.\n`);
     }

@@ -23,7 +23,7 @@ import {
   setOnlyChildNamed,
   type Child,
 } from '../index/children.js';
-import { decodeNewFile, encodeNewFile, type NewFile } from '../index/newFiles.js';
+import { encodeNewFile, type NewFile } from '../index/newFiles.js';
 import { PRESENCE_MARKER } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { opRefsOfNode, NodeOpIndexWriter, type NodeOpRef } from '../index/touches.js';
@@ -130,11 +130,6 @@ export class Fold {
     const node = bytes === undefined ? EMPTY_NODE : decodeNode(bytes);
     this.cached.set(id, node);
     return node;
-  }
-
-  /** The short record of a file that hasn't changed since it was created. Else null. */
-  newFile(id: NodeId): NewFile | null {
-    return this.changed.has(id) ? null : decodeNewFile(this.tables.get(key.node(id)));
   }
 
   /** Folds a commit whose whole past is folded. Callers don't pass held commits. */

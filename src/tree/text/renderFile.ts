@@ -36,8 +36,6 @@ export interface RenderedFile {
   readonly base: Uint8Array | null;
   /** True if the file has nothing but the front matter that `wn` wrote for its fields. */
   readonly isOnlyFields: boolean;
-  /** Present if rendering has found it out anyway. */
-  readonly lastChangeMs?: number;
 }
 
 /** A worknode's content as shown at a path; null if part of it isn't here. */
@@ -262,7 +260,7 @@ export function fieldShown(
   return field === undefined ? undefined : asShown(field);
 }
 
-export function asShown({ type, value }: Pick<ShownField, 'type' | 'value'>): FieldOrUnset {
+function asShown({ type, value }: Pick<ShownField, 'type' | 'value'>): FieldOrUnset {
   return value === undefined ? 'unset' : ({ crdt: type.name, value: toFieldValue(value) } as Field);
 }
 

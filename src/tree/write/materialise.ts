@@ -438,12 +438,11 @@ function fileOf(input: MaterialiseInput, step: WriteStep): FileWrite {
 /** Never in the future, since each scan would read such a file again. Undefined means now. */
 function modifiedMsOf(
   { replica, dir, nowMs }: MaterialiseInput,
-  { entry, shown, from, mine }: WriteStep,
+  { entry, from, mine }: WriteStep,
   isSameContent: boolean,
 ): number | undefined {
   if (settingOf(replica.config, 'receive.fileTime') === 'arrival') return undefined;
-  const knownMs = shown.type === 'file' ? shown.lastChangeMs : undefined;
-  const committedMs = knownMs ?? lastChangeMs(replica, entry.node);
+  const committedMs = lastChangeMs(replica, entry.node);
   const own = mine === null || from === null ? null : orNull(() => dir.stat(from.path));
   if (own === null) return Math.min(committedMs, nowMs());
   const mergedMs = Math.max(committedMs, own.mtimeMs) + MERGE_DELAY_MS;

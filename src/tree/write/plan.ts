@@ -30,7 +30,6 @@ import {
 import { isOnlyInICloud, ONLY_IN_ICLOUD } from '../scan/placeholders.js';
 import { isUpToDate } from './upToDate.js';
 import { renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
-import { renderNewFile } from '../text/renderNewFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
 import { mergeWithWholeContent } from './mergeWholeContent.js';
 import { supportsFields } from '../text/renderFields.js';
@@ -253,7 +252,7 @@ function planShown(
     planning.withheld.add(onDisk);
     return void planning.staying.set(node, onDisk);
   }
-  const shown = renderNewFile(replica, node, path) ?? renderNode(replica, node, path);
+  const shown = renderNode(replica, node, path);
   if (shown === null || isHostile(path, shown)) {
     planning.incomplete.push(path);
     planning.staying.set(node, path);
