@@ -15,7 +15,8 @@ import {
 import { isConfChangeRequest } from '../../consensus/driver/proposals.js';
 import { WriteAheadLog } from '../../consensus/driver/wal.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { decideAsLoneVoter, type LoneVoter } from '../../consensus/ledger/loneVoter.js';
+import type { LoneVoter } from '../../consensus/ledger/appender.js';
+import { decideAsLoneVoter } from '../../consensus/ledger/loneVoter.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { attestLastChange } from '../../consensus/strong/fresh.js';
 import { LeaseDeadlines } from '../../consensus/driver/leases.js';

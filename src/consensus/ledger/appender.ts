@@ -3,6 +3,7 @@
  * storage's entries count once the storage has taken them, so the ledger gets them afterwards.
  */
 import { assert } from '../../core/errors.js';
+import type { Signer } from '../../core/model/crypto.js';
 import { signAsAppender, signVote } from '../strong/certificate.js';
 import { storageOf } from '../strong/configuration.js';
 import type { EntitledSigner } from '../strong/deviceProof.js';
@@ -11,10 +12,17 @@ import { evaluate } from '../strong/evaluate.js';
 import { rootOf } from '../strong/merkle.js';
 import { encodeMove } from '../strong/move.js';
 import type { StrongState } from '../strong/state.js';
-import type { Member, SignedRequest, StrongEntry } from '../strong/types.js';
-import type { LoneVoter } from './loneVoter.js';
+import type { Member, MemberId, SignedRequest, StrongEntry } from '../strong/types.js';
 import { encodeLedgerRecord } from './records.js';
 import type { CertifiedRun } from './stagedAppend.js';
+
+export interface LoneVoter {
+  readonly member: MemberId;
+  readonly signer: Signer;
+  /** At least the term of the last entry, and greater than any term that Raft has used here. */
+  readonly term: number;
+  readonly nowMs: number;
+}
 
 /** The device that appends to a storage. */
 export interface Appender extends EntitledSigner {
@@ -56,23 +64,29 @@ function certify(
   entries: readonly StrongEntry[],
   by: Appender | LoneVoter,
 ): CertifiedRun {
-  const { group, configuration } = before;
-  assert(
-    'member' in by === (storageOf(configuration) === null),
-    'an appender certifies exactly if a storage decides',
-  );
   let state = before;
   const evaluated = entries.map((entry) => {
     const evaluation = evaluate(state, entry);
     state = evaluation.state;
     return { entry, evaluation };
   });
-  const { term, index, tree } = state;
+  return { evaluated, certificate: certificateFor(before, state, by) };
+}
+
+/** Certifies the entries between two states with one signature. */
+export function certificateFor(
+  { group, configuration }: StrongState,
+  { term, index, tree }: StrongState,
+  by: Appender | LoneVoter,
+): CertifiedRun['certificate'] {
+  assert(
+    'member' in by === (storageOf(configuration) === null),
+    'an appender certifies exactly if a storage decides',
+  );
   const ballot = { configuration: configuration.index, term, index, root: rootOf(tree) };
-  if (!('member' in by))
-    return { evaluated, certificate: signAsAppender(group.id, configuration, ballot, by) };
+  if (!('member' in by)) return signAsAppender(group.id, configuration, ballot, by);
   const { member, sig } = signVote(group.id, configuration, by.member, ballot, by.signer);
-  return { evaluated, certificate: { ...ballot, signatures: [{ member, sig }] } };
+  return { ...ballot, signatures: [{ member, sig }] };
 }
 
 /** The run in the format of `Ledger.take`. */

@@ -2,31 +2,21 @@
  * Decides requests for a group with a single voter. Nobody else has to agree, so the entries go
  * straight into the ledger, with one write. Raft is needed only to change the configuration.
  */
-import type { Signer } from '../../core/model/crypto.js';
-import { signVote } from '../strong/certificate.js';
 import { encodeEntryData } from '../strong/entry.js';
 import { evaluate, type Evaluation } from '../strong/evaluate.js';
 import type { SettledEntry } from './ledgerIndex.js';
 import type { Ledger } from './ledger.js';
-import { rootOf } from '../strong/merkle.js';
+import { certificateFor, type LoneVoter } from './appender.js';
 import { parseSignedRequest } from '../strong/request.js';
-import type { MemberId, SignedRequest, StrongEntry } from '../strong/types.js';
-
-export interface LoneVoter {
-  readonly member: MemberId;
-  readonly signer: Signer;
-  /** At least the term of the last entry, and greater than any term that Raft has used here. */
-  readonly term: number;
-  readonly nowMs: number;
-}
+import type { SignedRequest, StrongEntry } from '../strong/types.js';
 
 /** Returns the outcomes in the order of the requests. Durable when resolved. */
 export async function decideAsLoneVoter(
   ledger: Ledger,
-  { member, signer, term, nowMs }: LoneVoter,
+  voter: LoneVoter,
   requests: readonly SignedRequest[],
 ): Promise<readonly SettledEntry[]> {
-  const { configuration, group } = ledger.state;
+  const { term, nowMs } = voter;
   const evaluated: { readonly entry: StrongEntry; readonly evaluation: Evaluation }[] = [];
   let state = ledger.state;
   const indexes = requests.map((signed) => {
@@ -40,10 +30,7 @@ export async function decideAsLoneVoter(
     return entry.index;
   });
   if (evaluated.length > 0) {
-    const { index, tree } = state;
-    const ballot = { configuration: configuration.index, term, index, root: rootOf(tree) };
-    const { sig } = signVote(group.id, configuration, member, ballot, signer);
-    const certificate = { ...ballot, signatures: [{ member, sig }] };
+    const certificate = certificateFor(ledger.state, state, voter);
     await ledger.extend([{ evaluated, certificate }]);
   }
   return indexes.map((index) => ledger.settled(index));
