@@ -22,7 +22,7 @@ export async function mapConcurrent<T, R>(
 }
 
 /** Returns a function that runs work, `limit` at a time. The rest waits in order. */
-export function semaphore(limit: number): <T>(work: () => Promise<T>) => Promise<T> {
+export function semaphore(limit: number): <T>(work: () => T | Promise<T>) => Promise<T> {
   let free = limit;
   const waiting: (() => void)[] = [];
   return async (work) => {

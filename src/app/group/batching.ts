@@ -3,6 +3,9 @@
  * time. A repository can run only one temporary voter, and the pool keeps only one connection.
  * Requests that arrive during a call are submitted together afterwards. These requests share an
  * fsync and a certificate, so a batch costs little more than a single request.
+ *
+ * `workerClient.ts` only signs a worker's transactions together. Its renewals, the board's claims and
+ * the requests of the board's guests all meet here.
  */
 import {
   DeciderWrapper,

@@ -2,6 +2,7 @@
  * Keeps the title, fields and words of every file in memory, because reading thousands of files
  * takes seconds. A workspace has one catalog for all its sessions: whoever may read, may read all.
  */
+import { semaphore } from '../../core/pool.js';
 import { stampedOps } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isControlOp, type Op } from '../../core/model/op.js';
@@ -37,7 +38,7 @@ export class FileCatalog {
   private position: ReplicaPosition;
   /** Changes when old commits get their content, or a purge erases some. */
   private pastVersion = '';
-  private lastUpdate: Promise<unknown> = Promise.resolve();
+  private readonly oneAtATime = semaphore(1);
 
   constructor(private readonly live: LiveWorkspace) {
     this.position = currentReplicaPosition(live.repository.replica);
@@ -45,9 +46,7 @@ export class FileCatalog {
 
   /** All files as they are now, in the order of the tree. */
   current(): Promise<readonly FileSummary[]> {
-    const update = this.lastUpdate.then(() => this.update());
-    this.lastUpdate = update.catch(() => undefined);
-    return update;
+    return this.oneAtATime(() => this.update());
   }
 
   private async update(): Promise<readonly FileSummary[]> {

@@ -1,4 +1,5 @@
 /** An engine that runs scripts in this process, one at a time. */
+import { semaphore } from '../../../core/pool.js';
 import {
   ScriptEvictedError,
   type Engine,
@@ -24,7 +25,7 @@ export class ScriptEngine implements Engine {
   /** The waiting scripts and their sizes in bytes, least recently used first. */
   private readonly vms = new Map<ScriptVm, number>();
   private bytes = 0;
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly enqueue = semaphore(1);
 
   constructor(private readonly tools: ScriptEngineDependencies) {}
 
@@ -47,13 +48,6 @@ export class ScriptEngine implements Engine {
 
   async close(): Promise<void> {
     await this.enqueue(() => [...this.vms.keys()].forEach((vm) => this.remove(vm)));
-  }
-
-  /** Runs the tasks one after the other. */
-  private enqueue<T>(task: () => T | Promise<T>): Promise<T> {
-    const done = this.last.then(task);
-    this.last = done.catch(() => undefined);
-    return done;
   }
 
   private async run(vm: ScriptVm, records: readonly RecordedStep[]): Promise<ExecutionState> {
