@@ -2,6 +2,7 @@
 import { Flags, ServerCommand, WnError } from '../cli/command.js';
 import { runModuleThread, serveEngineOnStdio } from '../jobs/engineServer/serveScripts.js';
 import { showHostPort } from '../app/remotes/connect/address.js';
+import { runEngineServer } from '../jobs/engineServer/listen.js';
 
 export default class Engine extends ServerCommand<typeof Engine> {
   static override readonly summary = 'Run the scripts of jobs for many workers';
@@ -42,7 +43,6 @@ export default class Engine extends ServerCommand<typeof Engine> {
     } else if (stdio) {
       await serveEngineOnStdio(this.context);
     } else if (listen !== undefined) {
-      const { runEngineServer } = await import('../jobs/engineServer/listen.js');
       await runEngineServer(this.context, { listen, http }, async (address, status) => {
         const at = status === null ? {} : { http: showHostPort(status) };
         if (status !== null) await this.notice(`status at http://${showHostPort(status)}/metrics`);

@@ -1,6 +1,8 @@
 /** `wn serve`: answers devices that sync with this copy. */
 import { Args, Flags, ServerCommand, WnError } from '../cli/command.js';
 import { serveOnPort, serveStdio } from '../app/servers/serve.js';
+import { serveLan } from '../app/servers/serveLan.js';
+import { serveRelayed } from '../app/servers/serveRelay.js';
 
 export default class Serve extends ServerCommand<typeof Serve> {
   static override readonly summary = 'Let other members sync with this copy';
@@ -55,12 +57,10 @@ export default class Serve extends ServerCommand<typeof Serve> {
     if (stdio) {
       await serveStdio(this.context, path);
     } else if (lan) {
-      const { serveLan } = await import('../app/servers/serveLan.js');
       await serveLan(this.context, path, listen ?? ':0', ready('reachable in the local network'));
     } else if (listen !== undefined) {
       await serveOnPort(this.context, path, listen, ready('listening'));
     } else if (relay !== undefined) {
-      const { serveRelayed } = await import('../app/servers/serveRelay.js');
       await serveRelayed(this.context, path, relay, ready('reachable'));
     } else {
       throw new WnError('usage', 'wn serve needs to know how others reach this copy', {

@@ -14,6 +14,8 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { search, parsePathAndQuery, leadingPath, type FileSearch } from '../results/findFiles.js';
 import type { QueryableFile } from '../results/listing.js';
+import { ConsensusClient } from '../group/client.js';
+import { catchUpWithRemotes } from '../remotes/catchUp.js';
 
 export type Warn = (text: string) => Promise<void>;
 
@@ -70,7 +72,6 @@ function isAnyClaimAhead({ tables, view }: Replica, nowMs: number): boolean {
 }
 
 async function askGroup(context: Context, repository: Repository): Promise<void> {
-  const { ConsensusClient } = await import('../group/client.js');
   await new ConsensusClient(context, repository).refresh(LIST_READY_TIMEOUT_MS).catch(rethrowIfBug);
 }
 
@@ -102,7 +103,6 @@ export async function fetchMissingFolder(
 async function fetchAll(context: Context, repository: Repository, warn: Warn): Promise<void> {
   // In a batch, each line would fetch again.
   if (context.inBatch) return;
-  const { catchUpWithRemotes } = await import('../remotes/catchUp.js');
   await warnOfMissingTasks(
     await catchUpWithRemotes(context, repository, LIST_READY_TIMEOUT_MS),
     warn,

@@ -128,7 +128,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
     );
     const forked = forks > 0 ? [{ why: TWO_HISTORIES_TEXT }] : [];
     const conflicts = countConflicts(replica);
-    const quarantined = await quarantineCountIfGrown(replica, voided);
+    const quarantined = quarantineCountIfGrown(replica, voided);
     const early = [
       ...(pending > 0 ? futureCommitWarnings(replica, commitsWaitingForTime(replica).early) : []),
       ...entryWaitWarnings(replica),

@@ -2,6 +2,8 @@
 import { PENDING_REQUESTS_FOLDER } from '../../consensus/limits.js';
 import { showDevice } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
+import { membersWithoutVoteRight } from './membership.js';
+import { openLedger } from '../workspace/ledger.js';
 
 export interface GroupSummary {
   /** The last entry in this copy's ledger. */
@@ -25,9 +27,8 @@ export async function localGroupSummary(replica: Replica): Promise<GroupSummary 
   if (replica.history.find(replica.ws) === null) return null;
   // Most workspaces have no strong log. For them, its code isn't even loaded.
   if (replica.strong.index === 0) return { commit: 0, voters: 1, spare: 0 };
-  const { state } = await (await import('../workspace/ledger.js')).openLedger(replica);
+  const { state } = await openLedger(replica);
   const voters = state.configuration.voters.length;
-  const { membersWithoutVoteRight } = await import('./membership.js');
   const rightless = membersWithoutVoteRight(replica, state.configuration);
   return {
     commit: state.index,

@@ -10,7 +10,7 @@ import {
   type Frontier,
 } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import type { FileEventKind, FileEvent } from '../group/events.js';
+import { fileEventsFromStrongLog, type FileEventKind, type FileEvent } from '../group/events.js';
 
 /** How far a replica has come, both in the commit logs and in the strong log. */
 export interface ReplicaPosition {
@@ -31,7 +31,6 @@ export async function fileEventsSince(
   const events = [...commitEventsSince(replica, frontier)];
   const last = replica.strong.index;
   if (last <= strong) return events;
-  const { fileEventsFromStrongLog } = await import('../group/events.js');
   return [...events, ...(await fileEventsFromStrongLog(replica, strong, last))];
 }
 

@@ -23,6 +23,10 @@ import { exchangeOverStream } from './overStream.js';
 import { openRemoteOrSuccessor } from './successor.js';
 import type { Replica } from '../../repo/replica.js';
 import { linkPoolOf, type SessionOptions } from './connect/linkPool.js';
+import { dialThroughDht } from './connect/dialDht.js';
+import { dialThroughRelay } from './connect/dialRelay.js';
+import { dialUpLink } from './connect/upLinks.js';
+import { exchangeOverStorage } from './overStorage.js';
 
 /** A remote with its address parsed. */
 export interface Endpoint {
@@ -131,8 +135,7 @@ const KINDS: {
       description: 'a device that is found in the DHT',
       device: address.device,
       workspace: address.workspace,
-      open: async (context, _config, options) =>
-        (await import('./connect/dialDht.js')).dialThroughDht(context, address, options),
+      open: async (context, _config, options) => dialThroughDht(context, address, options),
     }),
 
   relay: (address, remote) =>
@@ -141,20 +144,13 @@ const KINDS: {
       device: address.device,
       workspace: address.workspace,
       mailbox: address,
-      open: async (context, config, options) =>
-        (await import('./connect/dialRelay.js')).dialThroughRelay(
-          context,
-          config,
-          address,
-          options,
-        ),
+      open: async (context, config, options) => dialThroughRelay(context, config, address, options),
     }),
 
   up: (address, remote) =>
     streamRecord(remote, {
       description: 'a device to which wn up is linked',
-      open: async (context, _config, options) =>
-        (await import('./connect/upLinks.js')).dialUpLink(context, address, options),
+      open: async (context, _config, options) => dialUpLink(context, address, options),
     }),
 
   mdns: ({ device }, remote) => ({
@@ -177,8 +173,7 @@ const KINDS: {
     checksRights: false,
     storage,
     prepare: () => (storage.kind === 'folder' ? createStorageFolder(storage.folder) : undefined),
-    exchange: async (exchange, mode) =>
-      (await import('./overStorage.js')).exchangeOverStorage(exchange, remote, storage, mode),
+    exchange: async (exchange, mode) => exchangeOverStorage(exchange, remote, storage, mode),
   }),
 };
 

@@ -133,7 +133,7 @@ export async function exchangeWithRemotes(
   );
   const takenIn = allSucceeded ? await endReconcilingFiles(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);
-  const lost = await quarantineCountIfGrown(here.replica, voided);
+  const lost = quarantineCountIfGrown(here.replica, voided);
   const hasMore = here.replica.view.waiting().pending > pending;
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = here.replica.authority.genesis() === null;

@@ -10,6 +10,7 @@ import { isWnUrl } from './connect/address.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOrNull } from './endpoint.js';
 import { deleteRemoteState, readConfiguredRemotes } from './remotes.js';
+import { openLedger } from '../workspace/ledger.js';
 
 /** The ledger's position at the last look. It spares most syncs the cost of opening the ledger. */
 const CHECKED_PATH = 'remotes/ledger-position';
@@ -138,7 +139,7 @@ export async function learnAnchorsOfTicket(
 /** The addresses of the group's other members, from this copy's ledger. */
 export async function anchorAddresses(replica: Replica): Promise<readonly string[]> {
   if (replica.strong.index === 0) return [];
-  const { state } = await (await import('../workspace/ledger.js')).openLedger(replica);
+  const { state } = await openLedger(replica);
   const { voters, outgoing, learners } = state.configuration;
   // Other people wrote these addresses. So none may name a folder, or a host to log in to.
   const anchors = [...voters, ...outgoing, ...learners].filter(

@@ -25,6 +25,7 @@ import { decidingRemoteOf, storageAddressOf } from './decidingStorage.js';
 import { ExchangeContext } from './exchangeContext.js';
 import { REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 import { incompleteAsRejected } from '../../repo/history/incomplete.js';
+import { exchangeOverStorage } from './overStorage.js';
 
 export async function exchangeOverFolder(
   { context, here, shared, warnings }: ExchangeContext,
@@ -76,7 +77,6 @@ async function fetchDecisionsFor(context: Context, there: Repository): Promise<v
   const remote = decidingRemoteOf(there);
   if (remote === null) return;
   const exchange = new ExchangeContext(contextAsDeviceOf(context, there.location), there);
-  const { exchangeOverStorage } = await import('./overStorage.js');
   await exchangeOverStorage(exchange, remote, storageAddressOf(remote.url)!, 'pull').catch(
     rethrowIfBug,
   );

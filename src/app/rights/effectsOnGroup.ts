@@ -12,6 +12,13 @@ import type { Context } from '../workspace/context.js';
 import { activeClaims } from '../group/requests/claimsHere.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import { openLedger } from '../workspace/ledger.js';
+import { membersWithoutVoteRight } from '../group/membership.js';
+import { releaseClaim } from '../claims/claims.js';
+import { removeAnchor } from '../anchors/addAndRemove.js';
+import { ConsensusClient } from '../group/client.js';
+import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { isMajority, membersOf } from '../../consensus/strong/configuration.js';
 
 export interface StrongCommitOfRevokedDevice {
   readonly commit: string;
@@ -46,9 +53,7 @@ export async function adviceIfMajorityLost(
   // Most workspaces have no strong log. Their founder is the only voter, and no code is loaded
   // unless it leaves.
   if (replica.strong.index === 0 && !isLeaving) return null;
-  const { configuration } = (await (await import('../workspace/ledger.js')).openLedger(replica))
-    .state;
-  const { isMajority, membersOf } = await import('../../consensus/strong/configuration.js');
+  const { configuration } = (await openLedger(replica)).state;
   const decide = (devices: ReadonlySet<DeviceId>): boolean => {
     const able = membersOf(configuration).filter(({ device }) => devices.has(device));
     return isMajority(configuration, (member) => able.some(({ id }) => id === member));
@@ -118,16 +123,11 @@ export async function removeVoters(
 ): Promise<readonly VoterRemovalResult[]> {
   const { replica } = repository;
   if (replica.strong.index === 0) return [];
-  const [{ openLedger }, { membersWithoutVoteRight }] = await Promise.all([
-    import('../workspace/ledger.js'),
-    import('../group/membership.js'),
-  ]);
   const { configuration } = (await openLedger(replica)).state;
   const members = membersWithoutVoteRight(replica, configuration).filter((one) =>
     devices.has(one.device),
   );
   if (members.length === 0) return [];
-  const [{ removeAnchor }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await groupChanges();
   const group = new ConsensusClient(context, repository);
   const left: VoterRemovalResult[] = [];
   for (const member of members) {
@@ -147,11 +147,6 @@ export async function removeVoters(
 export async function releaseOwnClaims(context: Context, repository: Repository): Promise<void> {
   const claims = claimsOfDevices(repository.replica, new Set([repository.replica.device]));
   if (claims.length === 0) return;
-  const [{ releaseClaim }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await Promise.all([
-    import('../claims/claims.js'),
-    import('../group/client.js'),
-    import('../../consensus/limits.js'),
-  ]);
   const group = new ConsensusClient(context, repository);
   for (const { token } of claims) {
     try {
@@ -173,7 +168,6 @@ export async function leaveGroup(context: Context, repository: Repository): Prom
   const { ports, genesis, strong, device } = repository.replica;
   if (genesis === null || strong.index === 0) return;
   if ((await seatOf(ports, genesis.header.epoch)) === null) return;
-  const [{ removeAnchor }, { ConsensusClient }, { STRONG_TIMEOUT_MS }] = await groupChanges();
   const group = new ConsensusClient(context, repository);
   const { voters } = (await group.ledger()).state.configuration;
   if (voters.length > 1 && voters.some((voter) => voter.device === device)) {
@@ -187,13 +181,4 @@ export async function stopVoting({ ports, genesis }: Replica): Promise<void> {
   if (epoch === undefined || (await seatOf(ports, epoch)) === null) return;
   await takeFounderSeat(ports, epoch);
   await giveUpSeat(ports);
-}
-
-/** Loads the consensus code on demand, because most workspaces have no group. */
-function groupChanges() {
-  return Promise.all([
-    import('../anchors/addAndRemove.js'),
-    import('../group/client.js'),
-    import('../../consensus/limits.js'),
-  ]);
 }

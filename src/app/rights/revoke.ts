@@ -186,7 +186,7 @@ async function applyRevocation(
   const { commit } = await own.change(`revoke ${what}`, (draft) => {
     ending.fill(draft);
   });
-  const quarantined = await quarantineCountIfGrown(replica, voided);
+  const quarantined = quarantineCountIfGrown(replica, voided);
   const { kept } = ending;
   const left = unrevocableExpired(replica, ending, caps);
   const devices = [...caps, ...ended].map(({ cap }) => cap.aud).filter((one) => !kept.has(one));

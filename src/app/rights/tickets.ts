@@ -16,6 +16,8 @@ import { showTimeOrNull } from '../results/capabilities.js';
 import { planDelegation, type DelegationPlan, type DelegationOptions } from './delegation.js';
 import { toWnError } from '../workspace/failure.js';
 import type { RepositoryLocation } from '../workspace/location.js';
+import { capByPrefix } from './chains.js';
+import { revoke } from './revoke.js';
 
 export { encodeTicket };
 
@@ -149,8 +151,6 @@ async function revokeLost(
   const id = showId(cap);
   let hint = 'nobody got the ticket, so wn revoked it; mend the output, then run the command again';
   try {
-    const { capByPrefix } = await import('./chains.js');
-    const { revoke } = await import('./revoke.js');
     await withRepositoryAt({ ...context, inBatch: false }, location, (repository) =>
       revoke(context, repository, [capByPrefix(repository.replica, id)], 'a lost ticket', ALONE),
     );

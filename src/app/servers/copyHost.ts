@@ -25,6 +25,8 @@ import {
   type SessionResult,
 } from './sessionServer.js';
 import { WorkspacePool, type AcquiredWorkspace } from './workspacePool.js';
+import { confirmOfferedEntries } from '../remotes/confirmEntries.js';
+import { createGateway } from '../group/route.js';
 
 interface OpenCopy {
   readonly shared: SharedReplica;
@@ -118,7 +120,6 @@ export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>>
 async function confirmOffers(live: LiveWorkspace, onError: ErrorReporter): Promise<number> {
   const { context, repository, shared } = live;
   if (repository.replica.strong.hasUnconfirmed) {
-    const { confirmOfferedEntries } = await import('../remotes/confirmEntries.js');
     const settings = { shared, backOffAfterRefusedLogin: true };
     const exchange = new ExchangeContext({ ...context, interactive: false }, repository, settings);
     await confirmOfferedEntries(exchange);
@@ -160,7 +161,6 @@ export async function collectMailInto(
 
 /** This copy decides, or passes the requests on to a member that does. */
 export async function deciderOfCopy(live: LiveWorkspace): Promise<Decider> {
-  const { createGateway } = await import('../group/route.js');
   const { replica } = live.repository;
   let known = replica.strong.index;
   return createGateway(live.context, live.repository, live.shared, async (work) => {

@@ -27,6 +27,7 @@ import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { every } from '../../core/retry.js';
 import { serveLink } from '../../node/net/serveLink.js';
 import { EarlyRequestGate } from '../group/earlyRequests.js';
+import { serveRpc } from '../../consensus/driver/rpcServer.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
 const LINK_CHECK_MS = 60_000;
@@ -206,9 +207,6 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const { shared } = workspace;
     const mayAsk = admissionCheck(shared, greeting);
     return whileAdmitted(shared, greeting, caller, async (channel) => {
-      // Loaded here, because most sessions are exchanges and start faster without the consensus
-      // code.
-      const { serveRpc } = await import('../../consensus/driver/rpcServer.js');
       const decider = await this.host.deciderFor(workspace, greeting, caller);
       await serveRpc(channel, new EarlyRequestGate(decider, shared), this.context.clock, mayAsk);
     });

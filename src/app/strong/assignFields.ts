@@ -9,6 +9,7 @@ import { schemaOrEmpty } from '../results/worknode.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
+import { catchUpWithRemotes } from '../remotes/catchUp.js';
 
 export async function assignFields(
   context: Context,
@@ -18,7 +19,6 @@ export async function assignFields(
 ): Promise<CommitOutcome> {
   const strong = flags.strong === true || needsStrongCommit(context, repository, request, flags);
   if (strong && takesOverCount(repository, request)) {
-    const { catchUpWithRemotes } = await import('../remotes/catchUp.js');
     await catchUpWithRemotes(context, repository, (flags.timeout ?? STRONG_TIMEOUT_MS) / 2);
   }
   const committer = await committerOf(context, repository, { ...flags, strong });

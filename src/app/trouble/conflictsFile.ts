@@ -31,6 +31,7 @@ import {
 import { isAboutSave, listQuestions } from './questions.js';
 import { removeVersionCopies, writeVersionCopies } from '../../tree/conflicts/versionCopies.js';
 import { groupBy } from '../../core/collections.js';
+import { answerQuestion } from './answers.js';
 
 const NOTES_PATH = 'conflict-notes.json';
 const LOCK_PATH = 'conflict-notes.lock';
@@ -230,8 +231,6 @@ async function decide(
     const matches = (each: Conflict): boolean => noteOf(replica, each).key === note.key;
     await resolveConflicts(work, { path: note.conflict.path, matches, choice: { take } }, own);
   } else if (answer !== 'both') {
-    // Loaded late, because every commit and status loads this file.
-    const { answerQuestion } = await import('./answers.js');
     await answerQuestion(repository, note.key, answer);
   }
 }

@@ -21,6 +21,7 @@ import { capsEverGranted, rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
 import { revoke, type RevokeResult, type RevocationCutoff } from '../../app/rights/revoke.js';
 import type { Repository } from '../../app/workspace/repository.js';
+import { lacksAuthorisedMajority } from '../../app/anchors/groupStatus.js';
 
 export const revokeFlags = {
   since: Flags.string({
@@ -54,7 +55,6 @@ export async function runRevokeCommand(
   const options = { since, withInvited, withTickets, force };
   const revoked = await revoke(context, repository, rights, what, options);
   if (revoked.voters?.some(({ votes }) => votes) !== true) return revoked;
-  const { lacksAuthorisedMajority } = await import('../../app/anchors/groupStatus.js');
   const isLost = await lacksAuthorisedMajority(repository.replica);
   return isLost ? { ...revoked, needsRecovery: true } : revoked;
 }
