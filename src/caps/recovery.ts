@@ -48,7 +48,7 @@ export function parseRecoveryKey(text: string): RecoveryKey {
   const lines = copied.slice(begin);
   if (lines[0]?.toLowerCase() !== FIRST_LINE) {
     throw new WnError('unknown_format', `the recovery key was written by a newer wn; ${SAFE}`, {
-      hint: 'update wn, then try again',
+      hint: 'update wn, then try again (see wn help update)',
     });
   }
   const ws = base32Field(lines, 'workspace', 32);

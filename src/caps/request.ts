@@ -31,7 +31,7 @@ export function decodeCapRequest(text: string): CapRequest {
   if (payload === 'other') throw invalid('is no request');
   if (payload === 'newer') {
     throw new WnError('unknown_format', 'the request was made by a newer wn', {
-      hint: 'nothing was changed; update wn on this machine, then answer it again',
+      hint: 'nothing was changed; update wn on this machine, then answer it again (see wn help update)',
     });
   }
   if (typeof payload === 'string') throw invalid('is damaged or cut short');

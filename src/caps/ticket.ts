@@ -202,7 +202,7 @@ function invalidTicket(message: string, hint: string, cause?: unknown): WnError 
 
 function newer(): WnError {
   return new WnError('unknown_format', 'the ticket was made by a newer wn; nothing was changed', {
-    hint: 'update wn on this machine, then join again',
+    hint: 'update wn on this machine, then join again (see wn help update)',
   });
 }
 

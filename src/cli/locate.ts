@@ -79,6 +79,10 @@ function unknownCommand(table: CommandTable, first: string, second: string | und
     const hint = didYouMeanHint(second ?? '', below, `wn ${first} `, `see wn help ${first}`);
     return new WnError('usage', message, { hint });
   }
+  if (first === 'update' || first === 'upgrade') {
+    const hint = 'for the changes of others: wn sync; for a newer program: wn help update';
+    return new WnError('usage', `no command: ${first}`, { hint });
+  }
   const names = [...table.ids, ...table.topics];
   const hint =
     hintForGitCommand(first) ??

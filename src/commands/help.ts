@@ -1,7 +1,13 @@
 /** Shows help for all commands or for one. The manual comes from the same descriptions. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import type { CommandDescription } from '../cli/help/describe.js';
-import { commandHelp, fullOverview, shortOverview, topicHelp } from '../cli/help/help.js';
+import {
+  commandHelp,
+  fullOverview,
+  shortOverview,
+  topicHelp,
+  updateHelp,
+} from '../cli/help/help.js';
 import { readCommandDescriptions } from '../cli/help/manifest.js';
 import { didYouMeanHint } from '../cli/suggest.js';
 
@@ -26,6 +32,7 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     'wn help --all',
     'wn help commit',
     'wn help remote add',
+    'wn help update',
   ];
   static override readonly result = '{version, commands: [{id, summary, args, flags, …}], text}';
   static override readonly paged = true;
@@ -42,6 +49,7 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
       return { version, commands: [], text: list(all, version) };
     }
     const id = words.join(' ');
+    if (id === 'update') return { version, commands: [], text: updateHelp(version) };
     const command = all.find((candidate) => candidate.id === id);
     const below = all.filter((candidate) => candidate.id.startsWith(`${id} `));
     if (command === undefined && below.length === 0) {

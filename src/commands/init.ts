@@ -154,6 +154,10 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       out.line('to sync one of them anyway, add the line !NAME to the .wnignore in its folder');
     }
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;
+    else if (!result.existed && !this.flags['no-recovery-key'])
+      out.line(
+        'made no recovery key; without a terminal, a new workspace gets one only with --recovery-key FILE',
+      );
     if (result.instructions !== undefined)
       out.line`instructions for agents: ${result.instructions.join(', ')}`;
     else if (!result.existed) out.line('next: wn commit -m import');

@@ -288,7 +288,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       out.line`${countWithNoun(result.pending, 'commit')} waiting for earlier commits, or for their time to come`;
     }
     if (result.held > 0)
-      out.line`${countWithNoun(result.held, 'commit')} can’t be read by this version of wn; update it`;
+      out.line`${countWithNoun(result.held, 'commit')} can’t be read by this version of wn; update it (see wn help update)`;
     if (result.unsettled > 0) {
       out.line`${style.yellow('!')} ${countWithNoun(result.unsettled, 'strong request')} without an answer; to find the outcome: wn commit --resume`;
     }

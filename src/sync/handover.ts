@@ -110,7 +110,7 @@ function answererOf(
   if (message?.type === 'error') {
     // Older versions answer this if they don't know the purpose.
     if (message.code === 'protocol') {
-      const hint = 'nothing was changed; update wn on the other side';
+      const hint = 'nothing was changed; update wn on the other side (see wn help update)';
       throw refusalError('version', 'wn on the other side is too old for this', hint);
     }
     throw refusedByPeerError(message.code, message.text);

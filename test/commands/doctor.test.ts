@@ -81,6 +81,8 @@ describe('wn doctor', () => {
       assert.match((await findingOf('versions')).repair, repair);
       assert.ok((await desk.text('device', 'list')).includes(`runs wn ${version}`));
     }
+    assert.match((await findingOf('versions')).repair, /see wn help update/);
+    assert.match(await desk.text('help', 'update'), /npm install -g/);
     await whileServing(async (address) => {
       await lap.ok('remote', 'add', 'again', address);
       await lap.ok('sync', 'again');

@@ -148,6 +148,12 @@ describe('admission', () => {
 });
 
 describe('versions', () => {
+  it('show that a peer without protocol 7 runs wn 0.1.0', async () => {
+    const [a, b] = trio();
+    assert.equal((await exchange(a, b, 'sync', { versions: [5, 6] })).far.peerProgram, '0.1.0');
+    assert.equal((await exchange(a, b, 'sync', { versions: [6, 7] })).far.peerProgram, undefined);
+  });
+
   it('both sides speak the newest that both know', async () => {
     const [a, b] = trio();
     edit(a, 1);

@@ -98,7 +98,9 @@ export function checkVersions(
       peers.set(device, { name: deviceNameOrShortKey(device, name), program: version });
   }
   for (const { device, name, program } of probes) {
-    if (device !== undefined) peers.set(showDevice(device), { name, program });
+    if (device === undefined) continue;
+    const key = showDevice(device);
+    peers.set(key, { name, program: program ?? peers.get(key)?.program });
   }
   const findings = [...peers.values()].flatMap(({ name, program }) => {
     if (program === VERSION) return [];
@@ -107,8 +109,8 @@ export function checkVersions(
     return warning(
       `${name} runs ${program === undefined ? 'an older wn' : `wn ${program}`}, and this device wn ${VERSION}`,
       isNewer
-        ? 'update wn on this machine'
-        : `update wn at ${name}, restart it if it is a server, and sync with it`,
+        ? 'update wn on this machine (see wn help update)'
+        : `update wn at ${name} (see wn help update), restart it if it is a server, and sync with it`,
     );
   });
   const { held } = replica.view.waiting();
@@ -116,7 +118,7 @@ export function checkVersions(
     findings.push(
       problem(
         `wn ${VERSION} can’t read ${countWithNoun(held, 'commit')}`,
-        'update wn on this machine',
+        'update wn on this machine (see wn help update)',
       ),
     );
   }

@@ -122,7 +122,7 @@ function checkRemotesCanErase({ config, ports }: Replica): void {
     'unknown_format',
     `an earlier version of wn runs at ${names}, and can’t erase`,
     {
-      hint: 'nothing was changed; update wn there and run wn sync, or go on without it: wn remote remove NAME',
+      hint: 'nothing was changed; update wn there (see wn help update) and run wn sync, or go on without it: wn remote remove NAME',
     },
   );
 }

@@ -126,6 +126,18 @@ export function topicHelp(topic: string, commands: readonly CommandDescription[]
   return `${section(`wn ${topic}`, list(rows))}\n`;
 }
 
+/** The text of `wn help update`. The installed package has no guides, so hints point here. */
+export function updateHelp(version: string): string {
+  const steps = list([
+    ['1.', 'In a checkout of the newer wn, read the upgrade steps in CHANGELOG.md.'],
+    ['2.', 'Run npm pack there, and copy the file that it names to each machine.'],
+    ['3.', 'On each machine, run npm install -g ./FILE, and check with wn --version.'],
+    ['4.', 'Restart servers and workers, and anchors one after the other.'],
+    ['5.', 'Run wn sync. To see which devices still run another version: wn doctor'],
+  ]);
+  return `This is version ${version}. An update keeps your files, history and keys.\n\n${section('TO UPDATE', steps)}\n`;
+}
+
 function section(title: string, body: string | undefined): string {
   return body === undefined || body === '' ? '' : `${title}\n${body}`;
 }

@@ -143,7 +143,7 @@ export function decodeReceipt(text: string): Receipt {
 
 function newer(): WnError {
   return new WnError('unknown_format', 'the receipt was made by a newer wn', {
-    hint: 'update wn on this machine, then verify it again',
+    hint: 'update wn on this machine, then verify it again (see wn help update)',
   });
 }
 

@@ -9,6 +9,7 @@ import { FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import {
   ANY_WORKSPACE,
   FIRST_VERSION_WITH_MOVES,
+  FIRST_VERSION_WITH_PACING,
   FIRST_VERSION_WITH_PURGES,
   type HelloMessage,
 } from './frames.js';
@@ -92,8 +93,13 @@ export function admitAndPickVersion(config: GreetingConfig, hello: HelloMessage)
     throw refusalError(
       'version',
       `this device now uses version ${version} of the protocol, but used ${spoken} before`,
-      'update wn on that device',
+      'update wn on that device (see wn help update)',
     );
   }
   return version;
+}
+
+/** Version 0.1.0 sends no ABOUT, but it is the only one that doesn't offer protocol 7. */
+export function programOfHello(hello: HelloMessage | undefined): string | null {
+  return hello?.versions.every((version) => version < FIRST_VERSION_WITH_PACING) ? '0.1.0' : null;
 }

@@ -7,7 +7,7 @@ import type { RefusalCode } from './frames.js';
 
 export const RESUME_HINT = 'wn keeps what has arrived; to continue, run the command again';
 
-export const UPDATE_HINT = 'update wn on the side that has the older one';
+export const UPDATE_HINT = 'update wn on the side that has the older one (see wn help update)';
 
 const MEND = 'wn keeps what has arrived; fix this on the other side, then run the command again';
 

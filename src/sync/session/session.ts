@@ -50,6 +50,7 @@ import {
   type AdmittedPeer,
   checkpointAfterSession,
 } from './handshake.js';
+import { programOfHello } from './hello.js';
 import { OutgoingStream } from './outgoing.js';
 import { packRuns } from './pack.js';
 import {
@@ -525,6 +526,7 @@ export class SyncSession {
   private outcome(error: WnError | null): SyncOutcome {
     const { compared } = this.opening;
     const incoming = this.halves?.incoming;
+    const peerProgram = this.peerProgram ?? programOfHello(this.opening.peer?.hello);
     const forks = (compared?.forks.length ?? 0) + (incoming?.forksProven ?? 0);
     return {
       peer: this.opening.peer?.hello.device ?? null,
@@ -536,7 +538,7 @@ export class SyncSession {
       rejectedByPeer: this.rejectedByPeer,
       ...(this.peerKeepsAll && { keepsAllVersions: true }),
       ...this.chunksAtPeer(),
-      ...(this.peerProgram !== null && { peerProgram: this.peerProgram }),
+      ...(peerProgram !== null && { peerProgram }),
       blobsSent: this.out.blobs,
       blobsReceived: incoming?.blobs ?? 0,
       blobsAbsent: incoming?.blobsAbsent ?? 0,
