@@ -6,8 +6,13 @@
 import assert from 'node:assert/strict';
 import { TextDocument } from '../../src/crdt/text/document.js';
 import { opsOf } from '../crdt/text/traceops.js';
-import { NO_REFERENCE_DATA, skip } from '../support/skip.js';
-import { isConcurrent, loadTrace, traceNames, type Trace } from '../support/traces.js';
+import {
+  GENERATED_TRACES,
+  isConcurrent,
+  loadTrace,
+  traceNames,
+  type Trace,
+} from '../support/traces.js';
 import { atOnce, replay } from './replay.js';
 import { planOf } from './replayplan.js';
 
@@ -20,6 +25,7 @@ const CONCURRENT_MAX = 2_000;
 
 /** Returns the first transactions, with their text computed without commits. */
 function beginningOf(trace: Trace, count: number): Trace {
+  if (trace.txns.length <= count) return trace;
   const txns = trace.txns.slice(0, count);
   const document = TextDocument.open({});
   for (const op of opsOf({ ...trace, txns })) document.add(op);
@@ -28,11 +34,8 @@ function beginningOf(trace: Trace, count: number): Trace {
 
 describe('editing traces through repositories', function () {
   this.timeout(REPLAY_TEST_MS);
-  before(function () {
-    if (traceNames().length === 0) skip(this, NO_REFERENCE_DATA);
-  });
 
-  for (const name of traceNames()) {
+  for (const name of [...Object.keys(GENERATED_TRACES), ...traceNames()]) {
     it(`${name} ends as recorded on every device, in view, file and a fold from scratch`, async () => {
       const whole = loadTrace(name);
       const trace = isConcurrent(whole) ? beginningOf(whole, CONCURRENT_MAX) : whole;

@@ -1,9 +1,10 @@
 /**
  * Recorded real editing sessions (josephg/editing-traces, CC BY 4.0). They aren't part of the
- * project, so tests without them are skipped with a message.
+ * project, so tests without them are skipped with a message. Two generated sessions are always there.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
+import { generateTrace } from './generatedTrace.js';
 
 const DATA = new URL('../../../shared/data/editing-traces/', import.meta.url);
 const ENDING = '.json.gz';
@@ -22,7 +23,12 @@ export interface Trace {
   readonly txns: readonly Transaction[];
 }
 
-/** Names of the traces on this machine. */
+export const GENERATED_TRACES: Readonly<Record<string, () => Trace>> = {
+  'generated-alone': () => generateTrace(1, 1, 1_000),
+  'generated-together': () => generateTrace(2, 2, 600),
+};
+
+/** Names of the recorded traces on this machine. */
 export function traceNames(): readonly string[] {
   if (!existsSync(DATA)) return [];
   const files = readdirSync(DATA).filter((name) => name.endsWith(ENDING));
@@ -31,6 +37,8 @@ export function traceNames(): readonly string[] {
 
 /** The initial content becomes the first transaction. */
 export function loadTrace(name: string): Trace {
+  const generate = GENERATED_TRACES[name];
+  if (generate !== undefined) return generate();
   const packed = readFileSync(new URL(`${name}${ENDING}`, DATA));
   const { startContent = '', ...trace } = JSON.parse(
     gunzipSync(packed).toString('utf8'),

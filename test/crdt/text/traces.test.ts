@@ -10,7 +10,7 @@ import { TextDocument } from '../../../src/crdt/text/document.js';
 import { ConcurrentText } from '../../../src/crdt/text/merged.js';
 import type { TextOp } from '../../../src/crdt/text/op.js';
 import { NO_REFERENCE_DATA, skip } from '../../support/skip.js';
-import { loadTrace, traceNames } from '../../support/traces.js';
+import { GENERATED_TRACES, loadTrace, traceNames } from '../../support/traces.js';
 import { StoredDocument } from './storedDocument.js';
 import { logOf, opsOf } from './traceops.js';
 
@@ -20,7 +20,8 @@ const diamondTypes = () => require('diamond-types-node') as DiamondTypes;
 /** Loads a trace as ops for the duration of one `describe` block. */
 function loadedBefore(name: string): { ops: readonly TextOp[]; endContent: string } {
   const loaded: { ops: readonly TextOp[]; endContent: string } = { ops: [], endContent: '' };
-  before(() => {
+  before(function () {
+    if (!(name in GENERATED_TRACES) && !traceNames().includes(name)) skip(this, NO_REFERENCE_DATA);
     const trace = loadTrace(name);
     loaded.ops = opsOf(trace);
     loaded.endContent = trace.endContent;
@@ -51,35 +52,33 @@ function byDevice(ops: readonly TextOp[]): TextOp[] {
 describe('editing traces', function () {
   this.timeout(120_000);
 
-  before(function () {
-    if (traceNames().length === 0) skip(this, NO_REFERENCE_DATA);
-  });
+  for (const name of ['generated-together', 'friendsforever']) {
+    describe(`${name}, two people at once`, () => {
+      const trace = loadedBefore(name);
+      for (const [engine, options] of [
+        ['Diamond Types', { diamondTypes }],
+        ['the walker', {}],
+      ] as const) {
+        it(`ends as recorded, by ${engine}, in either order of arrival`, () => {
+          for (const ops of [trace.ops, byDevice(trace.ops)]) {
+            const document = TextDocument.open(options);
+            for (const op of ops) if (!document.add(op).ok) assert.fail(`op ${op.seq} is refused`);
+            assert.ok(!document.isLinear);
+            assert.equal(document.text(), trace.endContent);
+            document.free();
+          }
+        });
+      }
 
-  describe('friendsforever, two people at once', () => {
-    const trace = loadedBefore('friendsforever');
-    for (const [engine, options] of [
-      ['Diamond Types', { diamondTypes }],
-      ['the walker', {}],
-    ] as const) {
-      it(`ends as recorded, by ${engine}, in either order of arrival`, () => {
-        for (const ops of [trace.ops, byDevice(trace.ops)]) {
-          const document = TextDocument.open(options);
-          for (const op of ops) if (!document.add(op).ok) assert.fail(`op ${op.seq} is refused`);
-          assert.ok(!document.isLinear);
-          assert.equal(document.text(), trace.endContent);
-          document.free();
-        }
+      it('ends as recorded with a checkpoint after every 500 ops', () => {
+        const stored = new StoredDocument('', 500);
+        for (const op of trace.ops) stored.add(op);
+        assert.equal(stored.document.text(), trace.endContent);
       });
-    }
-
-    it('ends as recorded with a checkpoint after every 500 ops', () => {
-      const stored = new StoredDocument('', 500);
-      for (const op of trace.ops) stored.add(op);
-      assert.equal(stored.document.text(), trace.endContent);
     });
-  });
+  }
 
-  for (const name of ['automerge-paper', 'rustcode']) {
+  for (const name of ['generated-alone', 'automerge-paper', 'rustcode']) {
     describe(`${name}, one person`, () => {
       const trace = loadedBefore(name);
 
