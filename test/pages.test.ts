@@ -94,6 +94,17 @@ describe('pages', () => {
     assert.deepEqual(unlinked, []);
   });
 
+  it('begin with a README of at most 800 words beside its tables', () => {
+    const words = matches(read('README.md').replace(/^\|.*$/gm, ''), /\S+/g).length;
+    assert.ok(words <= 800, `the README has ${words} words`);
+  });
+
+  it('have the version of the package in the changelog and the deploy files', () => {
+    const { version } = JSON.parse(read('package.json')) as { version: string };
+    assert.equal(matches(read('CHANGELOG.md'), /(?<=^## )\d.*/gm)[0], version);
+    assert.deepEqual(matches(read('deploy/k8s/kustomization.yaml'), /(?<=newTag: ).*/g), [version]);
+  });
+
   it('cite paths that exist', () => {
     assertKnown(PATH, exists);
   });
