@@ -8,11 +8,11 @@ import { ROOT } from '../../support/program.js';
 import { checkLine } from './line.js';
 
 const METRICS = `# TYPE wn_jobs_due gauge
-wn_jobs_due{workspace="one",queue="default"} 9
-wn_jobs_due{workspace="one",queue="default-2"} 1000
+wn_jobs_due{workspace="one456789012",queue="default"} 9
+wn_jobs_due{workspace="one456789012",queue="default-2"} 1000
 wn_jobs_due{workspace="two",queue="default"} 8
-wn_jobs_oldest_due_seconds{workspace="one",queue="default"} 500
-wn_jobs_running{workspace="one",queue="default"} 4
+wn_jobs_oldest_due_seconds{workspace="one456789012",queue="default"} 500
+wn_jobs_running{workspace="one456789012",queue="default"} 4
 `;
 
 describe('the scripts in deploy', () => {
@@ -42,6 +42,7 @@ describe('the scripts in deploy', () => {
     try {
       assert.equal(scale({}), 5);
       assert.equal(scale({ WN_WORKSPACE: 'one' }), 3);
+      assert.equal(scale({ WN_WORKSPACE: 'one456789012'.padEnd(52, 'x') }), 3);
       assert.equal(scale({ WN_QUEUE: 'default-2', WN_WORKERS_MAX: '3' }), 2);
       assert.equal(scale({ WN_QUEUE: 'empty' }), 0);
       assert.equal(scale({ METRICS: 'up 1\n' }), 'fails');
