@@ -48,6 +48,10 @@ function isInvalid(error: unknown): boolean {
 }
 
 describe('raft: changes of configuration', () => {
+  it('a group without voters cannot become joint', () => {
+    assert.throws(() => enterJoint(conf([]), [{ type: 'voter', id: 1 }], true), /outgoing voters/);
+  });
+
   it('through a joint configuration end where single changes would', () => {
     fc.assert(
       fc.property(fc.array(single, { maxLength: 6 }), (changes) => {

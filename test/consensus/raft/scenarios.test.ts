@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RaftEntry, RaftId, Message, Term } from '../../../src/consensus/raft/types.js';
 import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
+import { Inflights, Progress } from '../../../src/consensus/raft/progress.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { conf, Group, type Member, type Options } from './group.js';
 import { transferLeader } from './events.js';
@@ -204,6 +205,30 @@ describe('raft: leaders and votes', () => {
     assert.equal(leader.role, 'follower');
     group.tick(30);
     assert.ok(group.leader !== undefined && group.leader.id !== 1);
+  });
+
+  it('a removed leader that may stay in office takes no proposals', () => {
+    const group = new Group(conf([1, 2, 3]), { stepDownOnRemoval: false });
+    const leader = group.elect(1);
+    const changes = [{ type: 'remove', id: 1 }] as const;
+    leader.node.proposeConfChange({ transition: 'auto', changes, context: NO_BYTES });
+    group.settle();
+    assert.equal(leader.role, 'leader');
+    assert.equal(leader.node.propose(utf8('after')), 'notMember');
+  });
+
+  it('a learner does not campaign, even if it is told to', () => {
+    const learner = new Group(conf([1, 2], [3])).member(3);
+    learner.node.campaign();
+    assert.equal(learner.role, 'follower');
+  });
+
+  it('only a probe with entries makes the leader wait for an answer', () => {
+    const progress = new Progress(2, false, true, new Inflights(8, 1024));
+    progress.sentEntries(0, 0);
+    assert.equal(progress.flowPaused, false);
+    progress.sentEntries(1, 10);
+    assert.equal(progress.flowPaused, true);
   });
 
   it('a leader that hears from no majority steps down within two time-outs', () => {
