@@ -11,7 +11,7 @@ import {
 } from '../../core/errors.js';
 
 /**
- * A result other than plain success: `return new Outcome(result, EXIT.partly, 'one of two remotes
+ * A result other than plain success: `new ResultWithExitCode(result, EXIT.partly, 'a remote
  * failed')`. The text is rendered as usual, and the message goes to stderr. Without a result, only
  * the exit code counts, since the command has already printed everything.
  */
