@@ -87,9 +87,12 @@ const ROUTES: Readonly<Record<string, Route>> = {
     const ref = await findOrdinaryCommit(repository.replica, commit, context.clock.wallMs());
     return live.read(() => loadDifferences(repository.replica, ref, parseFileId(id)));
   },
-  'POST changes/*/undo': ({ live, repository, context }, { parts: [commit = ''], body }) => {
+  'POST changes/*/undo': (session, { parts: [commit = ''], body }) => {
+    const { repository, context } = session;
     const files = Number(expectObject(body)['files'] ?? 1);
-    return live.commit(() => undoChange(repository, commit, { files }, context.clock.wallMs()));
+    return session.commitRevival(() =>
+      undoChange(repository, commit, { files }, context.clock.wallMs()),
+    );
   },
   'GET deleted': loadDeletedFiles,
   'POST deleted/*/restore': (session, { parts: [id = ''] }) => restoreDeletedFile(session, id),
@@ -101,12 +104,12 @@ const ROUTES: Readonly<Record<string, Route>> = {
     live.read(() => readJobOutputFrom(repository, name, Number(query.get('from') ?? 0))),
   'POST jobs/*/answer': async (session, { parts: [name = ''], body }) => {
     const text = expectText(expectObject(body)['answer'], 'answer');
-    const { live, repository, context } = session;
-    await live.commit(() => answerJob(context, repository, name, text));
+    const { live, repository } = session;
+    await live.commit(() => answerJob(repository.own, name, text));
     return work(session);
   },
-  'POST jobs/*/cancel': groupRoute(cancelJob, work),
-  'POST jobs/*/retry': groupRoute(retryJob, work),
+  'POST jobs/*/cancel': groupRoute(({ group }, name) => cancelJob(group, name), work),
+  'POST jobs/*/retry': groupRoute(({ group }, name) => retryJob(group, name), work),
   'GET trouble': trouble,
   'POST questions/*': async (session, { parts: [key = ''], body }) => {
     const { answer } = expectObject(body);
@@ -133,13 +136,16 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
 };
 
+/** Like their commands, these routes change no file, and so work even if WN_TOKEN's claim is over. */
+const WITHOUT_CLAIM_CHECK = /^GET |^POST (people|pairing|cards\/\*\/(links|claim|release))/;
+
 /** Builds a route that runs `change` through the consensus group, then responds with `show`. */
 function groupRoute(
-  change: (group: BoardSession['group'], name: string) => Promise<unknown>,
+  change: (session: BoardSession, name: string) => Promise<unknown>,
   show: (session: BoardSession, name: string) => Promise<unknown>,
 ): Route {
   return async (session, { parts: [name = ''] }) => {
-    await change(session.group, name);
+    await change(session, name);
     return show(session, name);
   };
 }
@@ -158,7 +164,9 @@ export function handleApiRequest(
     const fits = names.every((name, at) => name === '*' || name === words[at]);
     if (verb !== method || names.length !== words.length || !fits) continue;
     const parts = words.filter((_, at) => names[at] === '*');
-    return run(session, { ...request, parts }).finally(() => void trimAfterResponse(session));
+    const respond = (): Promise<unknown> => run(session, { ...request, parts });
+    const response = WITHOUT_CLAIM_CHECK.test(route) ? respond() : session.withClaimCheck(respond);
+    return response.finally(() => void trimAfterResponse(session));
   }
   throw new WnError('not_found', 'the board has no such address', {
     hint: 'load the page again; it may come from another version of wn',
@@ -283,8 +291,8 @@ async function undo(
   { parts: [id = ''], body }: RouteRequest,
 ): Promise<api.UndoResult> {
   const commit = expectText(expectObject(body)['commit'], 'commit');
-  const { live, repository, context } = session;
-  const undone = await live.commit(() => {
+  const { repository, context } = session;
+  const undone = await session.commitRevival(() => {
     const only = cardFileById(repository, id).node;
     return undoChange(repository, commit, { only }, context.clock.wallMs());
   });

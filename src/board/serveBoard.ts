@@ -109,14 +109,17 @@ export async function serveBoard(
 
 /** Commits saved files, syncs, and sends change events to the open pages, until Ctrl-C. */
 async function keepCurrent(
-  { context, repository, live, group, news, catalog }: BoardSession,
+  { context, repository, live, group, news, catalog, token }: BoardSession,
   warn: (text: string) => Promise<void>,
 ): Promise<void> {
-  autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => {
-    const { message, hint } = problem;
-    news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
-    return warn(problemText(problem));
-  });
+  if (token !== undefined)
+    await warn('under a claim, the board doesn’t commit saved files; for those, run wn commit');
+  else
+    autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => {
+      const { message, hint } = problem;
+      news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
+      return warn(problemText(problem));
+    });
   new BackgroundRemoteSync(live, warn).start();
   pollGroupDecisions(live, async () => {
     // Polls the consensus group for claims only if a page is open and the workspace uses the group.

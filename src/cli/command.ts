@@ -28,7 +28,7 @@
  * The file's path gives the command's name: `src/commands/remote/add.ts` is `wn remote add`. Two
  * levels are the limit. `npm run gen` adds the command to the table, the manual and the completion.
  *
- * - Throw `WnError` for a failure. Return `new Outcome(result, EXIT.partly)` for a partial success.
+ * - Throw `WnError` for a failure. Return a `ResultWithExitCode` for a partial success.
  * - A stream calls `print` for each item and returns nothing. A server is a `ServerCommand`.
  * - Write only through `render`, `print` and `notice`. Never call `process.exit`.
  */
@@ -56,6 +56,7 @@ import { withArgumentHint } from './argumentHints.js';
 import { printCommandOutcome } from './present.js';
 import { GRACE_MS } from './interrupt.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
+import { withHandIn } from '../app/strong/withHandIn.js';
 
 export { Args, Flags } from './flags.js';
 export { ResultWithExitCode } from '../app/workspace/outcome.js';
@@ -119,15 +120,12 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
    * Parses the arguments and executes the command. Never throws: it returns a failure as part of
    * the `CommandEnding`.
    */
-  override async run(): Promise<CommandEnding<Result>> {
-    const ending = await this.#execute();
-    const { shared } = this.context;
-    const { handIn } = shared;
-    if (handIn === undefined) return ending;
-    shared.handIn = undefined;
-    // A command that fails may have committed, too, as wn sync does before it reaches a remote.
-    const failure = await handIn().then(() => null, toWnError);
-    return failure === null ? ending : { failure, ...ending, exit: ending.exit || failure.exit };
+  override run(): Promise<CommandEnding<Result>> {
+    return withHandIn(
+      this.context,
+      () => this.#execute(),
+      (failure, ending) => ({ failure, ...ending, exit: ending.exit || failure.exit }),
+    );
   }
 
   async #execute(): Promise<CommandEnding<Result>> {

@@ -7,13 +7,11 @@ import {
   type ResultWithExitCode,
   type TextOutput,
 } from '../cli/command.js';
-import { isTaskDone } from '../app/results/findFiles.js';
 import type { ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { runUnderClaim } from '../app/claims/keeper.js';
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { taskDetails, taskPath, type TaskDetails } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
 
@@ -95,12 +93,6 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       warn: (text: string) => this.notice(text),
     };
     const { claimed, sinceMs } = await claimTask(this.context, group, task, options);
-    // Claiming fetched the group's latest decisions, which may show that the task is already done.
-    if (next === undefined && isTaskDone(repository, claimed.path)) {
-      await this.notice(
-        `${claimed.path} is done already; to give it up: wn release ${pathAsShellArgument(claimed.path)}`,
-      );
-    }
     if (this.trailing.length === 0) {
       const shown = this.flags.show ? repository.replica.view.entry(claimed.path) : null;
       return { ...claimed, ...(shown && taskDetails(repository, shown)) };

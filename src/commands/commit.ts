@@ -6,24 +6,14 @@ import {
   type ResultWithExitCode,
   type TextOutput,
 } from '../cli/command.js';
-import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
-import { takeUnreportedOverrides } from '../app/results/overridden.js';
-import { commitUnlessBranchSwitched } from '../app/remotes/gitBranch.js';
+import type { CommitCommandResult } from '../app/results/committed.js';
 import type { ClaimResult } from '../app/claims/claims.js';
-import { refreshConflictsFile } from '../app/trouble/conflictsFile.js';
-import { committerOf } from '../app/strong/commitLevel.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { resumePendingRequests, type ResumeResult } from '../app/strong/resume.js';
-import { restampFutureCommits } from '../tree/commit/clockAhead.js';
-import { pathsClashingInCommit } from '../tree/conflicts/textClashes.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
-import type { CommittedSecret } from '../tree/scan/accidents.js';
-import { explainIgnored } from '../tree/scan/whyIgnored.js';
-import type { Repository } from '../app/workspace/repository.js';
-import type { SkippedPath } from '../tree/paths/names.js';
-import { statOf } from '../tree/write/onDisk.js';
+import { commitFiles } from '../app/sync/commitFiles.js';
 
 type CommitResult = CommitCommandResult | ClaimResult | ResumeResult;
 
@@ -93,36 +83,12 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
         this.flags.timeout,
       );
     }
-    const under = repository.existing(this.args.path ?? []);
-    const remade = this.flags['trust-clock'] ? await restampFutureCommits(repository.own, true) : 0;
-    const committer = await committerOf(this.context, repository, this.flags);
-    const { message = null, force } = this.flags;
-    const secrets: CommittedSecret[] = [];
-    const options = {
-      message,
-      ...(under && { under }),
-      force,
-      named: true,
-      unattended: !this.context.interactive && !this.flags['allow-mass-change'],
-      onSecret: (secret: CommittedSecret) => void secrets.push(secret),
-    };
-    const committed = await commitUnlessBranchSwitched(repository, options, committer);
-    const { commit } = committed;
-    const clashing =
-      commit === null
-        ? []
-        : pathsClashingInCommit(repository.replica, { log: commit.log, seq: commit.header.seq });
-    const overridden = await takeUnreportedOverrides(this.context, repository);
-    await refreshConflictsFile(repository);
-    return commitCommandResult(
-      { ...committed, ...(remade > 0 && { remade }) },
-      {
-        clashing,
-        overridden,
-        secrets,
-        ignored: under ? await ignoredAmong(repository, under) : [],
-      },
-    );
+    return commitFiles(this.context, repository, {
+      ...this.flags,
+      paths: this.args.path ?? [],
+      allowsMassChange: this.flags['allow-mass-change'],
+      trustsClock: this.flags['trust-clock'],
+    });
   }
 
   protected render(result: CommitResult, out: TextOutput): void {
@@ -139,15 +105,4 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       if (error.hint !== undefined) out.line`  ${error.hint}`;
     }
   }
-}
-
-/** The named paths that are in no commit, because a rule ignores them. */
-async function ignoredAmong(
-  { replica, work }: Repository,
-  named: readonly string[],
-): Promise<readonly SkippedPath[]> {
-  const left = named.filter(
-    (path) => path !== '' && replica.view.entry(path) === null && statOf(work.dir, path) !== null,
-  );
-  return left.length === 0 ? [] : explainIgnored(work.dir, await work.treeState(), left);
 }

@@ -1,6 +1,6 @@
 /** Leaves a workspace: revokes this device's rights, and tells the others. */
 import { Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
-import { type SyncResult } from '../app/sync/synchronise.js';
+import type { SyncResult } from '../app/sync/types.js';
 import { leaveWorkspace } from '../app/rights/leaving.js';
 import { takeDownAfterLeaving } from '../app/up/afterLeaving.js';
 import { renderSync } from '../cli/render/sync.js';

@@ -1,7 +1,7 @@
 /** Fetches commits from remotes. */
 import { Flags, type ResultWithExitCode } from '../cli/command.js';
 import { keepAllVersions } from '../app/remotes/oldVersions.js';
-import type { SyncResult } from '../app/sync/synchronise.js';
+import type { SyncResult } from '../app/sync/types.js';
 import { ExchangeCommand, exchangeFlags } from '../cli/options/exchangeCommand.js';
 
 export default class Pull extends ExchangeCommand {

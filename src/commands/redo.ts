@@ -5,6 +5,7 @@ import { tokenFlag } from '../cli/options/groupFlags.js';
 import { workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { redo } from '../tree/history/undo.js';
 import { renderUndoResult } from '../cli/render/committed.js';
+import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
 
 export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   static override readonly summary = 'Take back an undo';
@@ -21,7 +22,9 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   protected async execute(): Promise<UndoCommandResult | ResultWithExitCode<UndoCommandResult>> {
     const repository = await this.repository();
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    return undoCommandResult(await redo(work));
+    const redone = await redo(work);
+    for (const note of await fetchRevivedBlobs(this.context, repository)) await this.notice(note);
+    return undoCommandResult(redone);
   }
 
   protected render(result: UndoCommandResult, out: TextOutput): void {

@@ -6,10 +6,11 @@ import {
   syncOptionsFromFlags,
 } from '../cli/options/exchangeCommand.js';
 import type { FollowReport } from '../app/live/follower.js';
-import { stayInSync, synchronise, type SyncResult } from '../app/sync/synchronise.js';
+import { stayInSync } from '../app/sync/stayInSync.js';
+import { synchronise } from '../app/sync/synchronise.js';
+import type { SyncResult } from '../app/sync/types.js';
 import { renderFollowReport, renderSync } from '../cli/render/sync.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
-import { refreshConflictsFile } from '../app/trouble/conflictsFile.js';
 
 export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowReport> {
   static override readonly summary = 'Send your commits to remotes and fetch theirs';
@@ -53,9 +54,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
   protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult> | void> {
     const options = syncOptionsFromFlags(this.context, 'sync', this.args.remote, this.flags);
     if (this.flags.follow) return stayInSync(this.context, options, (what) => this.print(what));
-    const result = await synchronise(this.context, options);
-    await refreshConflictsFile(await this.repository());
-    return result;
+    return synchronise(this.context, options);
   }
 
   protected render(result: SyncResult | FollowReport, out: TextOutput): void {

@@ -66,8 +66,7 @@ export interface SetAnswer extends CommitAnswer {
   readonly values?: Readonly<Record<string, unknown>>;
 }
 
-export interface CommitRequest {
-  readonly message?: string;
+export interface CommitRequest extends SetRequest {
   /** Only changes at or below these paths. */
   readonly paths?: readonly string[];
 }
@@ -79,6 +78,10 @@ export interface CommitAnswer {
   /** Files that were left out. */
   readonly refused: readonly { readonly path: string; readonly why: string }[];
   readonly claimed?: readonly ClaimedByOther[];
+  /** Named paths that a rule ignores. */
+  readonly ignored?: readonly { readonly path: string; readonly why: string }[];
+  /** Files in which somebody else changed the same place. `wn conflicts` shows both versions. */
+  readonly clashing?: readonly string[];
 }
 
 /** A file that this device changed while another device has claimed it. The change counts. */

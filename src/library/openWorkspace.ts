@@ -1,31 +1,31 @@
 /** Implements the library over the same functions that the commands call. */
 import { resolve } from 'node:path';
 import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.js';
-import { orNull, WnError } from '../core/errors.js';
+import { WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
-import { splitQueryWords } from '../app/results/findFiles.js';
+import { splitQueryWords, wordsOfListQuery } from '../app/results/findFiles.js';
 import { listItemResult } from '../app/results/listing.js';
 import { commitCommandResult } from '../app/results/committed.js';
 import { schemaOrEmpty, worknodeResult } from '../app/results/worknode.js';
-import { releaseClaim, renewClaim, type ClaimResult } from '../app/claims/claims.js';
+import { checkLeaseMs, renewClaim, type ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { findUpToDateItems } from '../app/claims/findCurrent.js';
-import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 import { nodeOfToken } from '../app/group/requests/claimsHere.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { jobStatusByName } from '../jobs/client/control.js';
 import { packProgram, type PackedProgram } from '../jobs/client/program.js';
 import { moduleArguments } from '../jobs/engine/engine.js';
 import {
+  checkCommand,
   checkExecuteRight,
-  randomJobName,
+  checkScriptPath,
   commandJobSpec,
+  randomJobName,
   scriptJobSpec,
   submitJobsInOneCommit,
   type JobSubmission,
 } from '../jobs/client/submit.js';
-import { commitUnlessBranchSwitched } from '../app/remotes/gitBranch.js';
 import { assignFields } from '../app/strong/assignFields.js';
 import { parseAssignment } from '../tree/fields/assignments.js';
 import { synchronise } from '../app/sync/synchronise.js';
@@ -34,12 +34,26 @@ import { closeRepositorySession, type Context } from '../app/workspace/context.j
 import { ResultWithExitCode } from '../app/workspace/outcome.js';
 import { withSkippedJobs } from '../jobs/client/skippedJobs.js';
 import { openCurrentRepository, type Repository } from '../app/workspace/repository.js';
+import { pushAndReleaseClaim } from '../app/claims/handIn.js';
+import { withHandIn } from '../app/strong/withHandIn.js';
+import { commitFiles } from '../app/sync/commitFiles.js';
+import { taskPath } from '../app/tasks/findTasks.js';
+import { withWorkspacePaths } from '../app/tasks/references.js';
+import { findRepository } from '../app/workspace/location.js';
 import type * as api from './api.js';
 
 export const openWorkspace: api.OpenWorkspace = async (folder, { env = process.env } = {}) => {
-  const context = contextIn(resolve(folder), env, new AbortController().signal);
-  const { location } = await withSkippedJobs(context, await openCurrentRepository(context));
-  return new OpenedWorkspace(location.root, { ...context, cwd: location.root });
+  const { root, data, seenFrom } = findRepository(resolve(folder), env);
+  // Paths begin at the root. Elsewhere in a Git checkout they do anyway, and the folder tells which
+  // worktree makes a claim.
+  const cwd = seenFrom === undefined ? root : resolve(folder);
+  const context = contextIn(
+    cwd,
+    env['WN_DIR'] ? { ...env, WN_DIR: data } : env,
+    new AbortController().signal,
+  );
+  await withSkippedJobs(context, await openCurrentRepository(context));
+  return new OpenedWorkspace(root, context);
 };
 
 /** A job that a caller wants to submit. */
@@ -80,7 +94,7 @@ class OpenedWorkspace implements api.Workspace {
   read(path: string): Promise<api.WorkspaceFile | null> {
     return this.#enqueue((repository) => {
       const { replica, work } = repository;
-      const entry = replica.view.entry(repository.path(path));
+      const entry = replica.view.entry(repository.printedPath(path));
       if (entry === null) return null;
       return worknodeResult(replica, replica, entry.node, schemaOrEmpty(work));
     });
@@ -88,20 +102,25 @@ class OpenedWorkspace implements api.Workspace {
 
   list(query = ''): Promise<readonly api.FoundFile[]> {
     return this.#enqueue(async (repository) => {
-      const found = await findUpToDateItems(this.#context, repository, splitQueryWords(query));
+      const found = await findUpToDateItems(
+        this.#context,
+        repository,
+        wordsOfListQuery(repository, query),
+      );
       return found.map((item) => listItemResult(item, undefined));
     });
   }
 
   commit({
-    message = null,
+    message,
     paths = [],
-  }: { message?: string | null; paths?: readonly string[] } = {}) {
-    return this.#enqueue(async (repository) => {
-      const under = repository.existing(paths);
-      const options = { message, ...(under && { under }), named: true, unattended: true };
-      return resultOf(commitCommandResult(await commitUnlessBranchSwitched(repository, options)));
-    });
+    strong = false,
+    token,
+  }: api.CommitRequest = {}): Promise<api.CommitAnswer> {
+    const request = { message, paths, strong, token };
+    return this.#enqueue(async (repository) =>
+      resultOf(await commitFiles(this.#context, repository, request)),
+    );
   }
 
   set(
@@ -110,9 +129,10 @@ class OpenedWorkspace implements api.Workspace {
     { message, strong = false, token }: api.SetRequest = {},
   ): Promise<api.SetAnswer> {
     return this.#enqueue(async (repository) => {
+      const file = repository.printedPath(path);
       const request = {
-        path: repository.path(path),
-        assignments: assignments.map(parseAssignment),
+        path: file,
+        assignments: withWorkspacePaths(repository, file, assignments).map(parseAssignment),
         message: message ?? null,
       };
       const committed = await assignFields(this.#context, repository, request, { strong, token });
@@ -136,13 +156,13 @@ class OpenedWorkspace implements api.Workspace {
     { leaseMs = STRONG_LEASE_MS_DEFAULT, waitMs = 0 } = {},
   ): Promise<api.Claim> {
     if (!(waitMs >= 0)) throw new WnError('usage', `waitMs must be 0 or more, not ${waitMs}`);
-    const options = { leaseMs, timeoutMs: STRONG_TIMEOUT_MS, handsIn: true };
+    const options = { leaseMs: checkLeaseMs(leaseMs), timeoutMs: STRONG_TIMEOUT_MS, handsIn: true };
     const ask = <Answer>(question: (group: ConsensusClient) => Promise<Answer>): Promise<Answer> =>
       this.#enqueue((repository) => question(new ConsensusClient(this.#context, repository)));
     const claimIn = async (context: Context): Promise<ClaimResult> => {
       const repository = await openCurrentRepository(context);
       const group = new ConsensusClient(context, repository);
-      const task = { path: repository.path(path) };
+      const task = { path: taskPath(repository, path) };
       return (await claimTask(context, group, task, { ...options, waitMs })).claimed;
     };
     const claimed = await (waitMs > 0
@@ -156,7 +176,9 @@ class OpenedWorkspace implements api.Workspace {
       until,
       renew: async () => held(await ask((group) => renewClaim(group, token, options))),
       release: async () =>
-        void (await ask((group) => releaseClaim(group, token, STRONG_TIMEOUT_MS))),
+        void (await ask((group) =>
+          pushAndReleaseClaim(this.#context, group, token, STRONG_TIMEOUT_MS),
+        )),
     });
     return held(claimed);
   }
@@ -202,7 +224,8 @@ class OpenedWorkspace implements api.Workspace {
     }
   }
 
-  submitJob(command: readonly string[]): Promise<api.JobAnswer> {
+  async submitJob(command: readonly string[]): Promise<api.JobAnswer> {
+    checkCommand(command);
     return this.#submit(command, ({ replica }) => ({
       run: commandJobSpec(replica, command, {}),
       program: null,
@@ -211,6 +234,7 @@ class OpenedWorkspace implements api.Workspace {
 
   submitScript(path: string, input = {}): Promise<api.JobAnswer> {
     return this.#submit([path], async (repository, pack) => {
+      checkScriptPath(path);
       const own = repository.path(path);
       const program = await pack(own, input);
       return { run: scriptJobSpec(repository.replica, own, program, input, {}), program };
@@ -257,7 +281,9 @@ class OpenedWorkspace implements api.Workspace {
       if (made.length === 0) continue;
       const submissions = made.map(({ submission }) => submission);
       try {
-        await submitJobsInOneCommit(this.#context, repository, submissions);
+        await withHandIn(this.#context, () =>
+          submitJobsInOneCommit(this.#context, repository, submissions),
+        );
         const nowMs = this.#context.clock.wallMs();
         for (const { one, submission } of made)
           one.resolve(jobStatusByName(replica, submission.name, nowMs));
@@ -268,9 +294,10 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   job(name: string): Promise<api.JobAnswer> {
-    return this.#enqueue(({ replica }) =>
-      jobStatusByName(replica, name, this.#context.clock.wallMs()),
-    );
+    return this.#enqueue(async (repository) => {
+      const { replica } = await withSkippedJobs(this.#context, repository);
+      return jobStatusByName(replica, name, this.#context.clock.wallMs());
+    });
   }
 
   async close(): Promise<void> {
@@ -281,7 +308,7 @@ class OpenedWorkspace implements api.Workspace {
 
   /** Opens the repository a second time for a long wait, which must not block other calls. */
   #beside<Answer>(work: (context: Context) => Promise<Answer>): Promise<Answer> {
-    const context = contextIn(this.root, this.#context.env, this.#closing.signal);
+    const context = contextIn(this.#context.cwd, this.#context.env, this.#closing.signal);
     const done = this.#last
       .then(() => work(context))
       .finally(() => closeRepositorySession(context))
@@ -291,18 +318,19 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   #enqueue<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
-    const done = this.#last.then(async () => work(await this.#open()));
+    const done = this.#last.then(() =>
+      withHandIn(this.#context, async () => work(await this.#open())),
+    );
     this.#last = done.catch(() => undefined);
     return done;
   }
 
-  /** Commits name the claims that this object still holds, and the one of WN_TOKEN. */
+  /** Commits name the claims that this object still holds. */
   async #open(): Promise<Repository> {
     const repository = await openCurrentRepository(this.#context);
     const { replica } = repository;
     this.#tokens = this.#tokens.filter((token) => nodeOfToken(replica, token) !== null);
-    const inherited = orNull(() => tokenFromFlagOrEnv(this.#context, undefined)) ?? [];
-    replica.author.tokens = this.#tokens.concat(inherited);
+    replica.author.tokens = this.#tokens;
     return repository;
   }
 }

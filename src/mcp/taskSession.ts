@@ -1,10 +1,9 @@
 /** The work of one agent on the tasks: runs its calls one at a time, and keeps its claims alive. */
 import { WnError } from '../core/errors.js';
 import { releaseClaim, renewClaim, type LeaseOptions } from '../app/claims/claims.js';
-import { pushAndReleaseClaim } from '../app/claims/handIn.js';
+import { pushAndReleaseClaim, uncommittedWork } from '../app/claims/handIn.js';
 import { claimTask } from '../app/claims/wait.js';
 import { ConsensusClient } from '../app/group/client.js';
-import { splitQueryWords } from '../app/results/findFiles.js';
 import {
   addTask,
   closeTask,
@@ -19,6 +18,11 @@ import { toWnError } from '../app/workspace/failure.js';
 import { openCurrentRepository } from '../app/workspace/repository.js';
 import type { NodeId } from '../core/model/ids.js';
 import { catchUpWithRemotes } from '../app/remotes/catchUp.js';
+import { wordsOfListQuery } from '../app/results/findFiles.js';
+import type { Warn } from '../app/claims/findCurrent.js';
+import { tokenFromFlagOrEnv } from '../app/claims/token.js';
+import { nodeOfToken } from '../app/group/requests/claimsHere.js';
+import { withHandIn } from '../app/strong/withHandIn.js';
 
 const RENEWALS_PER_LEASE = 3;
 
@@ -46,16 +50,12 @@ export class TaskSession {
     private readonly onTokens: (tokens: readonly number[]) => void,
   ) {}
 
-  list(query: string, limit: number): Promise<object> {
+  list(query: string, limit: number, warn: Warn): Promise<object> {
     return this.inTurn(async ({ repository }) => {
-      const warnings: string[] = [];
-      const warn = (text: string): Promise<void> => Promise.resolve(void warnings.push(text));
-      warnings.push(
-        ...(await catchUpWithRemotes(this.context, repository, this.terms.timeoutMs / 2)),
-      );
-      const options = { words: splitQueryWords(query), limit };
-      const listed = await listTasks(this.context, repository, options, warn);
-      return { ...listed, ...(warnings.length > 0 && { warnings }) };
+      const failures = await catchUpWithRemotes(this.context, repository, this.terms.timeoutMs / 2);
+      for (const line of failures) await warn(line);
+      const options = { words: wordsOfListQuery(repository, query), limit };
+      return listTasks(this.context, repository, options, warn);
     });
   }
 
@@ -75,7 +75,7 @@ export class TaskSession {
    * Without a name, takes the most urgent ready task. Null if there is none. The agent never sees
    * the answer to a cancelled call, so such a call keeps no claim.
    */
-  claim(name: string | undefined, cancelled: AbortSignal): Promise<TaskDetails | null> {
+  claim(name: string | undefined, cancelled: AbortSignal, warn: Warn): Promise<TaskDetails | null> {
     const isCancelled = (): boolean => cancelled.aborted;
     return this.inTurn(async (group) => {
       if (isCancelled()) return null;
@@ -85,6 +85,7 @@ export class TaskSession {
         const { claimed } = await claimTask(this.context, group, wanted, {
           ...this.terms,
           waitMs: 0,
+          warn,
         });
         if (isCancelled()) {
           await releaseClaim(group, claimed.token, this.terms.timeoutMs);
@@ -112,13 +113,25 @@ export class TaskSession {
     );
   }
 
-  release(name: string): Promise<TaskChanged> {
-    return this.onTask(name, true, async (group, { token, timeoutMs }) => {
-      if (token === undefined) throw new WnError('usage', `you haven’t claimed ${name}`);
-      const { path } = await pushAndReleaseClaim(this.context, group, token, timeoutMs, {
+  release(name: string): Promise<TaskChanged & { readonly uncommitted?: readonly string[] }> {
+    return this.onTask(name, true, async (group, { token, timeoutMs }, node) => {
+      const { repository } = group;
+      // WN_TOKEN may be that of another file.
+      if (
+        token === undefined ||
+        (nodeOfToken(repository.replica, token) !== node && !this.tokens.has(node))
+      ) {
+        throw new WnError('usage', `you haven’t claimed ${name}`, { hint: 'nothing was changed' });
+      }
+      const { path, isSent } = await pushAndReleaseClaim(this.context, group, token, timeoutMs, {
         skip: true,
       });
-      return { path };
+      const uncommitted = await uncommittedWork(repository, path);
+      return {
+        path,
+        ...(!isSent && { unsent: true }),
+        ...(uncommitted.length > 0 && { uncommitted }),
+      };
     });
   }
 
@@ -136,18 +149,14 @@ export class TaskSession {
   private onTask<T>(
     name: string,
     endsClaim: boolean,
-    act: (group: ConsensusClient, choice: TaskChoice) => Promise<T>,
+    act: (group: ConsensusClient, choice: TaskChoice, node: NodeId) => Promise<T>,
   ): Promise<T> {
     return this.inTurn(async (group) => {
       const { node } = taskNamed(group.repository, name);
-      const token = this.tokens.get(node);
+      const token = tokenFromFlagOrEnv(this.context, this.tokens.get(node));
+      const choice = { name, token, timeoutMs: this.terms.timeoutMs, findsToken: false };
       try {
-        const result = await act(group, {
-          name,
-          token,
-          timeoutMs: this.terms.timeoutMs,
-          findsToken: false,
-        });
+        const result = await act(group, choice, node);
         if (endsClaim) this.tokens.delete(node);
         return result;
       } catch (error) {
@@ -182,9 +191,10 @@ export class TaskSession {
   /** Opens the workspace at the first call, so that the server also starts where there is none. */
   private inTurn<T>(work: (group: ConsensusClient) => T | Promise<T>): Promise<T> {
     const done = this.last
-      .then(async () =>
-        work(new ConsensusClient(this.context, await openCurrentRepository(this.context))),
-      )
+      .then(async () => {
+        const group = new ConsensusClient(this.context, await openCurrentRepository(this.context));
+        return withHandIn(this.context, () => work(group));
+      })
       .finally(() => this.onTokens([...this.tokens.values()]));
     this.last = done.catch(() => null);
     return done;

@@ -6,6 +6,7 @@ import type { JsonSchemaType, ToolAnnotations } from '@modelcontextprotocol/serv
 import type { TaskDetails } from '../app/tasks/findTasks.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import type { TaskDraft, TaskSession } from './taskSession.js';
+import type { Warn } from '../app/claims/findCurrent.js';
 
 /** The server has checked the arguments against `input`. */
 type Arguments = TaskDraft & {
@@ -56,7 +57,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
       'total',
     ),
     annotations: READS,
-    run: (session, { query = 'ready', limit = LISTED_DEFAULT }) => session.list(query, limit),
+    run: (session, { query = 'ready', limit = LISTED_DEFAULT }) =>
+      withWarnings((warn) => session.list(query, limit, warn)),
   },
   show: {
     description: 'Read a task with its notes, and why it is not ready.',
@@ -81,10 +83,11 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     input: object({ task: TASK }),
     output: object({ claimed: { type: 'boolean' }, ...DETAILS }, 'claimed'),
     annotations: WRITES,
-    async run(session, { task }, cancelled) {
-      const details = await session.claim(task, cancelled);
-      return { claimed: details !== null, ...(details && withText(details)) };
-    },
+    run: (session, { task }, cancelled) =>
+      withWarnings(async (warn) => {
+        const details = await session.claim(task, cancelled, warn);
+        return { claimed: details !== null, ...(details && withText(details)) };
+      }),
   },
   note: {
     description: 'Add a note to a task.',
@@ -115,6 +118,13 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     run: (session, { task }) => session.release(task),
   },
 };
+
+/** Adds to the result what a command would print on standard error. */
+async function withWarnings(work: (warn: Warn) => Promise<object>): Promise<object> {
+  const warnings: string[] = [];
+  const result = await work((text) => Promise.resolve(void warnings.push(text)));
+  return { ...result, ...(warnings.length > 0 && { warnings }) };
+}
 
 /** Of a long text, keeps the beginning, and the end with the newest notes. */
 function withText(details: TaskDetails): TaskDetails & { readonly truncated?: string } {

@@ -96,7 +96,7 @@ export class Machine {
     };
   }
 
-  private context(more: Partial<MemoryContext> = {}): MemoryContext {
+  context(more: Partial<MemoryContext> = {}): MemoryContext {
     return memoryContext({
       cwd: fs.existsSync(this.folder) ? this.folder : this.root,
       env: { WN_HOME: this.home, CI: 'true', ...this.env },

@@ -7,7 +7,11 @@
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
-import { CLAIM_CANDIDATES_MAX } from '../../consensus/limits.js';
+import {
+  CLAIM_CANDIDATES_MAX,
+  STRONG_LEASE_MS_MAX,
+  STRONG_LEASE_MS_MIN,
+} from '../../consensus/limits.js';
 import type { FoldedClaim } from '../../repo/fold/strong.js';
 import { opRefsOfNode } from '../../repo/index/touches.js';
 import type { Replica } from '../../repo/replica.js';
@@ -62,6 +66,14 @@ export interface ClaimOptions extends LeaseOptions {
   readonly warn?: Warn;
   /** Takes the matches of a query in the order of their paths, whatever their priority. */
   readonly byPath?: boolean;
+}
+
+/** Throws `usage` for a lease that the group wouldn't grant. `given` is what the user wrote. */
+export function checkLeaseMs(leaseMs: number, given = `${leaseMs} ms`): number {
+  if (leaseMs >= STRONG_LEASE_MS_MIN && leaseMs <= STRONG_LEASE_MS_MAX) return Math.round(leaseMs);
+  throw new WnError('usage', `no claim can last ${given}`, {
+    hint: 'nothing was changed; give 1s to 24h, and renew the claim later: wn renew --token N',
+  });
 }
 
 const SILENT: Warn = () => Promise.resolve();
@@ -270,7 +282,8 @@ export function tokenFromArguments(
   path: string | undefined,
   flag: number | undefined,
 ): number {
-  if (flag === undefined && path !== undefined) return ownTokenOn(repository, path);
+  if (flag === undefined && path !== undefined)
+    return ownTokenOn(repository, nodeAt(repository.replica, repository.printedPath(path)), path);
   const token = tokenFromFlagOrEnv(context, flag);
   if (token !== undefined) return token;
   throw new WnError('usage', 'no claim was named', {
@@ -278,10 +291,9 @@ export function tokenFromArguments(
   });
 }
 
-/** The token of this device's claim on a path. */
-function ownTokenOn(repository: Repository, argument: string): number {
+/** The token of the claim that this device made from this worktree. Throws `fenced`. */
+export function ownTokenOn(repository: Repository, node: NodeId, argument: string): number {
   const { replica } = repository;
-  const node = nodeAt(replica, repository.printedPath(argument));
   const held = claimOn(replica, node);
   if (held?.owner !== replica.device) throw unclaimed(argument, held);
   if (isClaimedHere(repository, node, held)) return held.token;

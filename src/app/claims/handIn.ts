@@ -13,6 +13,7 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { releaseClaim, renewClaim, requireClaimedNode } from './claims.js';
 import { skipTask } from './skippedTasks.js';
+import type { SharedReplica } from '../../sync/shared.js';
 
 /** True if this device has changed files in commits that no request has named. */
 export function hasWorkToHandIn(replica: Replica): boolean {
@@ -71,28 +72,37 @@ async function handInCommits(
   }
 }
 
+interface ReleaseOptions {
+  /** The next claim of a query prefers other tasks. */
+  readonly skip?: boolean;
+  /** Set if others in this process share the replica. */
+  readonly shared?: SharedReplica;
+}
+
 /**
  * Releases a claim. The release brings this copy's commits to the group. This also pushes the task's
  * changes to the remotes, for members that only sync there; `isSent` is false if none has them.
- * With `skip`, the next claim of a query prefers other tasks. Throws `fenced`.
+ * Throws `fenced`.
  */
 export async function pushAndReleaseClaim(
   context: Context,
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
-  { skip = false }: { readonly skip?: boolean } = {},
+  { skip = false, shared }: ReleaseOptions = {},
 ): Promise<{ readonly path: string; readonly token: number; readonly isSent: boolean }> {
   const { repository } = group;
   // The claim's command has committed in another process.
-  repository.replica.catchUp();
+  if (shared === undefined) repository.replica.catchUp();
+  else await shared.poll();
   const node = await requireClaimedNode(group, token, timeoutMs);
   const path = lastKnownPath(repository.replica.view, node);
   if (skip) await skipTask(repository, node);
-  // A storage that decides gets the commits with the release, in one push.
+  // A storage that decides gets the commits with the release, in one push. A guest's host syncs for it.
   const isSent =
     repository.replica.strong.storage !== null ||
-    (await pushChangesOfFile(context, repository, path, timeoutMs / 2));
+    repository.hostDecider !== null ||
+    (await pushChangesOfFile(context, repository, path, timeoutMs / 2, shared));
   return { ...(await releaseClaim(group, token, timeoutMs)), isSent };
 }
 

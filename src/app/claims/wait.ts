@@ -12,6 +12,8 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { claimNext, claimPath, type ClaimOptions, type ClaimResult } from './claims.js';
 import { isLastingRefusal } from '../remotes/decidingStorage.js';
+import { isTaskDone } from '../results/findFiles.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 
 /**
  * The longest sleep. A waiter doesn't hear of new tasks, which are ordinary commits, nor of anything
@@ -45,6 +47,12 @@ export function claimTask(
     const claimed = await ('path' in task
       ? claimPath(group, task.path, terms)
       : claimNext(context, group, task.query, terms));
+    // Claiming fetched the group's latest decisions, which may show that the task is already done.
+    if ('path' in task && isTaskDone(group.repository, claimed.path)) {
+      await warn(
+        `${claimed.path} is done already; to give it up: wn release ${pathAsShellArgument(claimed.path)}`,
+      );
+    }
     return { claimed, sinceMs };
   });
 }

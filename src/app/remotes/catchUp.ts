@@ -43,10 +43,11 @@ export async function pushChangesOfFile(
   repository: Repository,
   path: string,
   withinMs: number,
+  shared?: SharedReplica,
 ): Promise<boolean> {
   const { replica } = repository;
   if (!(await fileHasUnsentChanges(replica, path))) return true;
-  await exchangeWithAll(context, repository, 'push', withinMs);
+  await exchangeWithAll(context, repository, 'push', withinMs, shared && { shared });
   return !(await fileHasUnsentChanges(replica, path));
 }
 

@@ -133,6 +133,11 @@ export function splitQueryWords(query: string): readonly string[] {
   return text === '' ? [] : text.split(' ');
 }
 
+/** The words for a query that a program gives as one text. Plain words search, as in `wn list`. */
+export function wordsOfListQuery(repository: Repository, query: string): readonly string[] {
+  return withPlainWordsQuoted(repository, splitQueryWords(query));
+}
+
 /** True if this copy knows that the task at a path is done. */
 export function isTaskDone({ replica, work }: Repository, path: string): boolean {
   return new TaskReadiness(replica, schemaOrEmpty(work)).isDone(replica.view.entry(path));

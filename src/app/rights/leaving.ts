@@ -5,7 +5,8 @@
 import type { Context } from '../workspace/context.js';
 import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { remoteStatuses } from '../remotes/remotes.js';
-import { synchronise, type SyncResult } from '../sync/synchronise.js';
+import { synchronise } from '../sync/synchronise.js';
+import type { SyncResult } from '../sync/types.js';
 import { openCurrentRepository, type Repository } from '../workspace/repository.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { retireOwnDevice } from './revoke.js';

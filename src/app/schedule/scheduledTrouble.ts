@@ -2,7 +2,7 @@
 import { WnError } from '../../core/errors.js';
 import type { LiveProblem } from '../live/problems.js';
 import { readConfiguredRemotes } from '../remotes/remotes.js';
-import type { SyncResult } from '../sync/synchronise.js';
+import type { SyncResult } from '../sync/types.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';

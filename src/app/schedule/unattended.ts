@@ -14,7 +14,8 @@ import { ResultWithExitCode } from '../workspace/outcome.js';
 import { showConflicts, showProblemsOfRun } from './scheduledTrouble.js';
 import { createDiskPorts, openCurrentRepository } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
-import { synchronise, type SyncResult, type SynchroniseOptions } from '../sync/synchronise.js';
+import { synchronise } from '../sync/synchronise.js';
+import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
 import { isMissingKeyTolerated } from '../remotes/lag.js';
 import { loadMissingKeySince } from '../remotes/remotes.js';
 import { withStoredVariables } from './variables.js';
@@ -72,6 +73,7 @@ export async function runScheduledSync(
       retryMs: 0,
       tolerateMs,
       backOffAfterRefusedLogin: true,
+      skipsConflictsFile: true,
     };
     const result = await syncAndShowTrouble({ ...context, interactive: false }, options);
     if (result instanceof ResultWithExitCode) return result;

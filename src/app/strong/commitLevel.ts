@@ -1,6 +1,7 @@
 /**
  * Chooses how a command commits: by this device alone, through the group, or under a claim. Every
- * user's commit comes through here, so a claim that has ended blocks all of its commits.
+ * user's commit comes through here, so a claim that has ended blocks all of its commits. Callers run
+ * within `withHandIn`, which sends the commits that they made under a claim.
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
@@ -50,16 +51,18 @@ export function committerOf(
 
 /**
  * The working copy, for commands such as undo that only make ordinary commits. If the user named a
- * claim, the group confirms it first. Throws `usage` or `fenced`.
+ * claim, the group confirms it first. A live workspace passes its `sharedGroup`. Throws `usage` or
+ * `fenced`.
  */
 export async function workCopyAfterClaimCheck(
   context: Context,
   repository: Repository,
   { token: flag, timeout = STRONG_TIMEOUT_MS }: Pick<CommitLevelFlags, 'token' | 'timeout'>,
+  sharedGroup?: ConsensusClient,
 ): Promise<WorkCopy> {
   const token = takeToken(context, repository, flag);
   if (token !== undefined)
-    await (await fencedCommitter(context, repository, token, timeout)).confirm();
+    await (await fencedCommitter(context, repository, token, timeout, sharedGroup)).confirm();
   return repository.own;
 }
 
@@ -70,7 +73,9 @@ function takeToken(
   flag: number | undefined,
 ): number | undefined {
   const token = tokenFromFlagOrEnv(context, flag);
-  if (token !== undefined) replica.author.tokens = [token];
+  const { author } = replica;
+  if (token !== undefined && !author.tokens.includes(token))
+    author.tokens = [...author.tokens, token];
   return token;
 }
 
@@ -88,9 +93,10 @@ async function fencedCommitter(
   repository: Repository,
   token: number,
   timeoutMs: number,
+  sharedGroup?: ConsensusClient,
 ): Promise<FencedCommitter> {
   const { FencedCommitter } = await import('./fencing.js');
-  const group = await groupForCommits(context, repository, { token, timeoutMs });
+  const group = await groupForCommits(context, repository, { token, timeoutMs }, sharedGroup);
   return new FencedCommitter(group, token, timeoutMs);
 }
 
@@ -99,9 +105,10 @@ async function groupForCommits(
   context: Context,
   repository: Repository,
   { token, timeoutMs }: Pick<StrongCommitOptions, 'token' | 'timeoutMs'>,
+  sharedGroup?: ConsensusClient,
 ): Promise<ConsensusClient> {
   const { ConsensusClient } = await import('../group/client.js');
-  const group = new ConsensusClient(context, repository);
+  const group = sharedGroup ?? new ConsensusClient(context, repository);
   if (token === undefined) return group;
   const { prepareHandIn } = await import('../claims/handIn.js');
   context.shared.handIn ??= prepareHandIn(group, token, timeoutMs);

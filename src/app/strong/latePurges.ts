@@ -14,6 +14,8 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 import { lastOrderIndex, mayPurge, planOrders, sendOrders } from './purgeOrders.js';
+import { takePurgeNotices } from '../workspace/afterPurge.js';
+import type { SyncMode } from '../../sync/session/frames.js';
 
 /** The last entry that was searched for purged values, and found without any. */
 const SEARCHED = 'purges/searched';
@@ -53,7 +55,7 @@ export async function purgeLateContent(
 }
 
 /** For `wn sync`. Returns a note if the group can't decide now. */
-export async function purgeLateContentAfterSync(
+async function purgeLateContentAfterSync(
   context: Context,
   repository: Repository,
 ): Promise<string | null> {
@@ -61,4 +63,15 @@ export async function purgeLateContentAfterSync(
   const result = await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug);
   if (!(result instanceof WnError)) return null;
   return `edits of a purged file have arrived; they are hidden, and the next wn sync tries again to erase them: ${result.message}`;
+}
+
+/** Erases late edits of purged files, and returns what the user must know of purges. */
+export async function purgeNotesAfterExchange(
+  context: Context,
+  repository: Repository,
+  mode: SyncMode,
+): Promise<readonly string[]> {
+  if (repository.replica.purges.isEmpty) return [];
+  const failure = mode === 'sync' ? await purgeLateContentAfterSync(context, repository) : null;
+  return [...(await takePurgeNotices(repository.replica)), ...(failure === null ? [] : [failure])];
 }

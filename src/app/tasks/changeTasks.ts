@@ -31,6 +31,7 @@ import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { chooseTask, type TaskChoice } from './ownClaim.js';
+import { committerOf } from '../strong/commitLevel.js';
 
 export interface TaskChanged {
   readonly path: string;
@@ -52,9 +53,10 @@ export async function addTask(
   task: NewTask,
   timeoutMs: number,
 ): Promise<TaskChanged> {
-  const { replica, work, own } = repository;
+  const { replica, work } = repository;
   const file = newTaskFile(replica, work, task);
-  await createWorknode(work, { ...file, folder: false, type: null, message: null }, own);
+  const by = await committerOf(context, repository, { token: undefined, timeout: timeoutMs });
+  await createWorknode(work, { ...file, folder: false, type: null, message: null }, by);
   return pushed(context, repository, file.path, timeoutMs);
 }
 

@@ -45,7 +45,7 @@ export async function chooseTask(
     const task = name === undefined ? onlyOne(replica, [node]) : taskNamed(repository, name);
     // A token of another file, such as a lock, doesn't make this task claimed.
     if (task.node === node) return { task, token };
-    return chooseTask(group, { name, token: undefined, timeoutMs });
+    return chooseTask(group, { name, token: undefined, timeoutMs, findsToken });
   }
   const readiness = (): TaskReadiness => new TaskReadiness(replica, schemaOrEmpty(repository.work));
   const task = name === undefined ? ownTask(repository, readiness()) : taskNamed(repository, name);

@@ -40,7 +40,7 @@ export interface ProcessState {
   session: RepositorySession | undefined;
   /** Committed tickets whose only copy has yet to be written to standard output. */
   unprinted?: UnprintedTicket[];
-  /** Set while a command commits under a claim. Sends its commits when the command ends. */
+  /** Set while an action commits under a claim. `withHandIn` calls it to send those commits. */
   handIn?: (() => Promise<void>) | undefined;
 }
 

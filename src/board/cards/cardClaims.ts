@@ -11,6 +11,7 @@ import { deviceIdAndName } from '../../app/results/authorship.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { summariseFile } from './fileSummary.js';
 import type { Author, CardClaim } from './types.js';
+import { isClaimedHere } from '../../app/claims/worktreeClaims.js';
 
 export function toBoardAuthor(replica: Replica, id: string): Author {
   const { device, deviceName: name } = deviceIdAndName(replica, id);
@@ -27,7 +28,7 @@ export function claimOnCard(repository: Repository, entry: ViewEntry): CardClaim
     path: entry.path,
     title: summariseFile(replica, entry).title,
     by: toBoardAuthor(replica, claim.owner),
-    yours: claim.owner === replica.device,
+    yours: isClaimedHere(repository, entry.node, claim),
     until: showTime(hlcFromMs(claim.sinceMs + claim.leaseMs)),
   };
 }

@@ -18,6 +18,6 @@ export async function loadDeletedFiles(session: BoardSession): Promise<DeletedFi
 }
 
 export async function restoreDeletedFile(session: BoardSession, id: string): Promise<object> {
-  await session.live.commit(() => reviveFile(session.repository.own, parseFileId(id), null));
+  await session.commitRevival(() => reviveFile(session.repository.own, parseFileId(id), null));
   return {};
 }

@@ -5,7 +5,7 @@
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
-import { createWorknode, deleteOps, type ChangeCommitter } from '../../tree/commit/edit.js';
+import { createWorknode, removeWorknode, type ChangeCommitter } from '../../tree/commit/edit.js';
 import { editBody, unpackKnownBase } from '../../tree/commit/editBody.js';
 import { setFields } from '../../tree/commit/setFields.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
@@ -17,7 +17,7 @@ import {
   whyWriteIgnored,
 } from '../../tree/fields/owned.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
-import { placeOfNewTasks } from '../../tree/tasks/newTask.js';
+import { newTaskFile, placeOfNewTasks } from '../../tree/tasks/newTask.js';
 import { schemaOrEmpty } from '../../app/results/worknode.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
 import type { BoardSession } from './session.js';
@@ -27,6 +27,7 @@ import { cardFileById } from './card.js';
 import { ORDER_FIELD } from './fieldInfo.js';
 import { readBody, type FileSummary } from './fileSummary.js';
 import type { CardEdit, DeleteCardResult, Json, NewCard } from './types.js';
+import type { Schema } from '../../tree/fields/schema.js';
 
 /** Null for a decision of the consensus group, and if nothing has changed. */
 export function commitIdOrNull({ commit, strong }: CommitOutcome): string | null {
@@ -52,8 +53,8 @@ export async function editCard(
 }
 
 /** Use it outside `live.commit`, so that other requests needn't wait for the consensus group. */
-function strongCommitter({ group }: BoardSession): StrongCommitter {
-  return new StrongCommitter(group, { expect: [], token: undefined, timeoutMs: STRONG_TIMEOUT_MS });
+function strongCommitter({ group, token }: BoardSession): StrongCommitter {
+  return new StrongCommitter(group, { expect: [], token, timeoutMs: STRONG_TIMEOUT_MS });
 }
 
 /** Only the group can delete a file that it has written. No undo takes that back, so it asks first. */
@@ -65,9 +66,11 @@ export async function deleteCard(
   const { repository, live } = session;
   const { replica, own } = repository;
   const remove = async (by: ChangeCommitter<CommitOutcome>): Promise<CommitOutcome> =>
-    by.change(null, (draft) => {
-      for (const op of deleteOps(replica, cardFileById(repository, id).path)) draft.add(op);
-    });
+    removeWorknode(
+      own,
+      { path: cardFileById(repository, id).path, force: false, message: null },
+      by,
+    );
   const outcome = await live.commit(async () => {
     const { united } = cardFileById(repository, id);
     const isOwned = united.some(
@@ -144,25 +147,31 @@ export interface CreatedCard {
   readonly commit: string | null;
 }
 
-/** Makes a file with the title as its first heading. */
+/** Makes a file with the title as its first heading, unless `wn.yaml` has a rule for names. */
 export async function createCard(
   repository: Repository,
   { title, folder, set = {}, isNote = false }: NewCard,
   files: readonly FileSummary[],
 ): Promise<CreatedCard> {
   const { replica, work, own } = repository;
+  const line = title.replace(/\s+/g, ' ').trim();
+  const where = folder ?? usualFolder(repository, files);
   const name = [...(isNote ? noteName(title) : cardName(title))].slice(0, NAME_CHARS_MAX).join('');
-  const path = freePath(
-    repository,
-    folder ?? usualFolder(repository, files),
-    name.replace(/[-. ]$/, ''),
-  );
+  const { path, body } =
+    !isNote && hasRuleForNames(schemaOrEmpty(work), where)
+      ? newTaskFile(replica, work, { title: line, body: '', priority: undefined, blockedBy: [] })
+      : { path: freePath(repository, where, name.replace(/[-. ]$/, '')), body: `# ${line}\n` };
   const assignments = toAssignments(set).map(({ key, text }) => `${key}=${text}`);
-  const body = `# ${title.replace(/\s+/g, ' ').trim()}\n`;
   const made = { path, folder: false, type: null, assignments, body, message: null };
   const outcome = await createWorknode(work, made, own);
   const entry = replica.view.entry(path);
   return { id: entry === null ? '' : showId(entry.node), commit: commitIdOrNull(outcome) };
+}
+
+/** True if a task in this folder needs an id or a certain name, as for Backlog.md. */
+function hasRuleForNames(schema: Schema, where: string): boolean {
+  const { type, folder, prefix } = placeOfNewTasks(schema);
+  return folder.replace(/\/$/, '') === where && (prefix !== '' || type?.task.id != null);
 }
 
 /** The folder with most cards, of those in which this device may create files. */
@@ -174,9 +183,11 @@ function usualFolder({ replica, work }: Repository, files: readonly FileSummary[
     counts.set(folder, (counts.get(folder) ?? 0) + 1);
   }
   const { type, folder: declared } = placeOfNewTasks(schema);
+  const place = declared.replace(/\/$/, '');
   const folders = [
+    ...(hasRuleForNames(schema, place) ? [place] : []),
     ...[...counts].sort(([, a], [, b]) => b - a).map(([folder]) => folder),
-    type === undefined ? 'tasks' : declared.replace(/\/$/, ''),
+    type === undefined ? 'tasks' : place,
   ];
   const mayCreateIn = (folder: string): boolean =>
     replica.author.may(['create'], [replica.view.entry(folder)?.node ?? replica.root]);

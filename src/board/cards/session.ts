@@ -19,6 +19,10 @@ import type { FileCatalog } from './catalog.js';
 import type { CreatedCard } from './editCard.js';
 import type { BoardPairing } from './pairing.js';
 import type { BoardEvent } from './types.js';
+import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
+import { fetchRevivedBlobs } from '../../app/remotes/oldVersions.js';
+import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
+import { withHandIn } from '../../app/strong/withHandIn.js';
 
 type Listener = (news: BoardEvent) => void;
 
@@ -46,6 +50,33 @@ export class BoardSession {
 
   get isGuest(): boolean {
     return this.pairing === null;
+  }
+
+  /** The claim that the board was started under, by WN_TOKEN. It never binds a guest. */
+  get token(): number | undefined {
+    return this.isGuest ? undefined : tokenFromFlagOrEnv(this.context, undefined);
+  }
+
+  /** Under a claim, has the group confirm it before `change`, and hands in the commits afterwards. */
+  withClaimCheck<T>(change: () => Promise<T>): Promise<T> {
+    const { token, repository, group } = this;
+    if (token === undefined) return change();
+    // Requests run at the same time, and each hands in by itself.
+    const context = { ...this.context, shared: { session: repository } };
+    return withHandIn(context, async () => {
+      await workCopyAfterClaimCheck(context, repository, { token }, group);
+      return change();
+    });
+  }
+
+  /** Runs a change that may bring back files whose content only a remote has, and fetches that. */
+  commitRevival<T>(change: () => Promise<T>): Promise<T> {
+    return this.live.commit(async () => {
+      const result = await change();
+      for (const message of await fetchRevivedBlobs(this.context, this.repository))
+        this.news.publish({ notice: { message } });
+      return result;
+    });
   }
 
   /** Reads the newest commits first, so that a revocation counts at once. */

@@ -1,6 +1,6 @@
 /** Lists claims and jobs for the board, and claims or releases cards for its users. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { claimPath, releaseClaim, renewClaim } from '../../app/claims/claims.js';
+import { claimPath, ownTokenOn, renewClaim } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { readOutput } from '../../jobs/client/logs.js';
@@ -12,6 +12,9 @@ import type { Repository } from '../../app/workspace/repository.js';
 import { cardFileById } from './card.js';
 import { listCardClaims } from './cardClaims.js';
 import type { JobStepSummary, JobSummary, JobOutputPart, ClaimsAndJobs } from './types.js';
+import { pushAndReleaseClaim } from '../../app/claims/handIn.js';
+import { isClaimedHere } from '../../app/claims/worktreeClaims.js';
+import type { BoardSession } from './session.js';
 
 /** How long a claim lasts that somebody makes on the board. */
 const CARD_LEASE_MS = 60 * 60_000;
@@ -66,19 +69,22 @@ function shortText(value: unknown): string {
   return text.length > STEP_CHARS_MAX ? `${text.slice(0, STEP_CHARS_MAX)}…` : text;
 }
 
-/** Claims a card, or renews this device's claim on it. */
-export async function claimCard(group: ConsensusClient, id: string): Promise<void> {
-  const { repository } = group;
+/** Claims a card, or renews the claim on it as `wn renew` does. */
+export async function claimCard({ group, repository }: BoardSession, id: string): Promise<void> {
   const { node, path } = cardFileById(repository, id);
-  const options = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS };
+  const options = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS, handsIn: true };
   const held = claimOn(repository.replica, node);
-  if (held?.owner === repository.replica.device) await renewClaim(group, held.token, options);
+  if (held !== null && isClaimedHere(repository, node, held))
+    await renewClaim(group, held.token, options);
   else await claimPath(group, path, options);
 }
 
-/** Throws `fenced` if this device has no claim on the card. */
-export async function releaseCard(group: ConsensusClient, id: string): Promise<void> {
-  const { replica } = group.repository;
-  const held = claimOn(replica, cardFileById(group.repository, id).node);
-  await releaseClaim(group, held?.owner === replica.device ? held.token : 0, STRONG_TIMEOUT_MS);
+/** Throws `fenced` unless this device has claimed the card, from this worktree. */
+export async function releaseCard(
+  { context, group, live, repository }: BoardSession,
+  id: string,
+): Promise<void> {
+  const { node, path } = cardFileById(repository, id);
+  const token = ownTokenOn(repository, node, path);
+  await pushAndReleaseClaim(context, group, token, STRONG_TIMEOUT_MS, { shared: live.shared });
 }

@@ -4,11 +4,8 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { Args, Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { tokenFlag } from './groupFlags.js';
-import {
-  synchronise,
-  type SyncResult,
-  type SynchroniseOptions,
-} from '../../app/sync/synchronise.js';
+import { synchronise } from '../../app/sync/synchronise.js';
+import type { SyncResult, SynchroniseOptions } from '../../app/sync/types.js';
 import { renderSync } from '../render/sync.js';
 import { REFUSED_COMMITS_SHAPE } from '../../app/results/refusedCommits.js';
 

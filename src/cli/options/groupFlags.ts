@@ -1,13 +1,8 @@
 /** Flags of commands that use the consensus group. */
-import { WnError } from '../../core/errors.js';
-import {
-  STRONG_LEASE_MS_DEFAULT,
-  STRONG_LEASE_MS_MAX,
-  STRONG_LEASE_MS_MIN,
-  STRONG_TIMEOUT_MS,
-} from '../../consensus/limits.js';
+import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { Flags } from '../flags.js';
 import { parseDuration } from '../../tree/fields/dates.js';
+import { checkLeaseMs } from '../../app/claims/claims.js';
 
 export const timeoutFlag = Flags.duration({
   default: STRONG_TIMEOUT_MS,
@@ -22,11 +17,7 @@ export const leaseFlag = Flags.duration({
 
 /** Throws `usage`. */
 export function parseLeaseMs(text: string): number {
-  const leaseMs = parseDuration(text);
-  if (leaseMs >= STRONG_LEASE_MS_MIN && leaseMs <= STRONG_LEASE_MS_MAX) return leaseMs;
-  throw new WnError('usage', `no claim can last ${text}`, {
-    hint: 'nothing was changed; give 1s to 24h, and renew the claim later: wn renew --token N',
-  });
+  return checkLeaseMs(parseDuration(text), text);
 }
 
 export const tokenFlag = Flags.integer({

@@ -13,7 +13,7 @@ import {
 } from './committed.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
 import type { ReceivedFiles } from '../../app/sync/lastSync.js';
-import type { SyncResult } from '../../app/sync/synchronise.js';
+import type { SyncResult } from '../../app/sync/types.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { BlockedIncomingChange } from '../../tree/write/plan.js';

@@ -1,6 +1,7 @@
 /** Answers a job's question. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { answerJob, type AnswerJobResult } from '../../jobs/client/control.js';
+import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 
 export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResult> {
   static override readonly summary = 'Answer a job’s question';
@@ -19,7 +20,8 @@ export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResu
 
   protected async execute(): Promise<AnswerJobResult> {
     const repository = await this.repository();
-    return answerJob(this.context, repository, this.args.job, this.args.answer);
+    const work = await workCopyAfterClaimCheck(this.context, repository, { token: undefined });
+    return answerJob(work, this.args.job, this.args.answer);
   }
 
   protected render({ job, question, answer }: AnswerJobResult, out: TextOutput): void {

@@ -11,14 +11,16 @@ import { findObstacle } from '../../jobs/client/explainWaits.js';
 import { findClearedKey, type ClearedKey } from '../../jobs/client/clearedKeys.js';
 import { DEFAULT_QUEUE, jobPath } from '../../jobs/client/load.js';
 import { jobStatusByName, type JobStatus } from '../../jobs/client/control.js';
-import { isScriptOrWasmPath, packProgram, type PackedProgram } from '../../jobs/client/program.js';
+import { packProgram, type PackedProgram } from '../../jobs/client/program.js';
 import {
+  checkCommand,
   checkExecuteRight,
-  randomJobName,
+  checkScriptPath,
   commandJobSpec,
+  parseEnvAssignment,
+  randomJobName,
   scriptJobSpec,
   submitJobFile,
-  parseEnvAssignment,
   waitsForOtherJobs,
 } from '../../jobs/client/submit.js';
 import { fileHasUnsentChanges } from '../../app/remotes/remotes.js';
@@ -189,17 +191,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
 
   private checkLine(command: readonly string[]): void {
     const [script, ...words] = this.args.program ?? [];
-    const [first] = command;
-    if (first === undefined) {
-      throw new WnError('usage', 'the command is missing', {
-        hint: 'nothing was submitted; write it after --: wn job submit -- make test',
-      });
-    }
-    if (script !== undefined && !isScriptOrWasmPath(script)) {
-      throw new WnError('usage', `${script} isn't a script (.js, .mjs) or a module (.wasm)`, {
-        hint: `nothing was submitted; write a command after --: wn job submit -- ${shellQuoteIfNeeded(script)}`,
-      });
-    }
+    if (script === undefined) checkCommand(command);
+    else checkScriptPath(script);
     const isScript = script !== undefined && !isWasmPath(script);
     if (isScript && words.length + this.trailing.length > 0) {
       throw new WnError('usage', 'a script gets its values by name', {

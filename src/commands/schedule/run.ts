@@ -5,7 +5,7 @@ import {
   runScheduledSync,
   type SkippedSyncResult,
 } from '../../app/schedule/unattended.js';
-import { type SyncResult } from '../../app/sync/synchronise.js';
+import type { SyncResult } from '../../app/sync/types.js';
 import { renderSync } from '../../cli/render/sync.js';
 
 export default class ScheduleRun extends WnCommand<

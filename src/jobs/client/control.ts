@@ -24,9 +24,7 @@ import {
 import { checkExecuteRight } from './submit.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
-import type { Context } from '../../app/workspace/context.js';
-import type { Repository } from '../../app/workspace/repository.js';
-import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
+import type { WorkCopy } from '../../tree/commit/workCopy.js';
 
 export interface JobStatus {
   readonly job: string;
@@ -114,12 +112,11 @@ export interface AnswerJobResult {
 
 /** Answers the question of a waiting script. Throws `conflict` if the job asks nothing. */
 export async function answerJob(
-  context: Context,
-  repository: Repository,
+  work: WorkCopy,
   name: string,
   answer: string,
 ): Promise<AnswerJobResult> {
-  const { replica } = repository;
+  const { replica } = work;
   const { node, path, job } = findJobOrThrow(replica, name);
   const question = readJobField(replica, node, 'question');
   if (typeof question !== 'string' || isFinished(job)) {
@@ -127,9 +124,8 @@ export async function answerJob(
       hint: `nothing was changed; see what it does: wn job show ${job.name}`,
     });
   }
-  const committer = await workCopyAfterClaimCheck(context, repository, { token: undefined });
   // Writes even an unchanged value, because an answer counts only if it is newer than the question.
-  await committer.change(null, (draft) => {
+  await work.change(null, (draft) => {
     const fields = { answer, [ANSWERED_QUESTION_FIELD]: question };
     for (const [key, value] of Object.entries(fields)) {
       const seen = shownFieldAt(replica.view.record(node).fields, [key])?.value;

@@ -26,12 +26,18 @@ import type { Repository } from '../../app/workspace/repository.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { StrongCommitter } from '../../app/strong/strongCommit.js';
-import { attachmentPath, type AttachmentKind, type PackedProgram } from './program.js';
+import {
+  attachmentPath,
+  isScriptOrWasmPath,
+  type AttachmentKind,
+  type PackedProgram,
+} from './program.js';
 import { findClearedKey } from './clearedKeys.js';
 import { findJobOrThrow, programWord } from './findByName.js';
 import { findJob, jobPath, JOB_SPEC_FIELD } from './load.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 
 /** The value of the field `run`, with only those settings that the submitter gave. */
 export type JobSpecValue = ReadonlyMap<string, Value>;
@@ -62,6 +68,27 @@ export function checkExecuteRight({ author }: Replica): void {
   if (author.held.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.execute))) return;
   throw new WnError('denied', 'this device lacks the right execute here', {
     hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong,execute',
+  });
+}
+
+/** Throws `usage` unless a worker could start the command. */
+export function checkCommand(command: unknown): void {
+  if (!Array.isArray(command) || command.some((word) => typeof word !== 'string')) {
+    throw new WnError('usage', 'a command is a list of words', {
+      hint: "nothing was submitted; write it like ['make', 'test']",
+    });
+  }
+  if (command.length > 0) return;
+  throw new WnError('usage', 'the command is missing', {
+    hint: 'nothing was submitted; write it after --: wn job submit -- make test',
+  });
+}
+
+/** Throws `usage`. */
+export function checkScriptPath(path: string): void {
+  if (isScriptOrWasmPath(path)) return;
+  throw new WnError('usage', `${path} isn't a script (.js, .mjs) or a module (.wasm)`, {
+    hint: `nothing was submitted; write a command after --: wn job submit -- ${shellQuoteIfNeeded(path)}`,
   });
 }
 

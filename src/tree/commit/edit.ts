@@ -33,6 +33,7 @@ import { applyAssignments, parseAssignment } from '../fields/assignments.js';
 import { addOpsUnlessOwned, refuseIgnoredOp } from '../fields/owned.js';
 import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
+import { FilelessCopy } from './filelessCopy.js';
 
 const REMOVE_STRONGLY = 'nothing was deleted; let the group decide: wn rm --strong';
 
@@ -285,7 +286,7 @@ export async function removeWorknode(
       hint: 'nothing was changed',
     });
   if (!force) refuseOmittedBelow(work.replica, path);
-  if (!force) await refuseUncommitted(work, path);
+  if (!force && !(work instanceof FilelessCopy)) await refuseUncommitted(work, path);
   const saved = force ? await work.commit({ message, under: [path] }) : null;
   const removed = await by.change(message, (draft) => {
     addOpsUnlessOwned(draft, work.replica, deleteOps(work.replica, path), REMOVE_STRONGLY);

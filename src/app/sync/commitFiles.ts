@@ -1,0 +1,73 @@
+/** Commits the changes on disk, for `wn commit` and the library. */
+import { restampFutureCommits } from '../../tree/commit/clockAhead.js';
+import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import type { CommittedSecret } from '../../tree/scan/accidents.js';
+import { explainIgnored } from '../../tree/scan/whyIgnored.js';
+import { statOf } from '../../tree/write/onDisk.js';
+import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
+import { takeUnreportedOverrides } from '../results/overridden.js';
+import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
+import { refreshConflictsFile } from '../trouble/conflictsFile.js';
+import type { Context } from '../workspace/context.js';
+import type { ResultWithExitCode } from '../workspace/outcome.js';
+import type { Repository } from '../workspace/repository.js';
+
+export interface CommitFilesRequest extends CommitLevelFlags {
+  /** As the user wrote them. Empty for all changes. */
+  readonly paths: readonly string[];
+  readonly message?: string | undefined;
+  readonly force?: boolean;
+  readonly allowsMassChange?: boolean;
+  readonly trustsClock?: boolean;
+}
+
+/** Throws `fenced` under a claim that has ended, and `mass_change`. */
+export async function commitFiles(
+  context: Context,
+  repository: Repository,
+  request: CommitFilesRequest,
+): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>> {
+  const { message = null, force = false, allowsMassChange = false, trustsClock = false } = request;
+  const under = repository.existing(request.paths);
+  const remade = trustsClock ? await restampFutureCommits(repository.own, true) : 0;
+  const committer = await committerOf(context, repository, request);
+  const secrets: CommittedSecret[] = [];
+  const options = {
+    message,
+    ...(under && { under }),
+    force,
+    named: true,
+    unattended: !context.interactive && !allowsMassChange,
+    onSecret: (secret: CommittedSecret) => void secrets.push(secret),
+  };
+  const committed = await commitUnlessBranchSwitched(repository, options, committer);
+  const { commit } = committed;
+  const clashing =
+    commit === null
+      ? []
+      : pathsClashingInCommit(repository.replica, { log: commit.log, seq: commit.header.seq });
+  const overridden = await takeUnreportedOverrides(context, repository);
+  await refreshConflictsFile(repository);
+  return commitCommandResult(
+    { ...committed, ...(remade > 0 && { remade }) },
+    {
+      clashing,
+      overridden,
+      secrets,
+      ignored: under ? await ignoredAmong(repository, under) : [],
+    },
+  );
+}
+
+/** The named paths that are in no commit, because a rule ignores them. */
+async function ignoredAmong(
+  { replica, work }: Repository,
+  named: readonly string[],
+): Promise<readonly SkippedPath[]> {
+  const left = named.filter(
+    (path) => path !== '' && replica.view.entry(path) === null && statOf(work.dir, path) !== null,
+  );
+  return left.length === 0 ? [] : explainIgnored(work.dir, await work.treeState(), left);
+}

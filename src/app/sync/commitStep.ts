@@ -1,0 +1,89 @@
+/** The first step of a sync: commits the changes on disk, if the user asked for that. */
+import { WnError } from '../../core/errors.js';
+import type { CapId } from '../../core/model/ids.js';
+import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
+import type { CommitOutcome } from '../../tree/commit/workCopy.js';
+import type { Context } from '../workspace/context.js';
+import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import { newestSentSeq } from '../remotes/remotes.js';
+import { type Repository } from '../workspace/repository.js';
+import { committerOf } from '../strong/commitLevel.js';
+import { type SkippedPath } from '../../tree/paths/names.js';
+import type { SynchroniseOptions } from './types.js';
+
+export interface SyncCommit {
+  readonly refused: readonly SkippedPath[];
+  readonly late: readonly string[];
+  readonly unsynced: readonly string[];
+  /** The reason why the first commit must wait. Null if it was made or not wanted. */
+  readonly waits: string | null;
+  /** Set if the first commit would have changed too much for a run that nobody watches. */
+  readonly heldBack: WnError | null;
+  /** This device's capabilities before the exchange. */
+  readonly rights: ReadonlySet<CapId>;
+  /** This copy's commits after this seq hadn't been sent before the exchange. */
+  readonly sentSeq: number;
+}
+
+/** A commit that has to wait is no error here, because the exchange can still run. */
+export async function commitBeforeExchange(
+  context: Context,
+  repository: Repository,
+  options: SynchroniseOptions,
+): Promise<SyncCommit> {
+  const { replica } = repository;
+  const sentSeq = (await newestSentSeq(replica)) ?? newestOwnSeq(replica);
+  let waits: string | null = null;
+  let heldBack: WnError | null = null;
+  const committing = options.commit && commitAll(context, repository, options.commit);
+  const committed = await committing?.catch((error: unknown) => {
+    if (error instanceof WnError && error.code === 'mass_change') heldBack = error;
+    else waits = waitingFor(error);
+    return null;
+  });
+  if (committed?.heldBack !== undefined) heldBack = committed.heldBack.error;
+  const { refused = [], late = [] } = committed ?? {};
+  const rights = rightsHere(repository);
+  const unsynced = committed?.materialised?.unsynced ?? [];
+  return { refused, unsynced, late, waits, heldBack, rights, sentSeq };
+}
+
+/**
+ * If the exchange brought this device a new capability, commits the paths that were left out
+ * before. Null if it didn't.
+ */
+export async function commitRegained(
+  context: Context,
+  repository: Repository,
+  { commit }: SynchroniseOptions,
+  first: SyncCommit,
+): Promise<SyncCommit | null> {
+  if (commit === null || first.refused.length === 0) return null;
+  if ([...rightsHere(repository)].every((id) => first.rights.has(id))) return null;
+  const { refused, late = [] } = await commitAll(context, repository, commit);
+  return { ...first, refused, late: [...first.late, ...late] };
+}
+
+function rightsHere({ replica }: Repository): ReadonlySet<CapId> {
+  return new Set(replica.author.held.map(({ id }) => id));
+}
+
+/**
+ * Turns a `clock` error into a note. This device can't commit while its earlier commits are dated
+ * in the future, but the exchange can still run. Rethrows other errors.
+ */
+function waitingFor(error: unknown): string {
+  if (!(error instanceof WnError) || error.code !== 'clock') throw error;
+  return `the commit waits until ${String(error.details['until'])}: ${error.message}`;
+}
+
+async function commitAll(
+  context: Context,
+  repository: Repository,
+  { message, token }: NonNullable<SynchroniseOptions['commit']>,
+): Promise<CommitOutcome> {
+  const unattended = !context.interactive;
+  const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
+  const committer = await committerOf(context, repository, { token });
+  return commitUnlessBranchSwitched(repository, commitOptions, committer);
+}

@@ -1,0 +1,98 @@
+/** The second step of a sync: exchanges with the remotes, twice if the first round made commits here. */
+import type { Remote } from '../../repo/config/configFiles.js';
+import type { SyncMode } from '../../sync/session/frames.js';
+import { purgeNotesAfterExchange } from '../strong/latePurges.js';
+import type { Context } from '../workspace/context.js';
+import {
+  exchangeWithRemotes,
+  mergeExchangeRounds,
+  type ExchangeResult,
+} from '../remotes/exchangeAll.js';
+import { throughUpLinks } from '../remotes/linked.js';
+import type { RemoteOutcome } from '../remotes/exchangeContext.js';
+import { type Repository } from '../workspace/repository.js';
+import { newestKeepingCommit } from '../../tree/commit/keepEdited.js';
+import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
+import { heldCommits, noteLastSync } from './lastSync.js';
+import type { Replica } from '../../repo/replica.js';
+import { isWanted, type ChosenRemotes } from './chooseRemotes.js';
+import { commitRegained, type SyncCommit } from './commitStep.js';
+import type { SynchroniseOptions } from './types.js';
+
+export interface SyncExchange extends ChosenRemotes {
+  readonly exchanged: ExchangeResult;
+  /** Includes what was committed between the rounds. */
+  readonly committed: SyncCommit;
+  readonly received: Awaited<ReturnType<typeof noteLastSync>>;
+}
+
+export async function exchangeInRounds(
+  context: Context,
+  repository: Repository,
+  options: SynchroniseOptions,
+  { remotes: chosen, lan }: ChosenRemotes,
+  committed: SyncCommit,
+): Promise<SyncExchange> {
+  const { replica } = repository;
+  const { mode, retryMs = 0, backOffAfterRefusedLogin = false } = options;
+  const withFailover = options.remotes === null;
+  const remotes = await throughUpLinks(repository, chosen, withFailover);
+  const held = heldCommits(replica);
+  const secondMode = watchForSecondRound(replica, mode);
+  const settings = { retryMs, lan, withFailover, backOffAfterRefusedLogin };
+  const first = await exchangeWithRemotes(context, repository, remotes, mode, settings);
+  const notes = [...first.notes, ...(await purgeNotesAfterExchange(context, repository, mode))];
+  const regained = await commitRegained(context, repository, options, committed);
+  const second = secondMode(regained !== null);
+  const last =
+    second === null
+      ? first
+      : await exchangeAgain(context, repository, { ...options, mode: second }, first);
+  if (mode !== 'pull' && replica.history.hasRunners)
+    await leaveStartingPointsIfDue(context, repository, succeeded(repository, last.ends));
+  const received = await noteLastSync(replica, held);
+  return {
+    remotes,
+    lan,
+    exchanged: { ...last, notes },
+    committed: regained ?? committed,
+    received,
+  };
+}
+
+/** Call this before the first round. The function returns the second round's mode, or null for none. */
+function watchForSecondRound(
+  replica: Replica,
+  mode: SyncMode,
+): (hasCommitted: boolean) => SyncMode | null {
+  const keptBefore = newestKeepingCommit(replica);
+  const purgesBefore = replica.purges.all.length;
+  return (hasCommitted) => {
+    if (mode === 'pull') return null;
+    // Remotes may have kept the same file. A later delete stands only if it has seen their commits.
+    if (newestKeepingCommit(replica) !== keptBefore) return mode;
+    // The remotes lack this device's report of a purge, or its order for the second round.
+    return hasCommitted || replica.purges.all.length > purgesBefore ? 'push' : null;
+  };
+}
+
+/** Sends a commit that was made after the exchange. */
+async function exchangeAgain(
+  context: Context,
+  repository: Repository,
+  { mode, remotes: names }: SynchroniseOptions,
+  first: ExchangeResult,
+): Promise<ExchangeResult> {
+  const withFailover = names === null;
+  // The first exchange may have changed the anchors.
+  const current = repository.replica.config.remotes.filter((remote) => isWanted(remote, names));
+  const remotes = await throughUpLinks(repository, current, withFailover);
+  const { ends } = await exchangeWithRemotes(context, repository, remotes, mode, { withFailover });
+  return { ...first, ends: mergeExchangeRounds(first.ends, ends) };
+}
+
+function succeeded({ replica }: Repository, ends: readonly RemoteOutcome[]): readonly Remote[] {
+  return replica.config.remotes.filter(({ name }) =>
+    ends.some((end) => end.name === name && end.error === null),
+  );
+}

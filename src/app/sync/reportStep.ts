@@ -1,0 +1,187 @@
+/** The last step of a sync: builds its result, and chooses the exit code. */
+import { EXIT, WnError } from '../../core/errors.js';
+import { isRetryable } from '../../core/retry.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
+import { skippedPathsMessage } from '../results/committed.js';
+import { takeUnreportedOverrides } from '../results/overridden.js';
+import { adoptedFilesResult } from '../results/adoptedFiles.js';
+import type { Context } from '../workspace/context.js';
+import { countWithNoun } from '../results/counted.js';
+import { takeSeedingProblem } from '../remotes/seedingState.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
+import type { RemoteOutcome } from '../remotes/exchangeContext.js';
+import { loadRemoteState } from '../remotes/remotes.js';
+import { type Repository } from '../workspace/repository.js';
+import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
+import { refusedCommitsText } from '../results/refusedCommits.js';
+import { receivedFiles } from './lastSync.js';
+import { blockedAmong } from '../trouble/blockedPaths.js';
+import { NO_REMOTE } from './chooseRemotes.js';
+import type { SyncCommit } from './commitStep.js';
+import type { SyncExchange } from './exchangeStep.js';
+import type { RemoteResult, SynchroniseOptions, SyncResult } from './types.js';
+
+/** Throws if no remote could be used. */
+export async function reportSync(
+  context: Context,
+  repository: Repository,
+  options: SynchroniseOptions,
+  exchange: SyncExchange,
+): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+  const { remotes, lan, exchanged, committed, received } = exchange;
+  const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
+  const { refused, late, waits } = committed;
+  const { tolerateMs = 0 } = options;
+  const overridden = await takeUnreportedOverrides(context, repository);
+  // The exchange may have brought claims that this copy didn't know when it committed.
+  const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
+  const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
+  const blocked = await blockedAmong(repository, rest.waiting);
+  const notes = [waits, ...exchangeNotes].filter((note) => note !== null);
+  const allNotes = remotes.length === 0 && lan === null ? [...notes, NO_REMOTE] : notes;
+  const result = {
+    remotes: results,
+    ...rest,
+    ...unsyncedOfBoth(committed, rest),
+    refused,
+    ...(options.namesFiles === true && { changed: receivedFiles(repository.replica, received) }),
+    ...(late.length > 0 && { late }),
+    ...(blocked.length > 0 && { blocked }),
+    ...(overridden.length > 0 && { overridden }),
+    ...(claimed.length > 0 && { claimed }),
+    ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
+    ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
+  };
+  return judgeResult(repository, result, options, exchange, notes);
+}
+
+/** The error of a sync whose commit was held back. It carries the outcome of the exchange. */
+export function heldBackError(
+  heldBack: WnError,
+  ending: SyncResult | ResultWithExitCode<SyncResult> | WnError,
+): WnError {
+  if (ending instanceof WnError) return withNotes(heldBack, [`the sync failed: ${ending.message}`]);
+  const { message, details, hint } = heldBack;
+  const result = ending instanceof ResultWithExitCode ? ending.result : ending;
+  return new WnError('mass_change', message, { ...(hint && { hint }), details, result });
+}
+
+/** Gives the result its exit code, or throws if no remote could be used. */
+async function judgeResult(
+  repository: Repository,
+  result: SyncResult,
+  options: SynchroniseOptions,
+  { remotes, committed: { waits }, exchanged: { ends } }: SyncExchange,
+  notes: readonly string[],
+): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+  const { remotes: results, refused, overridden = [], claimed = [] } = result;
+  const failed = failuresAmong(repository, results);
+  const sentTo = options.mode === 'pull' ? [] : ends.map(({ name }) => name);
+  const refusal =
+    refusedCommitsText(result.refusedCommits) ??
+    (await takeSeedingProblem(repository.replica, sentTo));
+  const partly =
+    refusal ??
+    skippedPathsMessage(refused, result.unwritten) ??
+    (waits && 'the commit waits; the rest is done');
+  const [only] = ends;
+  if (only?.error && isTotalFailure(remotes, failed, results)) {
+    // The error must include local results, such as paths that weren't committed.
+    const hasLocalResults = partly !== null || overridden.length + claimed.length > 0;
+    throw withNotes(
+      only.error,
+      refusal === null ? notes : [refusal, ...notes],
+      hasLocalResults || ends.length > 1 ? result : undefined,
+    );
+  }
+  if (failed.length > 0) {
+    const message = [refusal ?? [], describeFailures(failed, results)].flat().join('; ');
+    return new ResultWithExitCode(result, EXIT.partly, message);
+  }
+  return withExitCode(result, partly, options);
+}
+
+/** The failures that count. A recent exchange with one learned remote excuses the others, too. */
+function failuresAmong(
+  { replica }: Repository,
+  results: readonly RemoteResult[],
+): readonly RemoteResult[] {
+  const isLearned = ({ name }: RemoteResult): boolean =>
+    replica.config.remotes.some((remote) => remote.name === name && remote.learned === true);
+  const isOffline = results.every(({ ok }) => !ok);
+  const isRecent = results.some(
+    (one) => one.toleratedMs !== undefined && (isOffline || isLearned(one)),
+  );
+  return results
+    .filter(({ ok, toleratedMs, coveredBy }) => !ok && (toleratedMs ?? coveredBy) === undefined)
+    .filter((one) => !(isRecent && isLearned(one) && one.error?.code === 'unreachable'));
+}
+
+/** True if the only remote has failed, and so have all that wn has added to it. */
+function isTotalFailure(
+  remotes: readonly Remote[],
+  failed: readonly RemoteResult[],
+  all: readonly RemoteResult[],
+): boolean {
+  const added = remotes.slice(1).filter(({ learned, addedHere }) => learned && !addedHere);
+  return failed.length === all.length && all.length === added.length + 1;
+}
+
+/** The ending of a sync in which no remote failed. `partly` says what was left undone. */
+function withExitCode(
+  result: SyncResult,
+  partly: string | null,
+  { failOnConflict }: SynchroniseOptions,
+): SyncResult | ResultWithExitCode<SyncResult> {
+  if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
+  if (!failOnConflict || result.conflicts === 0) return result;
+  const open = `${countWithNoun(result.conflicts, 'conflict')} open: see wn conflicts`;
+  return new ResultWithExitCode(result, EXIT.conditionNotMet, `${open}; the rest is done`);
+}
+
+/** Either the commit or the exchange may have changed a `.wnignore`. */
+function unsyncedOfBoth(
+  committed: SyncCommit,
+  { unsynced: received = [] }: FileUpdateTotals,
+): Pick<SyncResult, 'unsynced'> {
+  const unsynced = [...new Set([...committed.unsynced, ...received])];
+  return unsynced.length > 0 ? { unsynced } : {};
+}
+
+async function resultOf(
+  repository: Repository,
+  { name, sent, received, bytes, ms, error, mailbox, coveredBy }: RemoteOutcome,
+  tolerateMs: number,
+): Promise<RemoteResult> {
+  const counts = { sent, received, bytes, ms };
+  if (error === null) return { name, ok: true, ...counts, ...(mailbox && { mailbox }) };
+  const { code, message, hint } = error;
+  const failure = { code, message, ...(hint !== undefined && { hint }) };
+  if (coveredBy !== undefined) return { name, ok: false, ...counts, error: failure, coveredBy };
+  const sinceMs = isRetryable(error) ? await msSinceLastSync(repository, name) : null;
+  // After the clock was set back, the last exchange seems to be in the future.
+  const tolerated = sinceMs !== null && Math.abs(sinceMs) < tolerateMs;
+  return { name, ok: false, ...counts, error: failure, ...(tolerated && { toleratedMs: sinceMs }) };
+}
+
+/** The time since the last successful exchange. Null if there was none. */
+async function msSinceLastSync({ replica }: Repository, name: string): Promise<number | null> {
+  const { storage, clock } = replica.ports;
+  const memory = await loadRemoteState(storage, name);
+  return memory === null ? null : clock.wallMs() - Date.parse(memory.lastOkAt);
+}
+
+/** Adds notes to an error's hint, since an error has no other place for them. */
+function withNotes(error: WnError, notes: readonly string[], result?: SyncResult): WnError {
+  if (notes.length === 0 && result === undefined) return error;
+  const { code, message, details } = error;
+  const hints = [error.hint, ...notes].filter((each) => each !== undefined);
+  const hint = hints.length === 0 ? {} : { hint: hints.join('; ') };
+  return new WnError(code, message, { ...hint, details, result, cause: error });
+}
+
+function describeFailures(failed: readonly RemoteResult[], all: readonly RemoteResult[]): string {
+  const names = failed.map(({ name }) => name).join(', ');
+  return `${failed.length} of ${all.length} remotes failed (${names}); the rest is done`;
+}

@@ -1,0 +1,60 @@
+/** Runs `wn sync --follow`. */
+import { WnError } from '../../core/errors.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import type { Context } from '../workspace/context.js';
+import { tryIntroduceDevice } from '../remotes/exchangeAll.js';
+import { followRemotes } from '../live/follow.js';
+import { withLiveWorkspace } from '../live/liveWorkspace.js';
+import { problemText } from '../live/problems.js';
+import { ConflictWatch } from '../trouble/watchTrouble.js';
+import { autoCommitSavedFiles } from '../live/saves.js';
+import { escapeTerminal } from '../../core/text/escapeTerminal.js';
+import type { FollowReport } from '../live/follower.js';
+import { openCurrentRepository } from '../workspace/repository.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
+import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
+import { commitBeforeExchange } from './commitStep.js';
+import type { SynchroniseOptions } from './types.js';
+
+/**
+ * Stays connected to the remotes until it is interrupted. If asked to commit, also commits each later
+ * save, unless the commit is under a claim. Throws `usage` if there are no remotes.
+ */
+export async function stayInSync(
+  context: Context,
+  options: SynchroniseOptions,
+  told: (what: FollowReport) => Promise<void>,
+): Promise<void> {
+  const repository = await openCurrentRepository(context);
+  const { waits, heldBack } = await commitBeforeExchange(context, repository, options);
+  const { remotes } = await chooseRemotes(repository, options);
+  const commitsSaves = options.commit !== null && repository.replica.author.tokens.length === 0;
+  if (heldBack !== null && !commitsSaves) throw heldBack;
+  if (waits !== null) await context.stderr.write(`${waits}\n`);
+  if (remotes.length === 0) throw new WnError('usage', 'nothing to follow', { hint: NO_REMOTE });
+  await tryIntroduceDevice(context, repository);
+  const warn = (text: string): Promise<void> => context.stderr.write(`${escapeTerminal(text)}\n`);
+  if (options.commit !== null && !commitsSaves)
+    await warn('under a claim, wn commits only once; for later changes, run wn commit');
+  await withLiveWorkspace(context, repository, (live) => {
+    if (commitsSaves)
+      autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => warn(problemText(problem)));
+    const now = async (): Promise<readonly Remote[]> =>
+      remotesToFollow(context, await currentRemotes(repository.replica, live.shared), options);
+    return followRemotes(context, live, now, told);
+  });
+}
+
+/** Leaves out a ticket's folders and storages, if wn can stay connected to another of its addresses. */
+function remotesToFollow(
+  { cwd }: Context,
+  all: readonly Remote[],
+  { remotes: names }: SynchroniseOptions,
+): readonly Remote[] {
+  const wanted = all.filter((remote) => isWanted(remote, names));
+  const fit = wanted.filter(
+    (remote) => remote.learned !== true || endpointOrNull(remote, cwd)?.canFollow,
+  );
+  return fit.some(({ learned }) => learned) ? fit : wanted;
+}

@@ -1,0 +1,79 @@
+/** What a sync is asked to do, and what it reports. */
+import type { SyncMode } from '../../sync/session/frames.js';
+import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
+import { type OverriddenChangeResult } from '../results/overridden.js';
+import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
+import type { RemoteOutcome } from '../remotes/exchangeContext.js';
+import { type SkippedPath } from '../../tree/paths/names.js';
+import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
+import { type WithRefusedCommits } from '../results/refusedCommits.js';
+import { type ReceivedFiles } from './lastSync.js';
+import type { BlockedPath } from '../trouble/blockedPaths.js';
+
+export interface SynchroniseOptions {
+  readonly mode: SyncMode;
+  /** Null for all remotes. */
+  readonly remotes: readonly string[] | null;
+  /** Also exchange with members in the local network. */
+  readonly lan: boolean;
+  /** Commit local changes first, under a claim if `token` is given. Null for no commit. */
+  readonly commit: { readonly message: string | null; readonly token?: number | undefined } | null;
+  readonly failOnConflict: boolean;
+  /** Set by a caller that updates the file of conflicts itself, to announce the new ones. */
+  readonly skipsConflictsFile?: boolean;
+  /** Adds `changed` to the result. */
+  readonly namesFiles?: boolean;
+  /** The time for retries after transient errors. No retries by default. */
+  readonly retryMs?: number;
+  /**
+   * Tolerate an unreachable remote if the last successful exchange was within this time, in
+   * milliseconds. By default, tolerate none.
+   */
+  readonly tolerateMs?: number;
+  /**
+   * Set for unattended syncs. After a refused login, they wait before they try again, so that the
+   * host doesn't block this machine.
+   */
+  readonly backOffAfterRefusedLogin?: boolean;
+}
+
+export interface RemoteResult extends Pick<
+  RemoteOutcome,
+  'name' | 'sent' | 'received' | 'bytes' | 'ms' | 'coveredBy'
+> {
+  readonly ok: boolean;
+  /**
+   * Present if the device was absent and its mailbox has everything that it lacks, as far as is
+   * known.
+   */
+  readonly mailbox?: true;
+  readonly error?: { readonly code: string; readonly message: string; readonly hint?: string };
+  /**
+   * Present if the failure is tolerated because the last successful exchange was recent.
+   * Milliseconds since then.
+   */
+  readonly toleratedMs?: number;
+}
+
+export interface SyncResult extends FileUpdateTotals, WithRefusedCommits {
+  readonly remotes: readonly RemoteResult[];
+  readonly conflicts: number;
+  /** Paths that the commit before the exchange left out, so that other members don't get them. */
+  readonly refused: readonly SkippedPath[];
+  /**
+   * Files that an editor saved over changes that had arrived meanwhile. The commit kept those
+   * changes.
+   */
+  readonly late?: readonly string[];
+  /** Paths of `waiting` that are blocked by a local change which this device may not commit. */
+  readonly blocked?: readonly BlockedPath[];
+  /** This copy's deletes and renames that other people's work undid. Each is reported once. */
+  readonly overridden?: readonly OverriddenChangeResult[];
+  /** Files that other devices have claimed, and that commits changed which were unsent before. */
+  readonly claimed?: readonly ClaimedFile[];
+  /** Present if this sync completes an interrupted join of a folder with files. */
+  readonly folder?: AdoptedFilesResult;
+  /** Only for a terminal: the files that the received commits changed. */
+  readonly changed?: ReceivedFiles;
+  readonly note?: string;
+}

@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { openWorkspace } from '../../src/library/openWorkspace.js';
+import { Machine, workspaceOfOne } from '../commands/machine.js';
+import { DOORS, type Door } from './doors.js';
+
+const SCHEMA = `types:
+  task:
+    match: tasks/task-*.md
+    task: { id: id }
+    fields: { status: { values: [todo, done] } }
+  gate: { match: gate.md, fields: { status: { strong: true } } }
+`;
+const [CAKE, TEA] = ['tasks/task-1.md', 'tasks/task-2.md'];
+const FILES = {
+  'wn.yaml': SCHEMA,
+  [CAKE]: '---\nid: CAKE-1\nstatus: todo\n---\nBake a cake.\n',
+  [TEA]: '---\nid: TEA-2\nstatus: todo\n---\nMake tea.\n',
+  'gate.md': 'May we ship?\n',
+};
+
+for (const [name, openDoor] of Object.entries(DOORS)) {
+  describe(`the rules at the door ${name}`, function () {
+    this.timeout(60_000);
+    /** Decides the claims. The door is opened on `bot`. */
+    let desk: Machine;
+    let bot: Machine;
+    let door: Door;
+    let dispose: () => void;
+
+    async function setUp(rights = 'write,strong,execute', more = {}): Promise<void> {
+      ({ desk, dispose } = await workspaceOfOne({ ...FILES, ...more }));
+      bot = new Machine(desk.root, 'bot');
+      await desk.ok('clone', '.', bot.folder, '--as', 'bot', '--act', rights);
+      door = await openDoor(bot);
+    }
+
+    async function reopenUnderClaim(path: string): Promise<string> {
+      await door.close();
+      const token = (bot.env['WN_TOKEN'] = String((await bot.ok('claim', path)).token));
+      door = await openDoor(bot);
+      return token;
+    }
+
+    /** Each action that the door offers must fail with `code`, and commit nothing. */
+    async function refuses(code: string, ...actions: (() => Promise<unknown> | undefined)[]) {
+      const { frontier } = await bot.ok('status');
+      for (const action of actions) {
+        const running = action();
+        if (running !== undefined) await assert.rejects(running, { code }, String(action));
+      }
+      assert.deepEqual((await bot.ok('status')).frontier, frontier);
+    }
+
+    afterEach(async () => {
+      await door.close();
+      dispose();
+    });
+
+    it('give a task to one holder, who gets and hands in the work on it', async () => {
+      await setUp();
+      await desk.ok('claim', CAKE);
+      await assert.rejects(door.claim(CAKE), { code: 'conflict' });
+      await desk.ok('note', CAKE, 'Bought eggs.');
+      await desk.ok('release', CAKE);
+      await door.claim(CAKE);
+      assert.match(bot.read(CAKE), /Bought eggs/);
+      await door.append(CAKE, 'Stirred.');
+      await door.renew?.(CAKE);
+      assert.match(desk.read(CAKE), /Stirred/);
+      await door.append(CAKE, 'Baked.');
+      await door.release(CAKE);
+      await desk.ok('claim', CAKE);
+      assert.match(desk.read(CAKE), /Baked/);
+    });
+
+    it('leave the next holder’s claim alone', async () => {
+      await setUp();
+      await door.claim(CAKE);
+      await desk.ok('release', '--token', String((await desk.ok('show', CAKE)).claim.token));
+      await desk.ok('claim', CAKE);
+      await assert.rejects(door.release(CAKE), { code: 'fenced' });
+      await desk.ok('renew', CAKE);
+    });
+
+    it('hand in each change under WN_TOKEN at once', async () => {
+      await setUp();
+      await reopenUnderClaim(CAKE);
+      await door.append(CAKE, 'Baked.');
+      assert.match(desk.read(CAKE), /Baked/);
+      await door.submit?.(['true']);
+      assert.equal(desk.has('jobs'), 'submit' in door);
+      await door.setStatus(CAKE, 'done');
+      assert.equal((await desk.ok('show', CAKE)).fields.status, 'done');
+    });
+
+    it('refuse each change once the claim of WN_TOKEN is over', async () => {
+      await setUp();
+      await bot.ok('job', 'submit', '--name', 'build', '--', 'true');
+      await desk.ok('release', '--token', await reopenUnderClaim(CAKE));
+      await refuses(
+        'fenced',
+        () => door.append(CAKE, 'Too late.'),
+        () => door.setStatus(TEA, 'done'),
+        () => door.addTask?.('More'),
+        () => door.remove?.(TEA),
+        () => door.commitAll?.(CAKE),
+        () => door.submit?.(['true']),
+        () => door.cancel?.('build'),
+      );
+      assert.deepEqual(await door.search('tea'), [TEA]);
+    });
+
+    it('let a reader change nothing', async () => {
+      await setUp('read');
+      await refuses(
+        'denied',
+        () => door.claim(CAKE),
+        () => door.setStatus(CAKE, 'done'),
+        () => door.addTask?.('More'),
+        () => door.remove?.(TEA),
+        () => door.append(CAKE, 'Mine.'),
+      );
+    });
+
+    it('let a writer neither claim, nor set a strong field, nor submit a job', async () => {
+      await setUp('write');
+      await door.setStatus(CAKE, 'done');
+      await refuses(
+        'denied',
+        () => door.claim(TEA),
+        () => door.setStatus('gate.md', 'done'),
+        () => door.submit?.(['true']),
+      );
+    });
+
+    it('follow wn.yaml', async () => {
+      await setUp();
+      await refuses('invalid', () => door.setStatus(CAKE, 'eaten'));
+      await door.setStatus('gate.md', 'done');
+      assert.equal((await desk.ok('show', 'gate.md')).fields.status, 'done');
+      await door.addTask?.('Wash up');
+      assert.equal(bot.has('tasks/task-3 - wash-up.md'), 'addTask' in door);
+    });
+
+    it('guard against accidents', async () => {
+      const notes = Array.from({ length: 30 }, (_, at) => [`notes/${at}.md`, `Note ${at}\n`]);
+      await setUp(undefined, Object.fromEntries(notes));
+      bot.write(TEA, `${bot.read(TEA)}Not committed.\n`);
+      await refuses('exists', () => door.remove?.(TEA));
+      await refuses('usage', () => door.submit?.([]));
+      if (door.commitAll === undefined) return;
+      bot.write('id_rsa', 'a key');
+      assert.deepEqual(await door.commitAll(CAKE), ['id_rsa']);
+      bot.remove('notes');
+      await refuses('mass_change', () => door.commitAll?.(TEA));
+    });
+  });
+}
+
+describe('the arguments of the library', function () {
+  this.timeout(60_000);
+
+  it('mean what those of commands mean, with paths from the root', async () => {
+    const { desk, dispose } = await workspaceOfOne(FILES);
+    const workspace = await openWorkspace(join(desk.folder, 'tasks'), { env: desk.context().env });
+    try {
+      assert.equal((await workspace.read(TEA))?.path, TEA);
+      for (const leaseMs of [0, NaN, 1e9])
+        await assert.rejects(workspace.claim(CAKE, { leaseMs }), { code: 'usage' });
+      await assert.rejects(workspace.submitScript(CAKE), { code: 'usage' });
+      const claim = await workspace.claim('CAKE-1');
+      assert.equal(claim.path, CAKE);
+      await claim.release();
+      await assert.rejects(workspace.commit({ token: claim.token }), { code: 'fenced' });
+    } finally {
+      await workspace.close();
+      dispose();
+    }
+  });
+});
