@@ -31,7 +31,7 @@ import {
   normaliseAddress,
   parseAddressOfKind,
 } from '../remotes/connect/address.js';
-import { checkEmpty, isNonEmptyFolder, prepareLocation } from './create.js';
+import { checkEmpty, checkLocation, isNonEmptyFolder, prepareLocation } from './create.js';
 import type { Context } from '../workspace/context.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import { checkDeviceName } from '../rights/devices.js';
@@ -252,12 +252,9 @@ export function originRemote(
 /** Existing files join the workspace only if the user named their folder. */
 export function targetFolder(context: Context, dir: string | undefined, byDefault: string): string {
   const root = resolve(context.cwd, dir ?? byDefault);
-  // A user may be repeating a clone that was killed.
-  if (isNonEmptyFolder(root) && repositoryLocationAt(root) !== null) {
-    throw new WnError('exists', `${root} is a wn workspace already`, {
-      hint: `nothing was changed; name another folder, or finish a clone that was stopped there: wn -C ${shellQuoteIfNeeded(root)} pull`,
-    });
-  }
+  // Fails before another device grants a right. A user may be repeating a clone that was killed.
+  const advice = `name another folder, or finish a clone that was stopped there: wn -C ${shellQuoteIfNeeded(root)} pull`;
+  checkLocation(root, isNonEmptyFolder(root), advice);
   if (dir === undefined)
     checkEmpty(
       root,

@@ -98,18 +98,17 @@ export interface NewLocation extends RepositoryLocation {
 }
 
 /**
- * Makes the folder and its data folder. In a Git work tree, the data folder is inside the Git
- * folder, unless that is read-only or `sandbox` is set.
+ * Throws `exists` or `usage` if no workspace can be made at `root`. `advice` is for a folder that is
+ * one already. Returns the Git folder of its work tree, and what an earlier attempt has left in that.
  */
-export async function prepareLocation(
-  context: Context,
+export function checkLocation(
   root: string,
   here: boolean,
-  sandbox = false,
-): Promise<NewLocation> {
+  advice: string,
+): { readonly git: string | null; readonly there: RepositoryLocation | null } {
   if (repositoryLocationAt(root) !== null) {
     throw new WnError('exists', `${root} is a wn workspace already`, {
-      hint: 'nothing was changed; see: wn status',
+      hint: `nothing was changed; ${advice}`,
     });
   }
   const top = existsSync(root) ? gitWorkTreeRoot(root) : gitWorkTreeRoot(dirname(root));
@@ -125,6 +124,20 @@ export async function prepareLocation(
       hint: 'nothing was changed; a work tree can have only one, so name a folder outside of it',
     });
   }
+  return { git, there };
+}
+
+/**
+ * Makes the folder and its data folder. In a Git work tree, the data folder is inside the Git
+ * folder, unless that is read-only or `sandbox` is set.
+ */
+export async function prepareLocation(
+  context: Context,
+  root: string,
+  here: boolean,
+  sandbox = false,
+): Promise<NewLocation> {
+  const { git, there } = checkLocation(root, here, 'see: wn status');
   const made = makeRoot(root);
   const discardFolders = (): void => {
     if (made.length > 0) removeAfterFailure(root);

@@ -45,6 +45,7 @@ import {
 } from '../results/refusedCommits.js';
 import { currentRemotes, formerAnchorRemotes, remotesNotIn } from './learnedRemotes.js';
 import { coveringRemote } from './failover.js';
+import { SharedReplica } from '../../sync/shared.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.
@@ -83,15 +84,7 @@ export async function exchangeWithRemotes(
   options: ExchangeOptions = {},
 ): Promise<ExchangeResult> {
   const { lan = null, withFailover = false } = options;
-  const state = new ExchangeContext(context, here, { ...options, sharesUploads: withFailover });
-  const { shared, warnings } = state;
-  // Commits the earlier lines of a batch first, so that the exchange sends them.
-  await here.work.flushGroup();
-  if (mode !== 'pull') await shared.write(() => tryIntroduceDevice(context, here));
-  const { voided } = here.replica.history;
-  const strongBefore = here.replica.strong.index;
-  await shared.settle();
-  const { pending } = here.replica.view.waiting();
+  const shared = options.shared ?? new SharedReplica(here.replica, here.replica.ports.clock);
   // Ignores errors of background updates. The final `flush` meets the same error and throws it.
   const updater = new FileUpdater(
     shared,
@@ -100,7 +93,20 @@ export async function exchangeWithRemotes(
     () => undefined,
   );
   // With several remotes, the files would be written again for each of them.
-  if (remotes.length === 1 && lan === null) state.whileRemoteWrites = () => updater.schedule();
+  const earlyUpdater = remotes.length === 1 && lan === null ? updater : undefined;
+  const state = new ExchangeContext(context, here, {
+    ...options,
+    shared,
+    earlyUpdater,
+    sharesUploads: withFailover,
+  });
+  // Commits the earlier lines of a batch first, so that the exchange sends them.
+  await here.work.flushGroup();
+  if (mode !== 'pull') await shared.write(() => tryIntroduceDevice(context, here));
+  const { voided } = here.replica.history;
+  const strongBefore = here.replica.strong.index;
+  await shared.settle();
+  const { pending } = here.replica.view.waiting();
   const exchangeWithEach = (all: readonly Remote[]): Promise<RemoteOutcome[]> =>
     mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
       const end = await exchangeOne(state, remote, mode);
@@ -144,7 +150,7 @@ export async function exchangeWithRemotes(
   const refused = ends.flatMap((end) => refusedInExchange(here.replica, end.name, end));
   const notes = [
     ...state.lan.notes,
-    ...new Set(warnings),
+    ...new Set(state.warnings),
     ...early,
     ...entryWaitWarnings(here.replica),
     ...missingContentNotes(here.replica, files.incomplete),

@@ -12,6 +12,7 @@ import { LanDiscovery } from './connect/lanMembers.js';
 import { LoginQueue } from './connect/logins.js';
 import type { OpenedStorage } from './connect/openStorage.js';
 import { Failover } from './failover.js';
+import type { FileUpdater } from '../workspace/fileUpdater.js';
 
 /**
  * A connection that is open before its exchange starts, as after `wn clone` asked for the
@@ -59,6 +60,8 @@ export interface ExchangeSettings {
   readonly startingPoint?: NewStartingPoint;
   /** Set if others in this process share the replica. */
   readonly shared?: SharedReplica;
+  /** Updates the files here, while a finished exchange waits for the remote to write its own. */
+  readonly earlyUpdater?: FileUpdater | undefined;
   /** An open connection to the only remote. */
   readonly opened?: OpenedConnection | null;
   /** The same, if that remote is a storage. */
@@ -77,8 +80,6 @@ export class ExchangeContext {
   /** Messages about remotes that look suspicious but didn't fail. */
   readonly warnings: string[] = [];
   readonly dialOptions: DialOptions;
-  /** Starts work that can run while a finished exchange waits for the remote to write its files. */
-  whileRemoteWrites: () => void = () => undefined;
   private opened: OpenedConnection | null;
 
   constructor(

@@ -62,7 +62,7 @@ export async function exchangeOverStream(
   await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) {
-    exchange.whileRemoteWrites();
+    exchange.settings.earlyUpdater?.schedule();
     await (idleMs === undefined ? connection.gone() : waitAtMost(clock, idleMs, connection.gone()));
   }
   const fault = report.error?.code === 'unreachable' ? await connection.fault() : null;
