@@ -41,7 +41,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
     'So is a task whose claim ran out while its status was doing. ' +
     'If wn finds no ready task here, it fetches from remotes and looks again.\n\n' +
     'If the first word is a path, wn searches only there. For a folder called ready, write ready/ ' +
-    'or ./ready.\n\n' +
+    'or ./ready. If a folder is called claimed, that word means the folder, and "(claimed)" the query.\n\n' +
     'Plain words search names and contents, too: wn list cake. In a comparison, today, yesterday and ' +
     'tomorrow are whole days by your clock. --deleted and --at take a folder and plain words.';
   static override readonly args = {

@@ -11,6 +11,7 @@ describe('a file or folder that is called like a query', function () {
   before(async () => {
     ({ desk, dispose } = await workspaceOfOne({
       'ready/old.md': task('done'),
+      'claimed/trip.txt': 'A ticket.',
       'status=todo': 'no task\n',
       'not/so.md': task('done'),
       'tasks/a.md': task('todo'),
@@ -31,6 +32,9 @@ describe('a file or folder that is called like a query', function () {
   });
 
   it('is named with a slash', async () => {
+    assert.deepEqual(await found('claimed'), ['claimed/trip.txt']);
+    assert.deepEqual(await found('claimed', 'name~trip'), ['claimed/trip.txt']);
+    assert.deepEqual(await found('(claimed)'), []);
     for (const path of ['ready/', './ready']) {
       assert.deepEqual(await found(path), ['ready/old.md']);
       assert.deepEqual(await found(path, 'status=done'), ['ready/old.md']);

@@ -129,12 +129,21 @@ describe('a job with a compiled module', function () {
     assert.deepEqual([desk.read('a.txt'), desk.read('draft.txt')], ['newer', 'not committed']);
   });
 
+  it('gets an ignored file that it names, with a notice', async () => {
+    desk.write('.gitignore', 'build/\n');
+    desk.write('build/in.txt', 'built');
+    const { notices } = await desk.run('job', 'submit', 'append.wasm', 'build/in.txt', 'out.txt');
+    assert.match(notices, /build\/in\.txt is ignored, but every member can read it/);
+    await desk.ok('worker', '--once');
+    assert.equal(desk.read('out.txt'), 'built!');
+  });
+
   it('is refused with a file that it may not or could not get', async () => {
     desk.write('sub/huge.raw', '');
     fs.truncateSync(join(desk.folder, 'sub/huge.raw'), MODULE_FILES_BYTES_MAX + 1);
     for (const [line, message] of [
-      ['append.wasm .env', /\.env is ignored/],
-      ['append.wasm -- --in=.env', /\.env is ignored/],
+      ['append.wasm .env', /\.env looks like/],
+      ['append.wasm -- --in=.env', /\.env looks like/],
       ['-C sub ../append.wasm ../a.txt', /sees only the current folder/],
       ['append.wasm sub', /too large for a module/],
     ] as const) {

@@ -164,6 +164,9 @@ export function leadingPath(repository: Repository, words: readonly string[]): s
   if (repository.location.seenFrom !== undefined && isQuery(word)) return null;
   const path = repository.printedPath(word);
   const isThere = path === '' || repository.replica.view.entry(path) !== null;
+  // Unlike the other states, `claimed` began as a plain word, by which scripts name their folder.
+  if (isThere && word === 'claimed')
+    return words.length === 1 || isQuery(words.slice(1).join(' ')) ? path : null;
   return isThere && !isQuery(word) && !isQuery(words.join(' ')) ? path : null;
 }
 

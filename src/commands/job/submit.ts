@@ -143,7 +143,11 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       const input = isWasmPath(path) ? args : Object.fromEntries(inputs.map(parseEnvAssignment));
       const folder = pathInside(repository.location.root, this.context.cwd) ?? '';
       const isAfterOthers = waitsForOtherJobs(replica, this.flags);
-      program = await packProgram(repository, path, { args, folder, isAfterOthers });
+      const ignored = new Set<string>();
+      const onIgnored = (file: string): void => void ignored.add(file);
+      program = await packProgram(repository, path, { args, folder, isAfterOthers, onIgnored });
+      for (const file of ignored)
+        await this.notice(`${file} is ignored, but every member can read it in this job`);
       run = scriptJobSpec(replica, path, program, input, this.flags);
     }
     const options = { name, isKey: key !== undefined, run, program, timeoutMs: STRONG_TIMEOUT_MS };

@@ -26,6 +26,8 @@ export interface ModuleCall {
   readonly folder: string;
   /** True if it waits for other jobs, which may still write its files. */
   readonly isAfterOthers: boolean;
+  /** Gets each named file that goes into the job although a rule ignores it. */
+  readonly onIgnored?: (path: string) => void;
 }
 
 /** Files by path. A path that ends in a slash is a folder, and has no bytes. */
@@ -89,9 +91,9 @@ export function readSavedInputs(
     const stat = dir.stat(whole);
     const isCommitted = whole === '' || replica.view.entry(whole) !== null;
     if (stat === null || (!isNamed && whole === JOBS_FOLDER)) return;
-    if (!isCommitted && isIgnored(dir, whole, stat.kind === 'folder')) {
-      if (isNamed && stat.kind !== 'folder') throw notShared(path, 'is ignored');
-    } else if (stat.kind === 'folder') {
+    const isLocal = !isCommitted && isIgnored(dir, whole, stat.kind === 'folder');
+    if (isLocal && (!isNamed || stat.kind === 'folder')) return;
+    if (stat.kind === 'folder') {
       inputs.addFolder(path);
       const names = (dir.list(whole) ?? []).map(({ name }) => name).sort();
       for (const name of names) if (whyUnsafePath(name) === null) add(joinPath(path, name), false);
@@ -100,6 +102,7 @@ export function readSavedInputs(
       const head = isCommitted ? null : dir.read(whole, SECRET_SCAN_BYTES);
       const secret = head && describeLikelySecret(whole, head);
       if (secret !== null && isNamed) throw notShared(path, `looks like ${secret}`);
+      if (isLocal) call.onIgnored?.(path);
       const isReadLater =
         call.isAfterOthers && committedHash(replica, whole) === hashOfFile(dir, whole);
       if (secret !== null || isReadLater) inputs.files.delete(path);
