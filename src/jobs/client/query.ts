@@ -45,29 +45,34 @@ interface PathAndQuery {
 }
 
 /**
- * A path that doesn't exist yet is known by a slash or a file's ending. Any other text that doesn't
- * parse is an error, because a script would wait for ever for a misspelt condition.
+ * The forms of a path that doesn't exist yet. Any other text that doesn't parse is an error, because
+ * a script would wait for ever for a misspelt condition.
  */
-function splitQuery(view: Replica['view'], text: string): PathAndQuery {
-  const words = text.split(' ').filter((word) => word !== '');
-  const [first = ''] = words;
-  const pathOf = (given: string): string => given.replace(/^\.\/|\/$/g, '');
-  const exists = (given: string): boolean => view.entry(pathOf(given)) !== null;
-  const splitAfter = (count: number): PathAndQuery => {
-    const [given, conditions] = [words.slice(0, count).join(' '), words.slice(count).join(' ')];
-    if (/[*?]/.test(given) && !exists(given)) throw patternError(given);
-    return { path: pathOf(given), query: conditions === '' ? null : parseQuery(conditions) };
+const MISSING_PATHS: readonly RegExp[] = [
+  /^[^=<>!~"()]*?\/(?= |$)/, // my inbox/ status=todo
+  /^[^=<>!~"() ]*\/[^ ]*/, // inbox/new status=todo
+  /^[^=<>!~"() ]*\.\w+(?= |$)/, // plan.md status=done
+  /^(?!.*\/ )(?=.*\/)[^=<>!~"]*$/, // inbox/Report (1).pdf, without conditions
+];
+
+/** Takes the first possible path after which the rest of the text is a query. */
+function splitQuery(view: Replica['view'], given: string): PathAndQuery {
+  const words = given.split(' ').filter((word) => word !== '');
+  const [text, first = ''] = [words.join(' '), words[0]];
+  const pathOf = (start: string): string => start.replace(/^\.\/|\/$/g, '');
+  const splitAfter = (start: string): PathAndQuery => {
+    const rest = text.slice(start.length).trim();
+    return { path: pathOf(start), query: rest === '' ? null : parseQuery(rest) };
   };
-  if (exists(words.join(' '))) return splitAfter(words.length);
-  if (exists(first) || /^[^=<>!~"()]*\/$/.test(first)) return splitAfter(1);
-  const hasSlash = /^[^=<>!~"()]*\//.test(first);
-  const parsed = orNull(() => splitAfter(hasSlash ? 1 : 0));
-  if (parsed !== null) return parsed;
-  // A path with spaces.
-  if (text.includes('/') && !/[=<>!~"]/.test(text)) return splitAfter(words.length);
-  if (hasSlash || /^[^=<>!~"()]*\.\w+$/.test(first)) return splitAfter(1);
-  if (words.length > 1 && orNull(() => splitAfter(1)) !== null) throw missingFolderError(first);
-  return splitAfter(0);
+  const parsesAfter = (start: string): boolean => orNull(() => splitAfter(start)) !== null;
+  const existing = [text, first].find((start) => view.entry(pathOf(start)) !== null);
+  if (existing !== undefined) return splitAfter(existing);
+  const starts = [...MISSING_PATHS.flatMap((form) => form.exec(text)?.[0] ?? []), ''];
+  const start = starts.find(parsesAfter);
+  if (start === undefined && words.length > 1 && parsesAfter(first))
+    throw missingFolderError(first);
+  if (start !== undefined && /[*?]/.test(start)) throw patternError(start);
+  return splitAfter(start ?? starts[0] ?? '');
 }
 
 function patternError(given: string): WnError {
