@@ -49,6 +49,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
   ],
   ['WN_DHT', 'HOST:PORT of a wn relay --dht, which wn then uses instead of the public DHT.'],
   ['WN_TOKEN', 'Fencing token of a claim, instead of --token.'],
+  [
+    'WN_JOB_FILES',
+    'With own, a worker doesn’t fetch the files of other jobs before it starts a command.',
+  ],
   ['WN_PASSPHRASE_FILE', 'File with the passphrase of a key.'],
   ['WN_PAGER, PAGER', 'Program that shows long text on a terminal. Default: less -FRX.'],
   [

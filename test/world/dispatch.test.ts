@@ -19,6 +19,8 @@ const SCRIPTS = {
   ];`,
 };
 
+const OWN_FILE_ONLY = ['--env', 'WN_JOB_FILES=own'];
+
 const fleet = (world: SimWorld, anchors: number, workers: number) =>
   startSimFleet(world, anchors, workers, SCRIPTS);
 
@@ -31,7 +33,7 @@ describe('workers of an anchor', function () {
     inWorld(async (world) => {
       const { ann, workers, count, submit, until } = await fleet(world, 1, 2);
       const dials = count(/dialing/g);
-      await submit('plain', '--', 'echo', 'output');
+      await submit('plain', ...OWN_FILE_ONLY, '--', 'echo', 'output');
       await submit('nap', 'nap.js');
       await ann.ok('job', 'submit', '--queue', 'other', '--name', 'foreign', '--', 'true');
       await until('nap (1): succeeded');
@@ -47,13 +49,27 @@ describe('workers of an anchor', function () {
       assert.ok(has(machine, 'jobs/foreign.md'), 'a command in the folder has fetched the jobs');
     }));
 
+  it('fetch the other jobs for each command that hasn’t opted out', () =>
+    inWorld(async (world) => {
+      const { workers, submit, until } = await fleet(world, 1, 1);
+      for (const [name, ...words] of [
+        ['plain', '--', 'true'],
+        ['step', 'step.js'],
+      ] as const) {
+        await submit(`before-${name}`, '--queue', 'other', '--', 'true');
+        await submit(name, ...words);
+        await until(`${name} (1): succeeded`);
+        assert.ok(has(workers[0]!.machine, `jobs/before-${name}.md`), name);
+      }
+    }));
+
   it('give each command the file of its job, and keep what the command adds to it', () =>
     inWorld(async (world) => {
       const { ann, anchors, workers, count, submit, until } = await fleet(world, 1, 1);
       const { machine } = workers[0]!;
       const dials = count(/dialing/g);
-      await submit('own', '--env', 'A=b', '--', 'sleep', '10');
-      await submit('step', 'step.js');
+      await submit('own', ...OWN_FILE_ONLY, '--', 'sleep', '10');
+      await submit('step', 'step.js', ...OWN_FILE_ONLY);
       await world.advance(1_000);
       assert.equal(count(/dialing/g), dials);
       await ann.ok('sync');
@@ -72,7 +88,7 @@ describe('workers of an anchor', function () {
       assert.equal(machine.read('jobs/step.md'), ann.read('jobs/step.md'));
       assert.equal((await ann.ok('job', 'list')).items.length, 3);
 
-      await ann.ok('job', 'submit', '--name', 'edited', '--', 'sleep', '10');
+      await ann.ok('job', 'submit', '--name', 'edited', ...OWN_FILE_ONLY, '--', 'sleep', '10');
       await ann.ok('set', 'jobs/edited.md', 'ticket=7');
       await ann.ok('sync');
       await until('edited (1): running');
@@ -103,7 +119,7 @@ describe('workers of an anchor', function () {
     inWorld(async (world) => {
       const { ann, count, submit } = await fleet(world, 1, 1);
       for (const [at, word] of ['old', 'new'].entries()) {
-        await submit('same', '--', 'echo', word);
+        await submit('same', ...OWN_FILE_ONLY, '--', 'echo', word);
         await world.until(() => count(/same \(1\): succeeded/g) > at, 10_000);
         await ann.ok('sync');
         assert.equal(ann.read('jobs/same.1.txt'), `${word}\n`);

@@ -29,7 +29,7 @@ export interface StepRequest {
   readonly fromMs: number;
 }
 
-/** A step that has started. It is recorded only for waits and for steps that must not run twice. */
+/** A step that has started. Recorded only for waits, slow steps, and those that must not run twice. */
 export interface BegunStep extends StepRequest {
   /** For a sleep, the time at which it ends. */
   readonly dueMs?: number;

@@ -10,7 +10,7 @@ import { OfferChecker, type JobToStart } from './checkOffer.js';
 import { whyNotRunnableHere } from './jobQueue.js';
 import type { LaggingCopy } from './laggingCopy.js';
 import type { LeaderConnection, ReceivedOffer } from './leaderConnection.js';
-import { commandReadsJobFiles } from './readsJobFiles.js';
+import { needsOtherJobFiles } from './jobFiles.js';
 
 /** The times for which a worker gives back a job that it may not run, or that isn't due here. */
 const REFUSED_MS = 60_000;
@@ -108,11 +108,8 @@ export class OfferedJobs {
       : null;
   }
 
-  private readsJobFiles({ script, command, env }: Job): boolean {
-    const { context, repository } = this.live;
-    const words = [...command, ...Object.values(env)];
-    const path = env['PATH'] ?? context.env['PATH'];
-    return script === null && commandReadsJobFiles(words, repository.location.root, path);
+  private readsJobFiles({ script, env }: Job): boolean {
+    return script === null && needsOtherJobFiles([env, this.live.context.env]);
   }
 
   /** 0 if the job can start. The worker doesn't take the leader's word that it is due. */

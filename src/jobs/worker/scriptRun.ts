@@ -57,6 +57,9 @@ const PARK_AFTER_MS = 1_000;
  */
 const RECHECK_WAITS_MS = 1_000;
 
+/** A step that runs this long is recorded as begun, so that `wn job show` lists it. */
+const SLOW_STEP_MS = 5_000;
+
 /** Keeps a worker from taking a job again and again that it can't run. */
 const TRY_AGAIN_MS = 2_000;
 
@@ -70,6 +73,8 @@ export interface ScriptRunOptions extends JobEnvAndOutput {
 export class ScriptRun implements JobRunner {
   private readonly stopping = new AbortController();
   private readonly running = new Map<number, Promise<void>>();
+  /** The running steps that the record lacks, oldest first. */
+  private readonly unrecorded = new Map<number, StepRequest>();
   private readonly waiting = new OpenWaits();
   /** Outcomes that the script hasn't seen. */
   private ended: EndedStep[] = [];
@@ -225,7 +230,7 @@ export class ScriptRun implements JobRunner {
     turn: Exclude<ExecutionState, { readonly state: 'waits' }>,
   ): Promise<ScriptRunOutcome> {
     // A script may end before the steps that it didn't wait for.
-    await Promise.all(this.running.values());
+    while (this.running.size > 0) await this.sleep(Infinity);
     this.unwritten.push(...this.ended.splice(0).map((ended) => ({ ended })));
     switch (turn.state) {
       case 'done': {
@@ -289,7 +294,8 @@ export class ScriptRun implements JobRunner {
     const action = findStepHandler(call);
     if (action !== null) {
       const perform = async (): Promise<unknown> => {
-        if (needsCurrentCopy(asked, this.worker)) await this.worker.catchUp().catch(rethrowIfBug);
+        if (needsCurrentCopy(asked, [this.options.env, this.worker.context.env]))
+          await this.worker.catchUp().catch(rethrowIfBug);
         if (call === 'run') await this.options.writeJobFile();
         return action(this.stepContext(), args, step);
       };
@@ -298,6 +304,7 @@ export class ScriptRun implements JobRunner {
         (error: unknown) => this.settle(asked, { error: toStepError(error) }),
       );
       this.running.set(step, done);
+      if (isStepSafeToRepeat(asked) && !record.begun.has(step)) this.unrecorded.set(step, asked);
       // A `log` step ends immediately, so its outcome is ready for the caller.
       if (call === 'log') await done;
       return;
@@ -331,14 +338,15 @@ export class ScriptRun implements JobRunner {
     outcome: { readonly result: unknown } | { readonly error: StepError },
   ): void {
     this.running.delete(asked.step);
+    this.unrecorded.delete(asked.step);
     this.waiting.delete(asked.step);
+    this.wakeUp.ring();
     // Records no outcome for an aborted step, so that the next worker sees it as unfinished.
     if (this.stopping.signal.aborted) return;
     const ended: EndedStep = { ...asked, timeMs: this.nowMs(), ...outcome };
     const isTooLarge = JSON.stringify(ended).length > JOB_STEP_CHARS_MAX;
     this.options.onStepEnd(asked.call, ended.timeMs - ended.fromMs);
     this.ended.push(isTooLarge ? { ...asked, timeMs: ended.timeMs, error: TOO_LARGE } : ended);
-    this.wakeUp.ring();
   }
 
   // Waiting
@@ -369,8 +377,20 @@ export class ScriptRun implements JobRunner {
         await this.worker.catchUp(RECHECK_WAITS_MS).catch(rethrowIfBug);
       }
       const recheckMs = Math.min(RECHECK_WAITS_MS, Math.max(1, dueMs - nowMs));
-      await this.wakeUp.sleep(this.waiting.size === 0 ? Infinity : recheckMs);
+      await this.sleep(this.waiting.size === 0 ? Infinity : recheckMs);
     }
+  }
+
+  /** Sleeps until something happens, or records the running steps once one of them is slow. */
+  private async sleep(maxMs: number): Promise<void> {
+    const [oldest] = this.stopping.signal.aborted ? [] : this.unrecorded.values();
+    const leftMs = (oldest?.fromMs ?? Infinity) + SLOW_STEP_MS - this.nowMs();
+    if (leftMs > 0) return this.wakeUp.sleep(Math.min(maxMs, leftMs));
+    for (const begun of this.unrecorded.values()) this.unwritten.push({ begun });
+    this.unrecorded.clear();
+    // Unlike `append`, this keeps the count of lost workers: the script has made no progress.
+    await this.recorder?.append(this.unwritten, []);
+    this.unwritten = [];
   }
 
   private async checkWaits(): Promise<void> {

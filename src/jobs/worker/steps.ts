@@ -21,7 +21,6 @@ import { listItemResult } from '../../app/results/listing.js';
 import { GuardedCommand } from '../../app/claims/guardedCommand.js';
 import { toWnError } from '../../app/workspace/failure.js';
 import type { WorkerContext } from './workerContext.js';
-import { commandReadsJobFiles, namesJobFiles } from './readsJobFiles.js';
 import { runHttpStep } from './httpStep.js';
 import {
   badArgumentError,
@@ -32,6 +31,8 @@ import {
   expectText,
 } from './stepArguments.js';
 import { SYSTEM } from '../../node/system/current.js';
+import { needsOtherJobFiles, type JobVariables } from './jobFiles.js';
+import { JOBS_FOLDER } from '../model/job.js';
 
 /** The worker and the job for which a step runs. */
 export interface StepContext {
@@ -83,14 +84,17 @@ export function isStepSafeToRepeat({ call, args }: Pick<StepRequest, 'call' | 'a
 
 /** True if a step may read the files of jobs or claims, which the worker's copy may lack. */
 export function needsCurrentCopy(
-  { call, args: [first] }: StepRequest,
-  { context, repository }: WorkerContext,
+  { call, args: [first, options] }: StepRequest,
+  inherited: readonly JobVariables[],
 ): boolean {
   if (call === 'list') return true;
-  const words = [first].flat().filter((word) => typeof word === 'string');
   if (call === 'run')
-    return commandReadsJobFiles(words, repository.location.root, context.env['PATH']);
-  return ['read', 'set', 'write'].includes(call) && namesJobFiles(words);
+    return needsOtherJobFiles([(readOption(options, 'env') ?? {}) as JobVariables, ...inherited]);
+  return (
+    ['read', 'set', 'write'].includes(call) &&
+    typeof first === 'string' &&
+    first.split(/[\\/]/).includes(JOBS_FOLDER)
+  );
 }
 
 function readOption(options: unknown, name: string): unknown {
