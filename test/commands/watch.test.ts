@@ -34,7 +34,7 @@ describe('a file or folder that is called like a query', function () {
   it('is named with a slash', async () => {
     assert.deepEqual(await found('claimed'), ['claimed/trip.txt']);
     assert.deepEqual(await found('claimed', 'name~trip'), ['claimed/trip.txt']);
-    assert.deepEqual(await found('(claimed)'), []);
+    assert.deepEqual(await found('(claimed)', 'and', 'name~trip'), []);
     for (const path of ['ready/', './ready']) {
       assert.deepEqual(await found(path), ['ready/old.md']);
       assert.deepEqual(await found(path, 'status=done'), ['ready/old.md']);
