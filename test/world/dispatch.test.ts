@@ -63,6 +63,16 @@ describe('workers of an anchor', function () {
       }
     }));
 
+  it('start no command whose claim has ended during that fetch', () =>
+    inWorld(async (world) => {
+      const { submit, until } = await fleet(world, 1, 1);
+      await submit('step', 'step.js');
+      await until('step (1): running');
+      world.network.cut('w0', 'a0');
+      await world.advance(60_000);
+      assert.deepEqual(world.kernel.children, []);
+    }));
+
   it('give each command the file of its job, and keep what the command adds to it', () =>
     inWorld(async (world) => {
       const { ann, anchors, workers, count, submit, until } = await fleet(world, 1, 1);

@@ -297,6 +297,8 @@ export class ScriptRun implements JobRunner {
         if (needsCurrentCopy(asked, [this.options.env, this.worker.context.env]))
           await this.worker.catchUp().catch(rethrowIfBug);
         if (call === 'run') await this.options.writeJobFile();
+        // The claim may have ended during the fetch, and another worker may run this step by now.
+        if (this.stopping.signal.aborted) return null;
         return action(this.stepContext(), args, step);
       };
       const done = perform().then(

@@ -23,9 +23,10 @@ describe('wn purge of a job', function () {
       await world.advance(2_000);
       assert.deepEqual(secretsIn(world), []);
 
-      // This worker misses the cancellation, and comes back after the purge.
+      // This worker misses the cancellation, and comes back after the purge. It prints meanwhile,
+      // because its commands wait for no fetch.
       const { machine } = workers[0]!;
-      await submit('late', 'loop.js', '--input', 'word=SECRET-late');
+      await submit('late', 'loop.js', '--input', 'word=SECRET-late', '--env', 'WN_JOB_FILES=own');
       await until('late (1): running');
       world.network.cut(machine.name, 'a0');
       const { note } = await ann.ok('purge', 'jobs/late.md', '--yes');
