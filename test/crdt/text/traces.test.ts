@@ -52,6 +52,15 @@ function byDevice(ops: readonly TextOp[]): TextOp[] {
 describe('editing traces', function () {
   this.timeout(120_000);
 
+  it('the walker merges a text as long as a recorded paper', () => {
+    const paper = Array.from({ length: 20_000 }, (_, line) => `${line}\n`).join('');
+    const text = new ConcurrentText(paper, {});
+    for (const [agent, at] of [10, 90_000].entries())
+      text.add({ log: logOf(agent), seq: 1, index: 0, base: [], runs: [[at, '*']], live: true });
+    const parts = [paper.slice(0, 10), paper.slice(10, 90_000), paper.slice(90_000)];
+    assert.equal(text.text(), parts.join('*'));
+  });
+
   for (const name of ['generated-together', 'friendsforever']) {
     describe(`${name}, two people at once`, () => {
       const trace = loadedBefore(name);
