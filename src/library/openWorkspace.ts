@@ -1,4 +1,5 @@
 /** Implements the library over the same functions that the commands call. */
+import { semaphore } from '../core/pool.js';
 import { resolve } from 'node:path';
 import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.js';
 import { WnError } from '../core/errors.js';
@@ -73,8 +74,8 @@ const JOBS_PER_COMMIT = 32;
 class OpenedWorkspace implements api.Workspace {
   readonly root: string;
   readonly #context: Context;
-  /** Settles when the latest call has ended. Calls run one at a time, as a repository requires. */
-  #last: Promise<unknown> = Promise.resolve();
+  /** Calls run one at a time, as a repository requires. */
+  readonly #oneAtATime = semaphore(1);
   readonly #pending: PendingJob[] = [];
   /** Claims that wait for their task. `close` ends them. */
   readonly #waits = new Set<Promise<unknown>>();
@@ -302,14 +303,14 @@ class OpenedWorkspace implements api.Workspace {
 
   async close(): Promise<void> {
     this.#closing.abort();
-    await Promise.allSettled([this.#last, ...this.#waits]);
+    await Promise.allSettled([this.#earlierCalls(), ...this.#waits]);
     await closeRepositorySession(this.#context);
   }
 
   /** Opens the repository a second time for a long wait, which must not block other calls. */
   #beside<Answer>(work: (context: Context) => Promise<Answer>): Promise<Answer> {
     const context = contextIn(this.#context.cwd, this.#context.env, this.#closing.signal);
-    const done = this.#last
+    const done = this.#earlierCalls()
       .then(() => work(context))
       .finally(() => closeRepositorySession(context))
       .finally(() => this.#waits.delete(done));
@@ -318,11 +319,11 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   #enqueue<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
-    const done = this.#last.then(() =>
-      withHandIn(this.#context, async () => work(await this.#open())),
-    );
-    this.#last = done.catch(() => undefined);
-    return done;
+    return this.#oneAtATime(() => withHandIn(this.#context, async () => work(await this.#open())));
+  }
+
+  #earlierCalls(): Promise<void> {
+    return this.#oneAtATime(() => undefined);
   }
 
   /** Commits name the claims that this object still holds. */

@@ -1,4 +1,5 @@
 /** The work of one agent on the tasks: runs its calls one at a time, and keeps its claims alive. */
+import { semaphore } from '../core/pool.js';
 import { WnError } from '../core/errors.js';
 import { releaseClaim, renewClaim, type LeaseOptions } from '../app/claims/claims.js';
 import { pushAndReleaseClaim, uncommittedWork } from '../app/claims/handIn.js';
@@ -39,7 +40,7 @@ export class TaskSession {
    * don't tell. A lost claim stays here until a call reports the loss.
    */
   private readonly tokens = new Map<NodeId, number>();
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly oneAtATime = semaphore(1);
   private cancelRenewal: (() => void) | null = null;
   private isEnding = false;
 
@@ -139,7 +140,7 @@ export class TaskSession {
   async end(): Promise<void> {
     this.isEnding = true;
     this.cancelRenewal?.();
-    await this.last;
+    await this.oneAtATime(() => undefined);
     await this.forEachClaim(async (group, token, node) => {
       await pushAndReleaseClaim(this.context, group, token, this.terms.timeoutMs);
       this.tokens.delete(node);
@@ -190,13 +191,13 @@ export class TaskSession {
 
   /** Opens the workspace at the first call, so that the server also starts where there is none. */
   private inTurn<T>(work: (group: ConsensusClient) => T | Promise<T>): Promise<T> {
-    const done = this.last
-      .then(async () => {
+    return this.oneAtATime(async () => {
+      try {
         const group = new ConsensusClient(this.context, await openCurrentRepository(this.context));
-        return withHandIn(this.context, () => work(group));
-      })
-      .finally(() => this.onTokens([...this.tokens.values()]));
-    this.last = done.catch(() => null);
-    return done;
+        return await withHandIn(this.context, () => work(group));
+      } finally {
+        this.onTokens([...this.tokens.values()]);
+      }
+    });
   }
 }

@@ -41,7 +41,7 @@ import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
-import type { WorkspaceInStorage } from './stored.js';
+import { findWorkspaceInStorage, type WorkspaceInStorage } from './stored.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import {
   findExistingCopy,
@@ -180,7 +180,6 @@ async function sourceOfTicket(
 ): Promise<CopySource> {
   const { storage } = endpointOf(remote, context.cwd);
   if (storage === null) return { remote };
-  const { findWorkspaceInStorage } = await import('./stored.js');
   const found = await findWorkspaceInStorage(context, storage, seed, ws).catch(rethrowIfBug);
   return found instanceof WnError ? { remote, error: found } : { remote, ...found };
 }
@@ -286,7 +285,7 @@ async function identifySource(
   const { storage, folder, workspace } = endpoint;
   const name = defaultFolderName(endpoint.address);
   if (storage !== null) {
-    return (await import('./stored.js')).findWorkspaceInStorage(context, storage, seed, null);
+    return findWorkspaceInStorage(context, storage, seed, null);
   }
   if (workspace !== null) return { workspace, name };
   if (endpoint.device !== null) {

@@ -3,7 +3,6 @@
  * status=todo`. Without words it finds all files.
  */
 import { orNull, WnError } from '../../core/errors.js';
-import type { ViewEntry } from '../../repo/view.js';
 import { parseDate, parseDateIgnoringZoneName } from '../../tree/fields/dates.js';
 import { parseSchema } from '../../tree/fields/parseSchema.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -114,12 +113,6 @@ export async function filesWithBadFrontMatter(
     .flatMap(
       (path) => orNull(() => filesWithInvalidFields(repository.work.dir, [path], none)) ?? [],
     );
-}
-
-/** Wraps one entry of the view for queries, as `findItems` does for each file. */
-export function queryableFileOf({ replica, work }: Repository, entry: ViewEntry): QueryableFile {
-  const schema = schemaOrEmpty(work);
-  return new QueryableFile(replica, schema, new TaskReadiness(replica, schema), entry);
 }
 
 /**

@@ -7,12 +7,13 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import type { CommitOutcome, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
-import type { ConsensusClient } from '../group/client.js';
+import { ConsensusClient } from '../group/client.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import type { StrongCommitOptions } from './strongCommit.js';
-import type { FencedCommitter } from './fencing.js';
+import { StrongCommitter, type StrongCommitOptions } from './strongCommit.js';
+import { FencedCommitter } from './fencing.js';
 import { tokenFromFlagOrEnv } from '../claims/token.js';
+import { prepareHandIn } from '../claims/handIn.js';
 
 export interface CommitLevelFlags {
   readonly strong?: boolean;
@@ -84,7 +85,6 @@ async function strongCommitter(
   repository: Repository,
   options: StrongCommitOptions,
 ): Promise<Committer> {
-  const { StrongCommitter } = await import('./strongCommit.js');
   return new StrongCommitter(await groupForCommits(context, repository, options), options);
 }
 
@@ -95,7 +95,6 @@ async function fencedCommitter(
   timeoutMs: number,
   sharedGroup?: ConsensusClient,
 ): Promise<FencedCommitter> {
-  const { FencedCommitter } = await import('./fencing.js');
   const group = await groupForCommits(context, repository, { token, timeoutMs }, sharedGroup);
   return new FencedCommitter(group, token, timeoutMs);
 }
@@ -107,10 +106,8 @@ async function groupForCommits(
   { token, timeoutMs }: Pick<StrongCommitOptions, 'token' | 'timeoutMs'>,
   sharedGroup?: ConsensusClient,
 ): Promise<ConsensusClient> {
-  const { ConsensusClient } = await import('../group/client.js');
   const group = sharedGroup ?? new ConsensusClient(context, repository);
   if (token === undefined) return group;
-  const { prepareHandIn } = await import('../claims/handIn.js');
   context.shared.handIn ??= prepareHandIn(group, token, timeoutMs);
   return group;
 }
