@@ -85,7 +85,7 @@ async function strongCommitter(
   repository: Repository,
   options: StrongCommitOptions,
 ): Promise<Committer> {
-  return new StrongCommitter(await groupForCommits(context, repository, options), options);
+  return new StrongCommitter(groupForCommits(context, repository, options), options);
 }
 
 async function fencedCommitter(
@@ -95,17 +95,17 @@ async function fencedCommitter(
   timeoutMs: number,
   sharedGroup?: ConsensusClient,
 ): Promise<FencedCommitter> {
-  const group = await groupForCommits(context, repository, { token, timeoutMs }, sharedGroup);
+  const group = groupForCommits(context, repository, { token, timeoutMs }, sharedGroup);
   return new FencedCommitter(group, token, timeoutMs);
 }
 
 /** Under a claim, also makes the command send the commits that it makes, before it ends. */
-async function groupForCommits(
+function groupForCommits(
   context: Context,
   repository: Repository,
   { token, timeoutMs }: Pick<StrongCommitOptions, 'token' | 'timeoutMs'>,
   sharedGroup?: ConsensusClient,
-): Promise<ConsensusClient> {
+): ConsensusClient {
   const group = sharedGroup ?? new ConsensusClient(context, repository);
   if (token === undefined) return group;
   context.shared.handIn ??= prepareHandIn(group, token, timeoutMs);
