@@ -54,9 +54,13 @@ describe('editing traces', function () {
 
   it('the walker merges a text as long as a recorded paper', () => {
     const paper = Array.from({ length: 20_000 }, (_, line) => `${line}\n`).join('');
-    const text = new ConcurrentText(paper, {});
-    for (const [agent, at] of [10, 90_000].entries())
-      text.add({ log: logOf(agent), seq: 1, index: 0, base: [], runs: [[at, '*']], live: true });
+    const txns = [
+      { agent: 0, parents: [], patches: [[0, 0, paper]] },
+      { agent: 0, parents: [0], patches: [[10, 0, '*']] },
+      { agent: 1, parents: [0], patches: [[90_000, 0, '*']] },
+    ] as const;
+    const text = new ConcurrentText('', {});
+    for (const op of opsOf({ txns, endContent: '' })) text.add(op);
     const parts = [paper.slice(0, 10), paper.slice(10, 90_000), paper.slice(90_000)];
     assert.equal(text.text(), parts.join('*'));
   });
