@@ -9,6 +9,8 @@ import {
   inodeMark,
   placeMark,
 } from '../../src/node/disk/copyIdentity.js';
+import { estimateBootId, sharedBootId } from '../../src/node/disk/sharedBootId.js';
+import { bootTimeMs } from '../../src/node/system/oncePerBoot.js';
 import { removableDiskSequence } from '../../src/node/system/linux.js';
 import { throws } from '../conform/expect.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -107,6 +109,29 @@ describe('place of a repository', () => {
     assert.equal(removableDiskSequence(root, sys('usb2')), '17');
     assert.equal(removableDiskSequence(root, sys('ata1')), null);
     assert.equal(removableDiskSequence(root, `${folder}/nothing`), null);
+  });
+
+  it('shares the stored id of this boot with processes that can only estimate it', () => {
+    const scratch = tempFolder();
+    const file = `${scratch}/boot`;
+    const idOf = (own: string, stored: string, writtenMs = Date.now()): string => {
+      fs.writeFileSync(file, stored);
+      fs.utimesSync(file, writtenMs / 1_000, writtenMs / 1_000);
+      return sharedBootId(own, file)();
+    };
+    const estimate = estimateBootId();
+    const startedEarlier = sharedBootId(estimate, file);
+    assert.equal(startedEarlier(), estimate);
+    assert.equal(idOf(estimate, 'known'), 'known');
+    assert.equal(startedEarlier(), 'known');
+    assert.equal(idOf('known', estimate), estimate);
+    assert.equal(idOf('known', 'earlier'), 'known');
+    assert.equal(idOf('known', 'booted-at-1000'), 'known');
+    for (const otherBootMs of [bootTimeMs() - 5_000, Date.now() + 3_600_000]) {
+      assert.equal(idOf(estimate, 'earlier', otherBootMs), estimate);
+      assert.equal(idOf('known', estimate, otherBootMs), 'known');
+    }
+    removeFolder(scratch);
   });
 
   it('knows the boot', () => {

@@ -9,7 +9,7 @@ import { mock } from 'node:test';
 import { pathInside } from '../../src/node/disk/nativePaths.js';
 import { listenLocal } from '../../src/node/net/localSocket.js';
 import { MACOS, networkMountType } from '../../src/node/system/macos.js';
-import { askProgram, oncePerBoot } from '../../src/node/system/oncePerBoot.js';
+import { askProgram, lastingId, oncePerBoot } from '../../src/node/system/oncePerBoot.js';
 import { WINDOWS } from '../../src/node/system/windows.js';
 import { launchOnWindows } from '../../src/node/system/windowsCommand.js';
 import { throws } from '../conform/expect.js';
@@ -46,6 +46,16 @@ describe('operating systems', () => {
         fs.writeFileSync(join(folder, 'cache/id'), damage);
         assert.equal(asked(damage), damage);
       }
+    });
+
+    it('include the machine’s id from an earlier boot if a sandbox forbids its program', () => {
+      asked('first');
+      change(() => ({ bootMs: 0 }));
+      assert.equal(asked(null), null);
+      assert.equal(
+        lastingId(join(folder, 'cache/id'), () => null),
+        'first',
+      );
     });
 
     it('are not guessed if the program is slow, only if it is missing', () => {

@@ -26,12 +26,14 @@ import { isNoLocksError } from '../../node/disk/lock.js';
 import { restoreIndexFile, saveIndexFile } from '../../node/disk/indexFiles.js';
 import { COMMITS_PER_INDEX_COPY, openKeyValue, wipeKeyValue } from '../../node/disk/keyValue.js';
 import { bootId, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
+import { sharedBootId } from '../../node/disk/sharedBootId.js';
 import { checkPrivateFolder, mayBelongToOtherUser } from '../../node/disk/trustedRoot.js';
 import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
 import { openLastWrittenSeqs } from '../../node/disk/writtenLogs.js';
 import { openFileNameCounters } from '../../node/disk/namedCounters.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { hasUnfinishedPurges } from '../../repo/upkeep/erasePurged.js';
+import { BOOT_ID_PATH } from '../../repo/index/boot.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
 import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strongLog.js';
@@ -303,6 +305,7 @@ export function createDiskPorts(
   checkPrivateFolder(data);
   const index = join(data, 'index');
   const storage = openDiskStorage(data);
+  const boot = sharedBootId(bootId(data), join(data, BOOT_ID_PATH));
   let mark: string | undefined;
   const place = (): string => (mark ??= placeMark(data));
   return {
@@ -321,7 +324,9 @@ export function createDiskPorts(
       save: (path) => saveIndexFile(index, join(data, path)),
       restore: async (path, checksum) => restoreIndexFile(index, join(data, path), checksum),
     },
-    bootId: bootId(data),
+    get bootId() {
+      return boot();
+    },
     ...(home !== undefined && {
       written: openLastWrittenSeqs(() => join(home(), 'written', place())),
     }),

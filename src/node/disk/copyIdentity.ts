@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
+import { estimateBootId } from './sharedBootId.js';
 import { withFileErrors } from './faults.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -64,7 +65,7 @@ export function hasUnstableInode({ birthtimeNs }: Pick<fs.BigIntStats, 'birthtim
  */
 export function bootId(folder?: string): string {
   const plugged = folder === undefined ? null : SYSTEM.machine.plugId(folder);
-  const id = SYSTEM.machine.bootId();
+  const id = SYSTEM.machine.bootId() ?? estimateBootId();
   return plugged === null ? id : `${id} ${plugged}`;
 }
 

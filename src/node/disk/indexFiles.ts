@@ -4,8 +4,11 @@ import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { fsyncData, FsyncError } from './durable.js';
 import { errnoOf, freeDiskBytes, ignoringSystemErrors, withFileErrors } from './faults.js';
+import { retryWhileHeldSync } from './heldFiles.js';
 import { MAP_FILE_NAME, wipeKeyValue } from './keyValue.js';
-import { BlockingFileLock } from './lock.js';
+import { withLockedFile } from './lock.js';
+import { replacementOf } from './maps/mapFile.js';
+import { resetTreeOrigin } from './maps/treeHeader.js';
 import { withOpenFile } from './readFile.js';
 
 /** A cache must not fill the disk, so a copy needs this many times its size in free space. */
@@ -26,19 +29,20 @@ export async function saveIndexFile(dir: string, file: string): Promise<number |
 export function restoreIndexFile(dir: string, file: string, checksum: number): boolean {
   if (ignoringSystemErrors(() => withOpenFile(file, 'r', checksumOf)) !== checksum) return false;
   wipeKeyValue(dir);
-  withFileErrors('index', () => copy(file, join(dir, MAP_FILE_NAME)));
+  const index = join(dir, MAP_FILE_NAME);
+  const replacement = replacementOf(index);
+  withFileErrors('index', () => {
+    copy(file, replacement);
+    resetTreeOrigin(replacement);
+    retryWhileHeldSync(() => fs.renameSync(replacement, index));
+  });
   return true;
 }
 
 async function copyDurably(index: string, file: string): Promise<number | null> {
   if (freeDiskBytes(dirname(index)) < FREE_SPACE_FACTOR * fs.statSync(index).size) return null;
   // Workers write marks to the index without the repository's lock.
-  const lock = await BlockingFileLock.of(index);
-  try {
-    lock.withLock(() => copy(index, file));
-  } finally {
-    lock.close();
-  }
+  withLockedFile(index, () => copy(index, file));
   const fd = fs.openSync(file, 'r+');
   try {
     await fsyncData(fd);

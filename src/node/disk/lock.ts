@@ -10,10 +10,10 @@
  */
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { WnError } from '../../core/errors.js';
+import { assert, WnError } from '../../core/errors.js';
 import { FILE_MODE } from './durable.js';
 import { errnoOf } from './faults.js';
-import { loadNativeCalls, type NativeCalls } from './nativeCalls.js';
+import { loadedNativeCalls, loadNativeCalls, type NativeCalls } from './nativeCalls.js';
 import { SYSTEM } from '../system/current.js';
 
 /** The last lock file that was found on a local disk. A busy writer takes the same lock again and again. */
@@ -90,16 +90,20 @@ const TURN_RETRY_MS = 5;
  * locks.
  */
 export class BlockingFileLock {
-  private constructor(
-    private readonly path: string,
-    private readonly fd: number,
-    private readonly extensions: NativeCalls,
-  ) {}
+  private readonly fd: number;
+  private readonly extensions: NativeCalls;
 
-  /** The file must exist and be writable. */
-  static async of(path: string): Promise<BlockingFileLock> {
-    const extensions = await loadNativeCalls();
-    return new BlockingFileLock(path, fs.openSync(path, 'r+'), extensions);
+  /** The file must exist and be writable. Call `loadNativeCalls` first. */
+  constructor(private readonly path: string) {
+    const extensions = loadedNativeCalls();
+    assert(extensions !== undefined, 'the native calls must be loaded before a lock is made');
+    this.extensions = extensions;
+    this.fd = fs.openSync(path, 'r+');
+  }
+
+  /** True if the path no longer leads to the file that this lock is for. */
+  get isReplaced(): boolean {
+    return fs.fstatSync(this.fd, { bigint: true }).ino !== inodeAt(this.path);
   }
 
   /**
@@ -140,6 +144,24 @@ export class BlockingFileLock {
   close(): void {
     fs.closeSync(this.fd);
   }
+}
+
+/** Like `BlockingFileLock.withLock`, for a file that the lock's previous holder may have replaced. */
+export function withLockedFile<T>(path: string, work: () => T): T {
+  for (;;) {
+    const lock = new BlockingFileLock(path);
+    try {
+      const done = lock.withLock(() => (lock.isReplaced ? null : { result: work() }));
+      if (done !== null) return done.result;
+    } finally {
+      lock.close();
+    }
+  }
+}
+
+/** Undefined if there is no such file. */
+export function inodeAt(path: string): bigint | undefined {
+  return fs.statSync(path, { bigint: true, throwIfNoEntry: false })?.ino;
 }
 
 async function lockFd(fd: number, path: string): Promise<boolean> {

@@ -6,7 +6,7 @@ import { statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { orNull } from '../../core/errors.js';
-import { askProgram, bootMinute, oncePerBoot } from './oncePerBoot.js';
+import { askProgram, lastingId, oncePerBoot } from './oncePerBoot.js';
 import type { OperatingSystem } from './operatingSystem.js';
 import { mountAt, POSIX } from './posix.js';
 
@@ -18,7 +18,7 @@ export const MACOS: OperatingSystem = {
   files: { ...POSIX.files, networkFileSystem, watchesTrees: true, isOpen },
   machine: {
     ...POSIX.machine,
-    id: () => oncePerBoot(cacheFile('machine.json'), askMachineId),
+    id: () => lastingId(cacheFile('machine.json'), askMachineId),
     bootId: () => oncePerBoot(cacheFile('boot.json'), askBootId),
   },
   programs: {
@@ -46,8 +46,8 @@ function askMachineId(): string | null {
   return /"IOPlatformUUID" = "([^"]+)"/.exec(text)?.[1] ?? null;
 }
 
-function askBootId(): string {
-  return askProgram('/usr/sbin/sysctl', ['-n', 'kern.bootsessionuuid']).trim() || bootMinute();
+function askBootId(): string | null {
+  return askProgram('/usr/sbin/sysctl', ['-n', 'kern.bootsessionuuid']).trim() || null;
 }
 
 /** By the `type` of statfs. A driver gets that number when it is loaded, so no table can have it. */

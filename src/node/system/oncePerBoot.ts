@@ -13,14 +13,14 @@ const ANSWER_MS = 60_000;
 /** The time of the boot is computed from two clocks, one of which may count whole seconds. */
 const BOOT_TOLERANCE_MS = 3_000;
 
-/** Moves when the clock is set, so it only says when to ask again. */
-function bootTimeMs(): number {
-  return Date.now() - uptime() * 1_000;
-}
-
-/** Identifies the boot on a system that reveals nothing better. */
-export function bootMinute(): string {
-  return new Date(bootTimeMs()).toISOString().slice(0, 16);
+/** Moves when the clock is set, so it is no id of the boot. */
+export function bootTimeMs(): number {
+  try {
+    return Date.now() - uptime() * 1_000;
+  } catch {
+    // Sandboxes on macOS forbid that call. There, the monotonic clock also counts from the boot on.
+    return Date.now() - Number(process.hrtime.bigint() / 1_000_000n);
+  }
 }
 
 /**
@@ -51,10 +51,7 @@ interface KeptAnswer {
 }
 
 /** The answer that `file` has from this boot, or else that of `ask`. Null isn't kept. */
-export function oncePerBoot<Answer extends string | null>(
-  file: string,
-  ask: () => Answer,
-): Answer | string {
+export function oncePerBoot(file: string, ask: () => string | null): string | null {
   const now = { host: hostname(), bootMs: bootTimeMs() };
   const { host, bootMs = NaN, answer: kept } = readKept(file);
   const isCurrent = host === now.host && Math.abs(bootMs - now.bootMs) <= BOOT_TOLERANCE_MS;
@@ -62,6 +59,14 @@ export function oncePerBoot<Answer extends string | null>(
   const answer = ask();
   if (answer !== null) keep(file, { ...now, answer });
   return answer;
+}
+
+/**
+ * Like `oncePerBoot`, for an id that outlasts a boot. If a sandbox forbids the program, the answer
+ * from an earlier boot serves. Otherwise each workspace would look like a copy in there.
+ */
+export function lastingId(file: string, ask: () => string | null): string | null {
+  return oncePerBoot(file, ask) ?? readKept(file).answer ?? null;
 }
 
 function readKept(file: string): Partial<KeptAnswer> {

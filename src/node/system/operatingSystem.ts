@@ -47,8 +47,8 @@ export interface FileRules {
 export interface MachineIdentity {
   /** The id of this installation, or null if the system reveals none. */
   id(): string | null;
-  /** Differs after every boot, and is the same for all processes until then. */
-  bootId(): string;
+  /** Differs after every boot, and is the same for all processes until then. Null if hidden. */
+  bootId(): string | null;
   /** Differs each time that the disk of `folder` is plugged in. Null if unknown or built in. */
   plugId(folder: string): string | null;
 }

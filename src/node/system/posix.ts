@@ -1,7 +1,6 @@
 /** The common rules of Linux and macOS. They also serve for other systems, such as FreeBSD. */
 import { readFileSync } from 'node:fs';
 import { splitWords } from '../../core/text/shellWords.js';
-import { bootMinute } from './oncePerBoot.js';
 import type { OperatingSystem } from './operatingSystem.js';
 
 /**
@@ -48,7 +47,7 @@ export const POSIX: OperatingSystem = {
       readFirstLine('/etc/machine-id') ??
       readFirstLine('/var/lib/dbus/machine-id') ??
       readFirstLine('/etc/hostid'),
-    bootId: () => readFirstLine('/proc/sys/kernel/random/boot_id') ?? bootMinute(),
+    bootId: () => readFirstLine('/proc/sys/kernel/random/boot_id'),
     plugId: () => null,
   },
   programs: {

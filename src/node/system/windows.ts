@@ -2,7 +2,7 @@
 import { homedir } from 'node:os';
 import { win32 } from 'node:path';
 import { splitWords } from '../../core/text/shellWords.js';
-import { askProgram, bootMinute, oncePerBoot } from './oncePerBoot.js';
+import { askProgram, lastingId, oncePerBoot } from './oncePerBoot.js';
 import type { OperatingSystem } from './operatingSystem.js';
 import { launchOnWindows, systemProgram } from './windowsCommand.js';
 
@@ -82,14 +82,14 @@ function registryValue(key: string, name: string): string | null {
 }
 
 function machineId(): string | null {
-  return oncePerBoot(cacheFile('machine.json'), () => registryValue(MACHINE_KEY, 'MachineGuid'));
+  return lastingId(cacheFile('machine.json'), () => registryValue(MACHINE_KEY, 'MachineGuid'));
 }
 
 /** Windows counts its boots. A USB drive may come from another machine with the same count. */
-function askBootId(): string {
+function askBootId(): string | null {
   const count = registryValue(BOOT_KEY, 'BootId');
   const machine = machineId()?.slice(0, 8);
-  return count === null || machine === undefined ? bootMinute() : `${machine} ${count}`;
+  return count === null || machine === undefined ? null : `${machine} ${count}`;
 }
 
 /** Ending only `pid` would leave the work running if that is the cmd.exe of a batch file. */

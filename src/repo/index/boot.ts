@@ -5,7 +5,7 @@
 import { utf8 } from '../../core/bytes.js';
 import type { Storage } from '../../core/ports.js';
 
-const PATH = 'index/boot';
+export const BOOT_ID_PATH = 'index/boot';
 
 interface Boot {
   readonly storage: Storage;
@@ -13,15 +13,15 @@ interface Boot {
 }
 
 export async function isIndexFromThisBoot({ storage, bootId }: Boot): Promise<boolean> {
-  const boot = await storage.read(PATH);
+  const boot = await storage.read(BOOT_ID_PATH);
   return boot !== null && Buffer.from(boot).toString('utf8') === bootId;
 }
 
 export function writeBootId({ storage, bootId }: Boot): Promise<void> {
-  return storage.replace(PATH, utf8(bootId));
+  return storage.replace(BOOT_ID_PATH, utf8(bootId));
 }
 
 /** Keeps other processes from opening the index while its file is replaced. */
 export function removeBootId({ storage }: Boot): Promise<void> {
-  return storage.remove(PATH);
+  return storage.remove(BOOT_ID_PATH);
 }
