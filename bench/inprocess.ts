@@ -22,7 +22,7 @@ import type { DiamondTypes } from '../src/crdt/text/diamond.js';
 import { nodeClock } from '../src/node/clock.js';
 import { nodeDeflate } from '../src/node/deflate.js';
 import { loadOrCreateDeviceKey } from '../src/node/home.js';
-import { openKeyValue, wipeKeyValue } from '../src/node/disk/keyValue.js';
+import { openKeyValue, wipeKeyValue } from '../src/node/index/keyValue.js';
 import { bootId, placeMark } from '../src/node/disk/copyIdentity.js';
 import { nodeRng } from '../src/node/rng.js';
 import { createPrivateFolder } from '../src/node/disk/trustedRoot.js';

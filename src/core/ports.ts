@@ -135,6 +135,11 @@ export interface IndexFiles {
   restore(path: Path, checksum: number): Promise<boolean>;
 }
 
+export interface FileRemoval {
+  readonly path: Path;
+  readonly over: FileStat;
+}
+
 export type FileKind = 'file' | 'folder' | 'symlink' | 'other';
 
 /** The result of `lstat`. Times are milliseconds with fractions, as precise as a double. */
@@ -321,6 +326,11 @@ export interface WorkDir {
    * folder, and `busy` if the file is no longer as in `over`.
    */
   remove(path: Path, options?: { saveAs?: Path; over?: FileStat }): void;
+  /**
+   * Like `remove`, with one wait for the disk for each folder. Returns for each file whether it is
+   * gone (false if it is no longer as in `over`), or why that file alone can't be removed.
+   */
+  removeAll(files: readonly FileRemoval[]): readonly (boolean | string)[];
   /**
    * Removes an empty folder. Returns true if it is gone, false if it isn't empty. Throws `invalid`
    * for a file.

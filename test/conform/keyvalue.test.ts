@@ -1,6 +1,6 @@
 /** Runs the KeyValue suite for both formats of the index, and for the simulated map. */
-import { openKeyValue } from '../../src/node/disk/keyValue.js';
-import { convertToTree } from '../../src/node/disk/maps/treeMap.js';
+import { openKeyValue } from '../../src/node/index/keyValue.js';
+import { convertToTree } from '../../src/node/index/treeMap.js';
 import { SimKeyValue } from '../sim/keyvalue.js';
 import { describeKeyValue } from './keyvalue.js';
 import { removeFolder, tempFolder } from './tempdir.js';

@@ -30,8 +30,9 @@ describe('a live workspace', () => {
 
   async function open({
     isWhole = true,
+    missesOpenFiles = false,
     ...options
-  }: LiveWorkspaceOptions & { isWhole?: boolean } = {}) {
+  }: LiveWorkspaceOptions & { isWhole?: boolean; missesOpenFiles?: boolean } = {}) {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' });
     const clock = new SimClock({ settle: untilDiskIsIdle });
     // Commits of other processes have real times, which mustn't be in this clock's future.
@@ -45,6 +46,7 @@ describe('a live workspace', () => {
         watches.set(root, watch);
         return {
           isWhole,
+          missesOpenFiles,
           follow: (folders) => void (watch.folders = [...folders]),
           close: () => void (watch.isClosed = true),
         };
@@ -85,6 +87,17 @@ describe('a live workspace', () => {
     assert.equal(calls, 2);
     await clock.advance(1_000);
     assert.equal(calls, 2);
+  });
+
+  it('keeps polling often where writes to an open index cause no notification', async () => {
+    const { live, clock, indexWatch, has, commitElsewhere } = await open({ missesOpenFiles: true });
+    let calls = 0;
+    live.subscribe(() => (calls += 1));
+    indexWatch().notify('config');
+    await clock.advance(1_000);
+    await commitElsewhere('b.md');
+    await clock.advance(500);
+    assert.deepEqual([has('b.md'), calls], [true, 1]);
   });
 
   it('notices another process whose commit a write of its own has read first', async () => {

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
-import { openKeyValue } from '../../src/node/disk/keyValue.js';
+import { openKeyValue } from '../../src/node/index/keyValue.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { WnError } from '../../src/core/errors.js';

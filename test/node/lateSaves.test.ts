@@ -43,6 +43,10 @@ const CHANGES: Record<string, (dir: WorkDir) => () => unknown> = {
     const over = dir.stat('note.md');
     return () => dir.writeAll([{ path: 'note.md', over, content: () => [bytes('arrived')] }]);
   },
+  'removes a batch with': (dir) => {
+    const over = dir.stat('note.md')!;
+    return () => dir.removeAll([{ path: 'note.md', over }]);
+  },
   removes: (dir) => {
     const over = dir.stat('note.md')!;
     return () => dir.remove('note.md', { over });
@@ -64,6 +68,21 @@ describe('a save while wn changes the file', () => {
     assert.deepEqual(fs.readdirSync(root), ['note.md'], when);
     assert.equal(fs.readFileSync(note, 'utf8'), SAVED, when);
   };
+
+  it('is kept while the other files of its folder are removed with one fsync', async () => {
+    const paths = ['a.md', 'note.md', 'b.md', 'c.md'];
+    for (const path of paths) fs.writeFileSync(`${root}/${path}`, 'old');
+    const dir = openWorkDir(root);
+    const files = paths.map((path) => ({ path, over: dir.stat(path)! }));
+    fs.writeFileSync(note, SAVED);
+    let fsyncs = 0;
+    await interrupted(
+      () => assert.deepEqual(dir.removeAll(files), [true, false, true, true]),
+      (_, call) => (fsyncs += Number(call === 'fsyncSync')),
+    );
+    assertKept('before the batch');
+    assert.equal(fsyncs, 1);
+  });
 
   for (const [verb, prepare] of Object.entries(CHANGES)) {
     for (const way of ['in place', 'by a rename']) {

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import { mock } from 'node:test';
 import native from 'fs-native-extensions';
-import { openKeyValue } from '../../src/node/disk/keyValue.js';
+import { openKeyValue } from '../../src/node/index/keyValue.js';
 import { isLocalFuse, networkFileSystemName } from '../../src/node/system/linux.js';
 import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';

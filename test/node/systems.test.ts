@@ -6,6 +6,12 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { join } from 'node:path';
 import { mock } from 'node:test';
+import { whyNotReached } from '../../src/app/up/ways/whyNot.js';
+import { WnError } from '../../src/core/errors.js';
+import { createFileIfAbsent } from '../../src/node/disk/durable.js';
+import { toFileError } from '../../src/node/disk/faults.js';
+import { nativePackageError } from '../../src/node/disk/nativeCalls.js';
+import { SYSTEM } from '../../src/node/system/current.js';
 import { pathInside } from '../../src/node/disk/nativePaths.js';
 import { listenLocal } from '../../src/node/net/localSocket.js';
 import { MACOS, networkMountType } from '../../src/node/system/macos.js';
@@ -17,6 +23,7 @@ import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { needs } from '../support/needs.js';
 
 const { raw } = String;
+const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 
 describe('operating systems', () => {
   let folder: string;
@@ -103,6 +110,48 @@ describe('operating systems', () => {
       mock.restoreAll();
       syncBuiltinESMExports();
     }
+  });
+
+  it('Windows: a file is created on exFAT, where a hard link fails with EISDIR', async () => {
+    mock.method(fs, 'linkSync', () => {
+      throw systemError('EISDIR');
+    });
+    syncBuiltinESMExports();
+    try {
+      assert.equal(await createFileIfAbsent(join(folder, 'new'), Uint8Array.of(1)), true);
+      assert.deepEqual(fs.readdirSync(folder), ['new']);
+    } finally {
+      mock.restoreAll();
+      syncBuiltinESMExports();
+    }
+  });
+
+  it('a file that is only in a cloud is named, though its error has no name', () => {
+    for (const code of ['UNKNOWN', 'Unknown system error -11'])
+      assert.match(String(toFileError(systemError(code), 'cloud.md')), /can’t use 'cloud.md'/);
+  });
+
+  it('macOS: a refused folder and a refused local network lead to the privacy settings', () => {
+    const { programs } = SYSTEM;
+    const hintFor = (code: string) => (toFileError(systemError(code), 'a.md') as WnError).hint!;
+    Object.assign(SYSTEM, { programs: MACOS.programs });
+    try {
+      assert.match(hintFor('EPERM'), /Privacy & Security/);
+      assert.match(hintFor('EACCES'), /owner and mode/);
+    } finally {
+      Object.assign(SYSTEM, { programs });
+    }
+    const error = new WnError('unreachable', 'refused', { details: { reason: 'no_consent' } });
+    assert.equal(whyNotReached([{ way: 'lan', error }]), error);
+  });
+
+  it('a native package that doesn’t load is explained without the loader’s trace', () => {
+    const messageFor = (cause: string) => nativePackageError('lmdb', new Error(cause)).message;
+    assert.match(
+      messageFor('Cannot find module\nRequire stack:'),
+      /^no build of the package lmdb.*$/,
+    );
+    assert.match(messageFor("version `GLIBC_2.34' not found"), /this Linux is too old/);
   });
 
   it('a folder is known under another name, as /tmp is /private/tmp on macOS', function () {

@@ -2,10 +2,11 @@
  * The program's access to simulated files. With `before`, a test can act between the steps of a
  * call: edit files like another program, or make the step fail.
  */
-import { WnError } from '../../src/core/errors.js';
+import { pathFaultOrThrow, WnError } from '../../src/core/errors.js';
 import { matchesPackedStat, packedPath } from '../../src/core/model/packedFile.js';
 import type {
   DirEntry,
+  FileRemoval,
   FileStat,
   FileWrite,
   ParallelStatCheck,
@@ -205,6 +206,17 @@ export class SimWorkDir implements WorkDir {
     if (node.kind === 'folder') throw new WnError('invalid', `'${path}' is a folder, not a file`);
     if (node.kind === 'file') this.#save(node, options.saveAs);
     this.#files.take(path);
+  }
+
+  removeAll(files: readonly FileRemoval[]): readonly (boolean | string)[] {
+    return files.map(({ path, over }) => {
+      try {
+        this.remove(path, { over });
+        return true;
+      } catch (error) {
+        return isFileUnchanged(over, this.stat(path)) && pathFaultOrThrow(error);
+      }
+    });
   }
 
   removeFolder(path: Path): boolean {

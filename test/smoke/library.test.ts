@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { OpenWorkspace, Workspace } from '../../src/library/api.js';
 import { openWorkspace as openFromSource } from '../../src/library/openWorkspace.js';
-import { openPrivateKeyValue } from '../../src/node/disk/keyValue.js';
+import { openPrivateKeyValue } from '../../src/node/index/keyValue.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../support/device.js';
 import { needs } from '../support/needs.js';

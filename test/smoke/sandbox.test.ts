@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openWorkspace } from '../../src/library/openWorkspace.js';
-import { treeOriginOf } from '../../src/node/disk/maps/treeHeader.js';
+import { treeOriginOf } from '../../src/node/index/treeHeader.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
 import { needs } from '../support/needs.js';
 

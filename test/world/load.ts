@@ -26,7 +26,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   'node/deflate.js': 'deflate.ts',
   'node/disk/copyIdentity.js': 'copyIdentity.ts',
   'node/disk/probes.js': 'probes.ts',
-  'node/disk/keyValue.js': 'keyValue.ts',
+  'node/index/keyValue.js': 'keyValue.ts',
   'node/system/current.js': 'system.ts',
   'jobs/node/engineProcess.js': 'engineProcess.ts',
 };

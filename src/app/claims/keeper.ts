@@ -22,9 +22,12 @@ import {
   uncommittedWorkText,
 } from './handIn.js';
 import { GuardedCommand } from './guardedCommand.js';
+import { watchMachineSleep } from './machineSleep.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 
 const RENEWALS_PER_LEASE = 3;
+/** The time for the group to confirm a claim that may have expired while this machine slept. */
+const CONFIRM_AFTER_SLEEP_MS = 10_000;
 /**
  * The share of a lease that must be left when the command has ended. It covers differences between
  * clocks, and delays on busy machines.
@@ -127,6 +130,10 @@ export class LeaseKeeper {
   private renewing: Promise<void> = Promise.resolve();
   private cancelRenewal: () => void = () => undefined;
   private cancelStop: () => void = () => undefined;
+  private readonly stopSleepWatch: () => void;
+  private isRenewing = false;
+  /** The monotonic time at which the machine last woke. */
+  private wokeMs = -Infinity;
   /** The command must have ended by this monotonic time. */
   private deadlineMs = 0;
   private until: string;
@@ -148,6 +155,7 @@ export class LeaseKeeper {
   ) {
     this.until = held.claimed.until;
     this.claimEntry = held.entry ?? entryOfToken(group.repository.replica, held.claimed.token);
+    this.stopSleepWatch = watchMachineSleep(context.clock, (ms) => this.afterSleep(ms));
     this.countFrom(held.sinceMs);
     this.scheduleRenewal();
   }
@@ -182,9 +190,23 @@ export class LeaseKeeper {
     return this.deadlineMs - this.context.clock.monotonicMs();
   }
 
-  /** Schedules the stop by a timer of its own, so that it happens even while a renewal hangs. */
   private countFrom(sinceMs: number): void {
-    this.deadlineMs = sinceMs + this.held.leaseMs * (1 - MARGIN_SHARE);
+    // A renewal from before a sleep says nothing about the time that is left now.
+    if (sinceMs >= this.wokeMs) this.setDeadline(sinceMs + this.held.leaseMs * (1 - MARGIN_SHARE));
+  }
+
+  /** Asks the group before it stops the command, because the clock may only have been set. */
+  private afterSleep(sleptMs: number): void {
+    this.wokeMs = this.context.clock.monotonicMs();
+    const earliestMs = this.wokeMs + CONFIRM_AFTER_SLEEP_MS + this.stopMs;
+    this.setDeadline(Math.min(this.deadlineMs, Math.max(earliestMs, this.deadlineMs - sleptMs)));
+    this.cancelRenewal();
+    if (!this.isRenewing) this.startRenewal();
+  }
+
+  /** Schedules the stop by a timer of its own, so that it happens even while a renewal hangs. */
+  private setDeadline(deadlineMs: number): void {
+    this.deadlineMs = deadlineMs;
     this.cancelStop();
     const { clock } = this.context;
     this.cancelStop = clock.after(this.leftMs - this.stopMs, () => this.lose());
@@ -197,15 +219,22 @@ export class LeaseKeeper {
 
   private stopTimers(state: typeof this.state): void {
     this.state = state;
+    this.stopSleepWatch();
     this.cancelRenewal();
     this.cancelStop();
   }
 
   private scheduleRenewal(): void {
+    this.isRenewing = false;
     const leftMs = Math.max(this.leftMs - this.stopMs, 0);
-    this.cancelRenewal = this.context.clock.after(leftMs / RENEWALS_PER_LEASE, () => {
-      this.renewing = this.renew();
-    });
+    this.cancelRenewal = this.context.clock.after(leftMs / RENEWALS_PER_LEASE, () =>
+      this.startRenewal(),
+    );
+  }
+
+  private startRenewal(): void {
+    this.isRenewing = true;
+    this.renewing = this.renew();
   }
 
   private async renew(): Promise<void> {

@@ -30,6 +30,8 @@ import { WakeableSleep } from '../../core/wakeUp.js';
 const POLL_MS = 100;
 /** The interval once a notification has shown that this file system sends them. */
 const POLL_NOTIFIED_MS = 15_000;
+/** The interval where processes that keep the index open, such as `wn up`, cause no notifications. */
+const POLL_OPEN_INDEX_MS = 500;
 /** Shortest time between two checks. One commit causes many notifications. */
 const POLL_GAP_MS = 5;
 /**
@@ -107,7 +109,8 @@ export class LiveWorkspace {
       if (replica.tables.isWiped && existsSync(location.data))
         await this.commit(() => replica.transact(() => Promise.resolve(), FOLLOW_INDEX_MS));
       if (this.subscribers === 0) return undefined;
-      return this.isNotified ? POLL_NOTIFIED_MS : POLL_MS;
+      if (!this.isNotified) return POLL_MS;
+      return this.indexWatch?.missesOpenFiles === true ? POLL_OPEN_INDEX_MS : POLL_NOTIFIED_MS;
     });
   }
 

@@ -145,6 +145,8 @@ function agentPlist(job: SystemJob, keys: readonly string[]): string {
     ...Object.entries(job.env).map(([name, value]) => `    <key>${name}</key>${text(value)}`),
     '  </dict>',
     ...keys.map((key) => `  ${key}`),
+    // Without this key, the job can't read files that are only in iCloud or Dropbox.
+    '  <key>MaterializeDatalessFiles</key><true/>',
     '  <key>RunAtLoad</key><true/>',
     `  <key>StandardOutPath</key>${text(job.log)}`,
     `  <key>StandardErrorPath</key>${text(job.log)}`,

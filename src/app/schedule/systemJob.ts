@@ -60,8 +60,8 @@ export function wnProgram(): readonly string[] {
 }
 
 /**
- * Another path of the same file, if this one would vanish. Homebrew and Snap delete a version's
- * folder after an upgrade, and fnm makes a link for each shell.
+ * Another path of the same file, if this one would vanish. Homebrew, Snap and pnpm have a folder for
+ * each version, and fnm makes a link for each shell.
  */
 export function lastingPath(path: string): string {
   if (!existsSync(path)) return path;
@@ -69,6 +69,7 @@ export function lastingPath(path: string): string {
   if (path.includes('fnm_multishells')) return real;
   const linked = path
     .replace(/\/Cellar\/([^/]+)\/[^/]+\//, '/opt/$1/')
+    .replace(/(?:node_modules[\\/])?\.pnpm[\\/][^\\/]+[\\/](?=node_modules)/, '')
     .replace(/\/snap\/([^/]+)\/\d+\//, '/snap/$1/current/');
   return existsSync(linked) && realpathSync(linked) === real ? linked : path;
 }

@@ -8,8 +8,15 @@ import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
+import { sleep } from '../../core/retry.js';
 import { readText } from '../../node/disk/readFile.js';
 import { userConfigDir } from '../../node/home.js';
+import {
+  PARENT_CHECK_MS,
+  RUN_ONCE,
+  runAsService,
+  taskScript,
+} from '../../node/system/windowsTaskScript.js';
 import {
   idsOfFiles,
   jobOfPlan,
@@ -54,21 +61,6 @@ function scriptFile(env: Env, name: string): string {
   return join(userConfigDir(env), 'wn/tasks', `${name}.cjs`);
 }
 
-/** The script's last lines are `ending`, in which `run()` runs the job and returns its exit code. */
-function taskScript(heading: string, task: object, ending: string): string {
-  return [
-    `// ${heading}`,
-    `const task = ${JSON.stringify(task)};`,
-    "const log = require('node:fs').openSync(task.log, 'a', 0o600);",
-    "const run = () => require('node:child_process').spawnSync(task.words[0], task.words.slice(1), {",
-    '  env: { ...process.env, ...task.env },',
-    "  stdio: ['ignore', log, log],",
-    '}).status ?? 1;',
-    ending,
-    '',
-  ].join('\n');
-}
-
 function readScript(env: Env, id: string): Partial<ScheduleEntry> | null {
   const script = readText(scriptFile(env, scheduleName(id)));
   if (script === null) return null;
@@ -99,7 +91,7 @@ async function installSchedule(env: Env, plan: SchedulePlan, clock: Clock): Prom
   if (created.status !== 0) throw refused(created);
   const [every, jitter] = [plan.everyMs, plan.jitterMs].map(showDuration);
   const heading = 'Written by wn schedule. To end the task: wn schedule --remove';
-  const script = taskScript(heading, { every, jitter, ...job }, 'process.exitCode = run();');
+  const script = taskScript(heading, { every, jitter, ...job }, RUN_ONCE);
   await writeIfChanged(scriptFile(env, job.name), script);
 }
 
@@ -108,7 +100,11 @@ async function installSchedule(env: Env, plan: SchedulePlan, clock: Clock): Prom
  * without a user would need an administrator. By default, a task runs with low priority, and ends
  * after three days.
  */
-async function startService(env: Env, job: SystemJob): ReturnType<ServiceManager['start']> {
+async function startService(
+  env: Env,
+  job: SystemJob,
+  clock: Clock,
+): ReturnType<ServiceManager['start']> {
   const { USERDOMAIN: domain, USERNAME: name = userInfo().username } = env;
   const user = escapeXml(domain ? `${domain}\\${name}` : name);
   const created = await createTask(env, job, {
@@ -123,10 +119,14 @@ async function startService(env: Env, job: SystemJob): ReturnType<ServiceManager
   const script = taskScript(
     'Written by wn up. To end the task, run wn down in each workspace.',
     job,
-    `while (run() !== 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${RESTART_SECONDS * 1_000});`,
+    runAsService(RESTART_SECONDS * 1_000),
   );
-  if (await writeIfChanged(scriptFile(env, job.name), script))
+  const wasInstalled = existsSync(scriptFile(env, job.name));
+  if (await writeIfChanged(scriptFile(env, job.name), script)) {
     schtasks(env, '/end', '/tn', job.name);
+    // A new process would leave the work to the old one, which is about to end.
+    if (wasInstalled) await sleep(clock, 2 * PARENT_CHECK_MS);
+  }
   return schtasks(env, '/run', '/tn', job.name).status === 0 ? {} : null;
 }
 

@@ -6,7 +6,7 @@
 import type { WnError } from '../../core/errors.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Storage } from '../../core/ports.js';
-import { openPrivateKeyValue } from '../../node/disk/keyValue.js';
+import { openPrivateKeyValue } from '../../node/index/keyValue.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 
 /**

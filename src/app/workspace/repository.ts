@@ -23,8 +23,8 @@ import {
 } from '../../node/home.js';
 import { outerIgnoreRules } from '../../node/workDir/outerRules.js';
 import { isNoLocksError } from '../../node/disk/lock.js';
-import { restoreIndexFile, saveIndexFile } from '../../node/disk/indexFiles.js';
-import { COMMITS_PER_INDEX_COPY, openKeyValue, wipeKeyValue } from '../../node/disk/keyValue.js';
+import { restoreIndexFile, saveIndexFile } from '../../node/index/indexFiles.js';
+import { COMMITS_PER_INDEX_COPY, openKeyValue, wipeKeyValue } from '../../node/index/keyValue.js';
 import { bootId, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
 import { sharedBootId } from '../../node/disk/sharedBootId.js';
 import { checkPrivateFolder, mayBelongToOtherUser } from '../../node/disk/trustedRoot.js';

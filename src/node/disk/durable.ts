@@ -186,7 +186,17 @@ export async function createFileIfAbsent(path: string, bytes: Uint8Array): Promi
   return true;
 }
 
-const NO_HARD_LINKS = new Set(['EPERM', 'EACCES', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK']);
+/** Windows answers EISDIR on FAT and exFAT. */
+const NO_HARD_LINKS = new Set([
+  'EISDIR',
+  'EINVAL',
+  'EPERM',
+  'EACCES',
+  'ENOTSUP',
+  'EOPNOTSUPP',
+  'ENOSYS',
+  'EMLINK',
+]);
 
 /**
  * Gives a finished temporary file its name unless the name is taken. link(2) decides atomically.

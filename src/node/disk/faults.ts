@@ -6,11 +6,15 @@
 import { statfsSync } from 'node:fs';
 import { WnError } from '../../core/errors.js';
 import type { ErrorCode, WnErrorOptions } from '../../core/errors.js';
+import { SYSTEM } from '../system/current.js';
+
+/** Node.js has no name for some errors, such as those of a file that is only in a cloud. */
+const SYSTEM_CODE = /^(?:E[A-Z0-9]+|UNKNOWN|Unknown system error -?\d+)$/;
 
 /** The code (`ENOENT`, …); undefined for an error that isn't the operating system's. */
 export function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
-  return typeof error.code === 'string' && /^E[A-Z0-9]+$/.test(error.code) ? error.code : undefined;
+  return typeof error.code === 'string' && SYSTEM_CODE.test(error.code) ? error.code : undefined;
 }
 
 /** True if the file, or a folder on the way to it, isn't there. */
@@ -58,6 +62,11 @@ const noPermission: Fault = {
   message: (path) => `no permission for '${path}'; nothing was changed`,
   hint: 'see its owner and mode with `ls -ld`',
 };
+/** A wrong owner or mode would give EACCES. */
+const noConsent: Fault = {
+  ...noPermission,
+  hint: 'allow node, or your terminal, to use the folder in System Settings > Privacy & Security > Files & Folders; or see with `ls -ldO` whether the file is locked',
+};
 const tooManyFiles: Fault = {
   code: 'failed',
   message: (path) => `too many files are open to reach '${path}'; nothing was changed`,
@@ -92,7 +101,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 export function toFileError(error: unknown, path: string, options: WnErrorOptions = {}): unknown {
   const errno = errnoOf(error);
   if (errno === undefined || error instanceof WnError) return error;
-  const fault = FAULTS[errno];
+  const fault = errno === 'EPERM' && SYSTEM.programs.needsConsent ? noConsent : FAULTS[errno];
   if (fault === undefined) {
     return new WnError('unreadable', `can’t use '${path}' (${errno})`, {
       ...options,

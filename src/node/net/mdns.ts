@@ -12,6 +12,8 @@ import type Bonjour from 'bonjour-service';
 import { WnError } from '../../core/errors.js';
 import { MDNS_RECORDS_MAX } from '../../core/limits.js';
 import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../core/ports.js';
+import { errnoOf } from '../disk/faults.js';
+import { SYSTEM } from '../system/current.js';
 
 /** Strings in one TXT record that are read. */
 const MDNS_STRINGS_MAX = 8;
@@ -31,7 +33,7 @@ const ASK_AGAIN_MS = [1_000, 3_000];
 interface Mdns {
   on(event: 'response', listener: (packet: MdnsPacket, from: Sender) => void): void;
   on(event: 'error' | 'warning', listener: (error: Error) => void): void;
-  query(name: string, type: string): void;
+  query(name: string, type: string, sent?: (error?: Error | null) => void): void;
   respond(response: unknown, then?: (error?: Error | null) => void): void;
 }
 
@@ -88,7 +90,16 @@ export const localNetwork: LocalNetwork = {
           announcementsInPacket(packet, address).forEach(seen);
       });
     }
-    ask();
+    const errors = await Promise.all(
+      sockets.map(({ mdns }) => new Promise((sent) => mdns.query(SERVICE, 'PTR', sent))),
+    );
+    if (
+      SYSTEM.programs.needsConsent &&
+      errors.every((error) => errnoOf(error) === 'EHOSTUNREACH')
+    ) {
+      for (const { bonjour } of sockets) bonjour.destroy();
+      throw noConsentError();
+    }
     const timers = ASK_AGAIN_MS.map((ms) => setTimeout(ask, ms));
     return () => {
       timers.forEach(clearTimeout);
@@ -96,6 +107,15 @@ export const localNetwork: LocalNetwork = {
     };
   },
 };
+
+/** The message says what to do, because `wn status` shows no hint for a device. */
+function noConsentError(): WnError {
+  const remedy =
+    'allow node, or your terminal, in System Settings > Privacy & Security > Local Network';
+  return new WnError('unreachable', `macOS doesn’t let wn use the local network; ${remedy}`, {
+    details: { reason: 'no_consent' },
+  });
+}
 
 interface ActiveAnnouncement {
   readonly addresses: readonly string[];

@@ -23,6 +23,7 @@ export const MACOS: OperatingSystem = {
   },
   programs: {
     ...POSIX.programs,
+    needsConsent: true,
     browserCommand: ['open'],
     schedulers: ['launchd', 'cron'],
     serviceManager: 'launchd',

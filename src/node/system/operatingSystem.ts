@@ -78,6 +78,8 @@ export interface ProgramRules {
   readonly hasProcessGroups: boolean;
   /** Whether the system's OpenSSH can share a login (ssh_config(5), ControlMaster). */
   readonly sharesSshLogins: boolean;
+  /** Whether the user must allow each program to use the local network and folders like Documents. */
+  readonly needsConsent: boolean;
   /** The variables without which no program starts. */
   readonly neededVariables: readonly string[];
   /** The variable that names the user's folder. */

@@ -53,6 +53,7 @@ export const POSIX: OperatingSystem = {
   programs: {
     hasProcessGroups: true,
     sharesSshLogins: true,
+    needsConsent: false,
     neededVariables: [],
     homeVariable: 'HOME',
     browserCommand: ['xdg-open'],

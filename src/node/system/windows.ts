@@ -51,6 +51,7 @@ export const WINDOWS: OperatingSystem = {
   programs: {
     hasProcessGroups: false,
     sharesSshLogins: false,
+    needsConsent: false,
     neededVariables: ['SystemRoot'],
     homeVariable: 'USERPROFILE',
     browserCommand: ['rundll32', 'url.dll,FileProtocolHandler'],

@@ -3,7 +3,7 @@
  * subfolders: the caller names each folder, and leaves out ignored ones. Some file systems send no
  * notifications, and all drop some under load without saying so. So callers also have to poll.
  */
-import { watch, type FSWatcher } from 'node:fs';
+import { realpathSync, watch, type FSWatcher } from 'node:fs';
 import { join, sep } from 'node:path';
 import type { Path } from '../../core/ports.js';
 import { errnoOf } from '../disk/faults.js';
@@ -12,6 +12,8 @@ import { SYSTEM } from '../system/current.js';
 export interface FolderWatch {
   /** False if the system refused to watch some folder, so that the caller must poll. */
   readonly isWhole: boolean;
+  /** True if a write may be reported only when its file is closed, as on macOS and Windows. */
+  readonly missesOpenFiles?: boolean;
   /** Watches these folders and no others. `''` is the root. */
   follow(folders: ReadonlySet<Path>): void;
   close(): void;
@@ -86,6 +88,7 @@ const UNREADABLE: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EACCES'])
 
 /** One watch for the whole tree. On Windows, a watch on a subfolder would block moves above it. */
 export class TreeWatch implements FolderWatch {
+  readonly missesOpenFiles = true;
   private watcher: FSWatcher | null = null;
   private folders: ReadonlySet<Path> = new Set();
 
@@ -114,7 +117,9 @@ export class TreeWatch implements FolderWatch {
   private start(): FSWatcher | null {
     try {
       const options = { persistent: false, recursive: true };
-      return watch(this.root, options, (event, name) => this.take(event, name)).on('error', () => {
+      // Some versions of libuv abort the process if the path has a short name, such as RUNNER~1.
+      const root = realpathSync.native(this.root);
+      return watch(root, options, (event, name) => this.take(event, name)).on('error', () => {
         this.close();
         this.changed('');
       });

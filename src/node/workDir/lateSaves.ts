@@ -12,6 +12,7 @@ import { fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { swapFiles } from '../disk/nativeCalls.js';
 import { isOpenDatabase } from './filesInUse.js';
+import type { BegunRemoval } from './removeFiles.js';
 import { lstatIfExists } from './workFile.js';
 
 /** Two files that have just swapped their names. Paths are absolute. */
@@ -46,20 +47,21 @@ export function finishSwap(swapped: SwappedFiles): boolean {
   return true;
 }
 
-/** Returns false, and keeps the file, if it is no longer `old`. */
-export function removeUnlessSaved(target: string, old: fs.Stats): boolean {
+/** The result is false, and the file is kept, if it is no longer `old`. */
+export function removeUnlessSaved(target: string, old: fs.Stats, slot: number): BegunRemoval {
   const folder = dirname(target);
-  const aside = `${folder}/${TEMP_PREFIX}removed`;
+  const aside = `${folder}/${TEMP_PREFIX}removed-${slot}`;
+  const finish = (isSaved: boolean): boolean => {
+    if (!isSaved || lstatIfExists(target) !== undefined) {
+      retryWhileHeldSync(() => fs.rmSync(aside, { force: true }));
+      return true;
+    }
+    retryWhileHeldSync(() => fs.renameSync(aside, target));
+    fsyncFolderSync(folder);
+    return false;
+  };
   retryWhileHeldSync(() => fs.renameSync(target, aside));
-  const isSavedAtOnce = isStillNeeded(aside, old);
-  if (!isSavedAtOnce) fsyncFolderSync(folder);
-  if (!(isSavedAtOnce || isStillNeeded(aside, old)) || lstatIfExists(target) !== undefined) {
-    retryWhileHeldSync(() => fs.rmSync(aside, { force: true }));
-    return true;
-  }
-  retryWhileHeldSync(() => fs.renameSync(aside, target));
-  fsyncFolderSync(folder);
-  return false;
+  return isStillNeeded(aside, old) ? finish(true) : () => finish(isStillNeeded(aside, old));
 }
 
 /** In this order, because a program may write and close the file between the two checks. */

@@ -10,6 +10,7 @@ import { IN_USE, isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type {
   DirEntry,
+  FileRemoval,
   FileStat,
   FileWrite,
   ParallelStatCheck,
@@ -29,6 +30,7 @@ import { lookAhead, prepareStatThreads } from './lookAhead.js';
 import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '../disk/paths.js';
 import { readBytes, readInPieces } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits } from '../disk/probes.js';
+import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
 import { removeStaleSideFiles } from './databaseState.js';
 import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { copyFolderAttributes } from './localAttributes.js';
@@ -265,16 +267,33 @@ class DiskWorkDir implements WorkDir {
   }
 
   remove(path: Path, { saveAs, over }: { saveAs?: Path; over?: FileStat } = {}): void {
-    this.#change(path, (target) => {
+    const begun = this.#beginRemoval(path, over, 0, saveAs);
+    if (begun === true) return;
+    if (begun !== false) this.#syncNames([path]);
+    if (begun === false || !begun()) throw changedMeanwhileError(path);
+  }
+
+  removeAll(files: readonly FileRemoval[]): readonly (boolean | string)[] {
+    return removeFilesTogether(
+      {
+        begin: ({ path, over }, slot) => this.#beginRemoval(path, over, slot),
+        syncNames: (paths) => this.#syncNames(paths),
+      },
+      files,
+    );
+  }
+
+  #beginRemoval(path: Path, over: FileStat | undefined, slot: number, saveAs?: Path): BegunRemoval {
+    const begun = this.#change(path, (target) => {
       const old = workfile.lstatIfExists(target);
-      if (old === undefined) return;
+      if (old === undefined) return true;
+      if (over !== undefined && !isFileUnchanged(over, this.#toFileStat(path, old))) return false;
       if (old.isDirectory()) throw new WnError('invalid', `'${path}' is a folder, not a file`);
-      if (over !== undefined && !isFileUnchanged(over, this.#toFileStat(path, old)))
-        throw changedMeanwhileError(path);
       if (old.isFile() && over !== undefined) prepareToReplace(target, path);
       if (old.isFile()) this.#save(target, saveAs);
-      if (!removeUnlessSaved(target, old)) throw changedMeanwhileError(path);
+      return removeUnlessSaved(target, old, slot);
     });
+    return typeof begun === 'boolean' ? begun : () => this.#change(path, begun);
   }
 
   removeFolder(path: Path): boolean {

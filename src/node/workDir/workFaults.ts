@@ -5,6 +5,7 @@ import { errnoOf, toFileError } from '../disk/faults.js';
 import { SYSTEM } from '../system/current.js';
 
 const BAD_NAME = 'the file system takes no such name';
+const IN_CLOUD = 'the system can’t get at it, perhaps because it is only in a cloud';
 
 /** Errors that concern one file and say nothing of the others, unlike a full disk. */
 const OF_PATH: Readonly<Record<string, string>> = {
@@ -17,6 +18,10 @@ const OF_PATH: Readonly<Record<string, string>> = {
   EFBIG: 'it is too large for the file system',
   EBUSY: 'the system uses what stands there, as a mount point',
   ETXTBSY: 'the program that stands there is running',
+  // Windows' errors for such files, and EDEADLK of macOS, have no names in Node.js.
+  UNKNOWN: IN_CLOUD,
+  'Unknown system error -11': IN_CLOUD,
+  ETIMEDOUT: IN_CLOUD,
 };
 
 /** Like `toFileError`, for a file of the working directory. */

@@ -34,7 +34,7 @@ import {
   type WriteStep,
 } from './plan.js';
 import { hidesWaitingFiles, moveLocalFiles, planLocalFileMoves } from './localFiles.js';
-import { removeFile, removeFolder } from './removal.js';
+import { removeFiles, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
 import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
@@ -464,6 +464,9 @@ export function savedCopyPath(
 
 // Making room
 
+/** These files share the fsync of their folder. */
+const REMOVALS_PER_BATCH = 64;
+
 /**
  * Updates a step with the file that it replaces; null if the step must wait. Reads the disk again:
  * a folder may hold unknown files, or the user may have been quicker.
@@ -522,12 +525,15 @@ async function clear(pass: Pass, entries: readonly TreeEntry[]): Promise<void> {
   const folders = gone.filter(({ type }) => type === 'folder');
   const isDeleted = (entry: TreeEntry): boolean =>
     !pass.omitted.hasNode(entry.node) && hidden.includes(entry);
-  const inOrder = [...files, ...folders.sort((a, b) => b.path.length - a.path.length)];
-  await forEachInSteps(replica.progress, 'removing', inOrder, (entry) => {
+  const batch: TreeEntry[] = [];
+  await forEachInSteps(replica.progress, 'removing', files, (entry) => {
+    if (batch.push(entry) === REMOVALS_PER_BATCH || entry === files.at(-1))
+      removed.push(...removeFiles(pass, batch.splice(0), faults));
+  });
+  folders.sort((a, b) => b.path.length - a.path.length);
+  await forEachInSteps(replica.progress, 'removing', folders, (entry) => {
     const remove = (): boolean =>
-      entry.type === 'folder'
-        ? !faults.has(entry.path) && removeFolder(pass, entry, removed, isDeleted(entry))
-        : removeFile(pass, entry);
+      !faults.has(entry.path) && removeFolder(pass, entry, removed, isDeleted(entry));
     if (catchPathFault(faults, entry.path, remove) === true) removed.push(entry.path);
   });
   pass.removed += files.length;

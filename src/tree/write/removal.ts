@@ -1,27 +1,39 @@
 /** Removes files and folders that no longer show at their path, but nothing that the user made. */
-import { isFileUnchanged } from '../../core/fileStat.js';
-import type { WorkDir } from '../../core/ports.js';
+import type { FileRemoval, WorkDir } from '../../core/ports.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { nameCollisionKey } from '../paths/names.js';
-import { compareWithDisk, statOf } from './onDisk.js';
+import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
 import { scan } from '../scan/scan.js';
 import type { MaterialiseInput } from './materialise.js';
 import type { WritePlanInput } from './plan.js';
 import type { TreeState } from '../snapshot/state.js';
 
-/** Removes an entry's file. Returns false, and keeps the file, if the user has edited it. */
-export function removeFile({ dir, state }: WritePlanInput, entry: TreeEntry): boolean {
-  const over = statOf(dir, entry.path);
-  const seen = compareWithDisk(dir, entry);
-  if (seen.is === 'edited') return false;
-  if (over === null || seen.is !== 'same' || isSpelledElsewhere(dir, state, entry)) return true;
-  try {
-    dir.remove(entry.path, { over });
-    return true;
-  } catch (error) {
-    if (isFileUnchanged(over, statOf(dir, entry.path))) throw error;
-    return false;
+/** Returns the paths whose entries can be dropped. Keeps the files that the user has edited. */
+export function removeFiles(
+  { dir, state }: WritePlanInput,
+  entries: readonly TreeEntry[],
+  faults: Map<string, string>,
+): readonly string[] {
+  const gone: string[] = [];
+  const files: FileRemoval[] = [];
+  for (const entry of entries) {
+    const { path } = entry;
+    catchPathFault(faults, path, () => {
+      const over = statOf(dir, path);
+      const seen = compareWithDisk(dir, entry);
+      if (seen.is === 'edited') return;
+      if (over === null || seen.is !== 'same' || isSpelledElsewhere(dir, state, entry))
+        gone.push(path);
+      else files.push({ path, over });
+    });
   }
+  const results = dir.removeAll(files);
+  for (const [at, { path }] of files.entries()) {
+    const result = results[at];
+    if (typeof result === 'string') faults.set(path, result);
+    else if (result === true) gone.push(path);
+  }
+  return gone;
 }
 
 /** Whether the file has another spelling now, on a file system that ignores the difference. */

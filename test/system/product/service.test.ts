@@ -1,6 +1,6 @@
 /** The service of `wn up`, with stand-ins for the managers, and for `wn` itself. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,6 +17,7 @@ import { memoryContext } from '../../cli/memory.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
 import { SimClock } from '../../sim/clock.js';
 import { READ_PLIST, READ_TASK } from '../../support/schedulers.js';
+import { eventually } from '../../support/anchor.js';
 import { skip, whyNo } from '../../support/skip.js';
 
 /** Is killed at its first start, and ends well at its second. */
@@ -118,6 +119,7 @@ describe('the service of wn up', function () {
       [KeepAlive, ProgramArguments.slice(2), EnvironmentVariables],
       [{ SuccessfulExit: false }, ['up', '--service'], { WN_HOME: home }],
     );
+    assert.equal(parsed(READ_PLIST).MaterializeDatalessFiles, true);
     calls();
     await installService(context('launchd'));
     await removeService(context('launchd'));
@@ -143,6 +145,20 @@ describe('the service of wn up', function () {
       [calls(), fs.existsSync(task)],
       [['/end /tn wn-up', '/delete /tn wn-up /f'], false],
     );
+  });
+
+  it('ends on Windows even if the scheduler ends only the task’s top process', async () => {
+    standIn('schtasks', '[ "$1" != /create ] || cp "$5" ~/loaded');
+    const job = `process.on('SIGTERM', () => process.exit(console.log('ended')));
+      console.log('started');
+      setTimeout(() => {}, 30_000);`;
+    fs.writeFileSync(process.argv[1]!, job);
+    await installService(context('windows'));
+    const words = /^--headless "(.*)" "(.*)"$/.exec(parsed(READ_TASK).Arguments)!.slice(1);
+    const top = spawn('sh', ['-c', '"$0" "$1" & wait', ...words], { stdio: 'ignore' });
+    await eventually('the start', () => read(join(home, 'up/log')) === 'started\n');
+    top.kill('SIGKILL');
+    await eventually('the end', () => read(join(home, 'up/log')) === 'started\nended\n');
   });
 
   it('is a detached process that restarts after a crash, where systemd doesn’t run', async () => {
@@ -175,6 +191,16 @@ describe('the service of wn up', function () {
     fs.mkdirSync(join(root, 'opt'));
     fs.symlinkSync('../Cellar/node/22.1.0', join(root, 'opt/node'));
     assert.equal(lastingPath(versioned), join(root, 'opt/node/node'));
+  });
+
+  it('names the link that pnpm points at the newest version', () => {
+    for (const store of ['global/.pnpm', 'project/node_modules/.pnpm']) {
+      const versioned = join(root, store, 'wn@0.1.0/node_modules/wn');
+      const modules = join(root, store.split('/')[0]!, 'node_modules');
+      for (const folder of [versioned, modules]) fs.mkdirSync(folder, { recursive: true });
+      fs.symlinkSync(versioned, join(modules, 'wn'));
+      assert.equal(lastingPath(versioned), join(modules, 'wn'));
+    }
   });
 
   it('ends for an upgrade only when the new program is whole', async () => {

@@ -1,9 +1,9 @@
 /** The real index, which a simulated process closes when it ends. */
 import type { KeyValue } from '../../../src/core/ports.js';
-import { openKeyValue as openReal } from '../../../src/node/disk/keyValue.js';
+import { openKeyValue as openReal } from '../../../src/node/index/keyValue.js';
 import { currentProcess } from '../process.js';
 
-export * from '../../../src/node/disk/keyValue.js';
+export * from '../../../src/node/index/keyValue.js';
 
 /** So few that the short histories of tests get copies of the index. */
 export const COMMITS_PER_INDEX_COPY = 12;

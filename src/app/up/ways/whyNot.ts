@@ -23,6 +23,8 @@ export function whyNotReached(failures: readonly WayFailure[]): WnError {
   const blocked = far.find((failure) => reasonOf(failure) === 'no_path');
   if (blocked !== undefined) return withRemedy(blocked);
   if (far.some((failure) => ABSENT.has(reasonOf(failure)))) return unreachable('no answer');
+  const forbidden = failures.find((failure) => reasonOf(failure) === 'no_consent');
+  if (forbidden !== undefined) return forbidden.error;
   const [broken] = far;
   if (broken?.way === 'dht') return withRemedy(broken);
   if (broken !== undefined) return unreachable(`the relay can’t be used: ${broken.error.message}`);

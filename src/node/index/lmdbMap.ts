@@ -11,11 +11,11 @@ import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import type * as Lmdb from 'lmdb';
-import { INDEX_MAP_BYTES, INDEX_WRITE_TRIES_MAX } from '../../../core/limits.js';
-import { FILE_MODE } from '../durable.js';
-import { errnoOf, isDiskFull } from '../faults.js';
-import { inodeAt } from '../lock.js';
-import { nativePackageError } from '../nativeCalls.js';
+import { INDEX_MAP_BYTES, INDEX_WRITE_TRIES_MAX } from '../../core/limits.js';
+import { FILE_MODE } from '../disk/durable.js';
+import { errnoOf, isDiskFull } from '../disk/faults.js';
+import { inodeAt } from '../disk/lock.js';
+import { nativePackageError } from '../disk/nativeCalls.js';
 import {
   damagedIndexError,
   plainBytes,

@@ -5,9 +5,9 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { FILE_MODE } from '../durable.js';
-import { freeDiskBytes, ignoringSystemErrors } from '../faults.js';
-import { withOpenFile } from '../readFile.js';
+import { FILE_MODE } from '../disk/durable.js';
+import { freeDiskBytes, ignoringSystemErrors } from '../disk/faults.js';
+import { withOpenFile } from '../disk/readFile.js';
 import { AppendOnlyTree, type Extent, type KeyChange } from './appendOnlyTree.js';
 import { lmdbPairs } from './lmdbPages.js';
 import {

@@ -6,8 +6,8 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { ignoringSystemErrors } from '../faults.js';
-import { withOpenFile } from '../readFile.js';
+import { ignoringSystemErrors } from '../disk/faults.js';
+import { withOpenFile } from '../disk/readFile.js';
 import type { Extent } from './appendOnlyTree.js';
 import { damagedIndexError } from './mapFile.js';
 

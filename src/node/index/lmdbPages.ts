@@ -4,7 +4,7 @@
  * little-endian machines.
  */
 import * as fs from 'node:fs';
-import { withOpenFile } from '../readFile.js';
+import { withOpenFile } from '../disk/readFile.js';
 import { damagedIndexError, readIndexBytes, type MapPair } from './mapFile.js';
 
 const MAGIC = 0xbeef_c0de;

@@ -1,6 +1,6 @@
 /** What `keyValue.ts` needs from each of the two formats of the index's file. */
 import * as fs from 'node:fs';
-import { WnError } from '../../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 
 export type MapPair = readonly [key: Uint8Array, value: Uint8Array];
 

@@ -7,7 +7,7 @@
  *   entry = offset (6) ‖ length (4) ‖ length of the key (2) ‖ key
  */
 import { crc32 } from 'node:zlib';
-import { lowerBound } from '../../../core/collections.js';
+import { lowerBound } from '../../core/collections.js';
 import { damagedIndexError } from './mapFile.js';
 
 const ENTRIES_MAX = 48;

@@ -2,14 +2,14 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { fsyncData, FsyncError } from './durable.js';
-import { errnoOf, freeDiskBytes, ignoringSystemErrors, withFileErrors } from './faults.js';
-import { retryWhileHeldSync } from './heldFiles.js';
+import { fsyncData, FsyncError } from '../disk/durable.js';
+import { errnoOf, freeDiskBytes, ignoringSystemErrors, withFileErrors } from '../disk/faults.js';
+import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { MAP_FILE_NAME, wipeKeyValue } from './keyValue.js';
-import { withLockedFile } from './lock.js';
-import { replacementOf } from './maps/mapFile.js';
-import { resetTreeOrigin } from './maps/treeHeader.js';
-import { withOpenFile } from './readFile.js';
+import { withLockedFile } from '../disk/lock.js';
+import { replacementOf } from './mapFile.js';
+import { resetTreeOrigin } from './treeHeader.js';
+import { withOpenFile } from '../disk/readFile.js';
 
 /** A cache must not fill the disk, so a copy needs this many times its size in free space. */
 const FREE_SPACE_FACTOR = 4;

@@ -12,20 +12,20 @@ import { join } from 'node:path';
 import { assert, orNull, WnError } from '../../core/errors.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
-import { ensureFolder, FILE_MODE } from './durable.js';
+import { ensureFolder, FILE_MODE } from '../disk/durable.js';
 import {
   errnoOf,
   ignoringSystemErrors,
   READ_ONLY_HINT,
   toFileError,
   withFileErrors,
-} from './faults.js';
-import { refuseNetworkDrive, BlockingFileLock, inodeAt, withLockedFile } from './lock.js';
-import { LmdbMap, loadLmdb } from './maps/lmdbMap.js';
-import { isLmdbFile } from './maps/lmdbPages.js';
-import { replacementOf, type MapFile, type MapPair } from './maps/mapFile.js';
-import { convertToTree, TreeMap } from './maps/treeMap.js';
-import { loadedNativeCalls, loadNativeCalls } from './nativeCalls.js';
+} from '../disk/faults.js';
+import { refuseNetworkDrive, BlockingFileLock, inodeAt, withLockedFile } from '../disk/lock.js';
+import { LmdbMap, loadLmdb } from './lmdbMap.js';
+import { isLmdbFile } from './lmdbPages.js';
+import { replacementOf, type MapFile, type MapPair } from './mapFile.js';
+import { convertToTree, TreeMap } from './treeMap.js';
+import { loadedNativeCalls, loadNativeCalls } from '../disk/nativeCalls.js';
 import { SYSTEM } from '../system/current.js';
 
 /** Folding this many commits after a reboot takes about as long as starting a command twice. */
