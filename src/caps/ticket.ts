@@ -174,6 +174,11 @@ export function encodeTicket(ticket: Ticket, isPurged = false): string {
  * `unknown_format` for a newer version's ticket.
  */
 export function decodeTicket(given: string, nowMs: number): Ticket {
+  if (given.trim() === '') {
+    const hint =
+      'in CI, check that the job gets the secret with the ticket; wn invite makes a ticket';
+    throw invalidTicket('the input is empty, not a ticket', hint);
+  }
   const payload = decodeLine(LINE, given);
   if (payload === 'newer') throw newer();
   if (payload === 'other') {

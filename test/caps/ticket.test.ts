@@ -275,6 +275,10 @@ describe('caps/ticket', () => {
       }
     });
 
+    it('that is empty, as from a missing secret, says so', () => {
+      assert.match(refused('\n').message, /empty/);
+    });
+
     it('of a newer version asks for an update', () => {
       assert.equal(refused('wn-ticket-2.AAAA').code, 'unknown_format');
       const unknown = wrap(
