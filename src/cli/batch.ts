@@ -13,7 +13,6 @@ import {
   BATCH_LOCK_HELD_MS_MAX,
   BATCH_LINE_BYTES_MAX,
 } from '../core/limits.js';
-import type { CommandClass } from './command.js';
 import { closeRepositorySession, type UnprintedTicket } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { toWnError } from '../app/workspace/failure.js';
@@ -25,7 +24,7 @@ import {
 } from '../app/workspace/outcome.js';
 import { LineEndNormaliser } from './lineEnds.js';
 import { printFailure } from './present.js';
-import { prepareCommand } from './run.js';
+import { prepareCommand, isEndless } from './run.js';
 import { NULL_SINK } from './sink.js';
 import {
   hasUnprintedTickets,
@@ -241,13 +240,6 @@ async function runLine(context: CommandContext, argv: readonly string[]): Promis
   } catch (error) {
     return endingOfError(toWnError(error));
   }
-}
-
-/** True if the command never ends by itself, or if the line has the flag that makes it so. */
-function isEndless({ endless, flags }: CommandClass, argv: readonly string[]): boolean {
-  if (typeof endless !== 'string') return endless;
-  const char = flags[endless]?.char;
-  return argv.some((word) => word === `--${endless}` || word === `-${char}`);
 }
 
 /** The words of a line. Empty for a blank line or a comment. An error is the line's answer. */

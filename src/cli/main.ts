@@ -7,6 +7,7 @@ import { EXIT } from '../core/errors.js';
 import { startEarlySshLogin } from '../app/remotes/connect/earlyLogin.js';
 import { closeRepositorySession, type InterruptReason } from '../app/workspace/context.js';
 import { prepareExit } from '../node/beforeExit.js';
+import { deliverPendingSigint } from '../node/breakOnSigint.js';
 import type { CommandContext } from './context.js';
 import { interruptedError, toWnError } from '../app/workspace/failure.js';
 import type { ProcessInterruption } from './interrupt.js';
@@ -16,7 +17,7 @@ import { TextOutput } from './output.js';
 import { showInPager } from './pager.js';
 import { printCommandOutcome, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
-import { prepareCommand, rerouteHelp, type PreparedCommand } from './run.js';
+import { isEndless, prepareCommand, rerouteHelp, type PreparedCommand } from './run.js';
 import {
   hasUnprintedTickets,
   printOrRevokeTickets,
@@ -44,11 +45,14 @@ export async function main(
   const earlyLogin = isExchange(argv, table) ? startEarlySshLogin(argv) : null;
   const context = await processContext(table, argv, earlyLogin);
   let prepared: PreparedCommand | undefined;
-  listenToSignals(context.interruption);
+  listenToSignals(context.interruption, ['SIGINT', 'SIGTERM', 'SIGHUP']);
   let ending: CommandEnding;
   try {
     prepared = await find(argv, context);
     context.interruption.commandGraceMs = prepared.class.graceMs;
+    context.progress.stopsSynchronousWork = !isEndless(prepared.class, argv);
+    // A claim must be released. For other commands, Ctrl-\ stays the way to end them at once.
+    if (prepared.id === 'claim') listenToSignals(context.interruption, ['SIGQUIT']);
     ending = await untilInterrupted(prepared.command.run(), context.interruption);
   } catch (error) {
     ending = endingOfError(toWnError(error));
@@ -88,6 +92,8 @@ function isExchange(argv: readonly string[], table: CommandTable): boolean {
 /** Makes recorded changes durable before the result is printed. */
 async function settle(ending: CommandEnding, context: ProcessContext): Promise<CommandEnding> {
   const { interruption } = context;
+  // Ctrl-C also reaches child processes such as ssh, whose end may have ended the command.
+  deliverPendingSigint();
   if (interruption.reason !== undefined) await interruption.cleanUp();
   try {
     await closeRepositorySession(context);
@@ -123,7 +129,10 @@ async function untilInterrupted(
  * The first signal asks the command to end. The signal's default action follows at a second signal,
  * or if the process still runs when its time is over.
  */
-function listenToSignals(interruption: ProcessInterruption): void {
+function listenToSignals(
+  interruption: ProcessInterruption,
+  signals: readonly (InterruptReason & NodeJS.Signals)[],
+): void {
   const onSignal = (signal: InterruptReason & NodeJS.Signals): void => {
     // For an anchor, which has a listener of its own, SIGHUP means to reload its configuration.
     if (signal === 'SIGHUP' && process.listenerCount(signal) > 1) return;
@@ -139,7 +148,5 @@ function listenToSignals(interruption: ProcessInterruption): void {
     // Runs clean-ups first, so that child processes don't outlive this one.
     void interruption.cleanUp().then(() => process.kill(process.pid, signal));
   };
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.on(signal, () => onSignal(signal));
-  }
+  for (const signal of signals) process.on(signal, () => onSignal(signal));
 }

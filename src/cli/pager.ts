@@ -1,5 +1,6 @@
 /** Shows long text in the user's pager: `$WN_PAGER`, `$PAGER`, or `less -FRX`. */
 import type { CommandContext } from './context.js';
+import { deliverPendingSigint } from '../node/breakOnSigint.js';
 import { SYSTEM } from '../node/system/current.js';
 import { spawn } from '../node/system/childProcess.js';
 
@@ -41,8 +42,7 @@ async function runPager(
   const closed = new Promise((resolve) => child.once('error', resolve).once('close', resolve));
   if (child.pid === undefined) return false;
   // While the pager runs, Ctrl-C belongs to it, as in Git. There it ends a search, not the program.
-  const listeners = process.listeners('SIGINT');
-  process.removeAllListeners('SIGINT').on('SIGINT', () => undefined);
+  const listeners = replaceSigintListeners([() => undefined]);
   // The user may close the pager (`q`) before it has read everything, which is no error.
   child.stdin.on('error', () => undefined);
   try {
@@ -54,7 +54,17 @@ async function runPager(
   } finally {
     child.stdin.end();
     await closed;
-    process.removeAllListeners('SIGINT');
-    for (const listener of listeners) process.on('SIGINT', listener);
+    replaceSigintListeners(listeners);
   }
+}
+
+/** Returns the former listeners. They go last, because without a listener Ctrl-C kills the process. */
+function replaceSigintListeners(
+  listeners: readonly NodeJS.SignalsListener[],
+): NodeJS.SignalsListener[] {
+  deliverPendingSigint();
+  const former = process.listeners('SIGINT');
+  for (const listener of listeners) process.on('SIGINT', listener);
+  for (const listener of former) process.off('SIGINT', listener);
+  return former;
 }

@@ -6,7 +6,11 @@ import type { OutputSink } from '../app/workspace/context.js';
 import { interruptedError } from '../app/workspace/failure.js';
 import type { Clock } from '../core/ports.js';
 import type { ProgressPort } from '../core/progress.js';
-import { runUntilSigint } from '../node/breakOnSigint.js';
+import {
+  deliverPendingSigint,
+  runUntilSigint,
+  startSigintWatchdog,
+} from '../node/breakOnSigint.js';
 import { trimCommandMemory } from '../node/trimMemory.js';
 import type { ProcessInterruption } from './interrupt.js';
 
@@ -19,6 +23,11 @@ const BAR_CHARS = 24;
 const CLEAR_LINE = '\r\u001b[2K';
 
 export class CommandProgress implements ProgressPort {
+  /**
+   * False for a command that runs until it is stopped. It needs whole caches to shut down, and
+   * shouldn't poll for Ctrl-C while it is idle.
+   */
+  stopsSynchronousWork = true;
   #drawnMs = -Infinity;
   /** Stopped work may have left a cache half changed, so no scan may follow it. */
   #wasStopped = false;
@@ -49,7 +58,8 @@ export class CommandProgress implements ProgressPort {
   }
 
   async interruptible<T>(work: () => T): Promise<T> {
-    if (this.interruption.hasLongGrace) return work();
+    if (!this.stopsSynchronousWork || this.interruption.hasLongGrace) return work();
+    startSigintWatchdog();
     const timeoutMs = (await this.#isInterrupted()) ? LAST_WORK_MS : undefined;
     const ended = this.#wasStopped ? null : runUntilSigint(work, timeoutMs);
     if (ended !== null) return ended.result;
@@ -81,6 +91,7 @@ export class CommandProgress implements ProgressPort {
   async #isInterrupted(): Promise<boolean> {
     // Twice, because the first turn may come before the event loop has looked for signals.
     for (let turn = 0; turn < 2; turn++) await new Promise(setImmediate);
+    deliverPendingSigint();
     const { reason, hasLongGrace } = this.interruption;
     return reason !== undefined && reason !== 'EPIPE' && !hasLongGrace;
   }

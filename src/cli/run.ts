@@ -49,3 +49,10 @@ export function rerouteHelp(
   }
   return { id: 'help', argv: [...id.split(' '), ...json] };
 }
+
+/** True if the command never ends by itself, or if the line has the flag that makes it so. */
+export function isEndless({ endless, flags }: CommandClass, argv: readonly string[]): boolean {
+  if (typeof endless !== 'string') return endless;
+  const char = flags[endless]?.char;
+  return argv.some((word) => word === `--${endless}` || word === `-${char}`);
+}

@@ -71,10 +71,7 @@ export default class Board extends ServerCommand<typeof Board> {
       dependsOn: ['tls-cert'],
     }),
   };
-  /**
-   * With less time, Ctrl-C would break off scans of the folder. Node.js takes the signal's listeners
-   * away around such a scan, so a Ctrl-C could kill the board before it has closed its pages.
-   */
+  /** Time to finish a save, and to close the pages. */
   static override readonly graceMs = 5_000;
   static override readonly examples = ['wn board', 'wn board --phone --path tasks --for 7d'];
   static override readonly result = '{ready, address, phone?}, once it listens';

@@ -40,7 +40,8 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'If wn loses the claim or can’t renew it in time, it stops the command and exits with 14. The ' +
     'command gets SIGTERM, and SIGKILL 10 s later. For a claim shorter than 40 s, SIGKILL comes ' +
     'after a quarter of its time. So the command ends before somebody else can claim the task. If ' +
-    'wn gets SIGINT, SIGTERM or SIGHUP, it stops the command in the same way.\n\n' +
+    'wn gets SIGINT, SIGTERM, SIGHUP or SIGQUIT, it stops the command in the same way, releases ' +
+    'the claim, and exits with 130.\n\n' +
     'wn also ends processes that the command started, except on a terminal. In scripts for a ' +
     'terminal, start the last program with exec.';
   static override readonly args = {

@@ -2,6 +2,7 @@
  * Commands that misbehave on purpose, run by the real `main` in a real process. With commands that
  * do little, the duties of the base class show best.
  */
+import { once } from 'node:events';
 import {
   Args,
   Flags,
@@ -76,6 +77,30 @@ class Probe extends WnCommand<typeof Probe, Plain> {
     return new Promise(() => undefined);
   }
 
+  /** Sends itself Ctrl-C at a moment around synchronous work. */
+  async interruptWork(moment: 'start' | 'middle' | 'end' | 'later'): Promise<undefined> {
+    const { progress, interruption } = this.context;
+    const ctrlC = (): void => void process.kill(process.pid, 'SIGINT');
+    const alive = setInterval(() => undefined, 1_000);
+    interruption.onInterrupt(() => clearInterval(alive));
+    await progress.interruptible(() => undefined);
+    // Node.js removes the signal's listeners right before the work, and adds them right after it.
+    const removeAll = process.removeAllListeners.bind(process);
+    process.removeAllListeners = (event) => {
+      removeAll(event);
+      if (moment === 'start' && event === 'SIGINT') ctrlC();
+      return process;
+    };
+    if (moment === 'end') process.prependOnceListener('newListener', ctrlC);
+    await progress.interruptible(() => {
+      if (moment === 'middle') ctrlC();
+      while (moment === 'start' || moment === 'middle');
+    });
+    if (moment === 'later') ctrlC();
+    await once(interruption.signal, 'abort');
+    return undefined;
+  }
+
   session(): Plain {
     const { stderr, shared } = this.context;
     shared.session = {
@@ -113,6 +138,10 @@ const acts: Readonly<Record<string, Act>> = {
   forever: (probe) => probe.forever(),
   wait: (probe) => probe.wait(),
   deaf: (probe) => probe.deaf(),
+  'ctrl-c-start': (probe) => probe.interruptWork('start'),
+  'ctrl-c-middle': (probe) => probe.interruptWork('middle'),
+  'ctrl-c-end': (probe) => probe.interruptWork('end'),
+  'ctrl-c-later': (probe) => probe.interruptWork('later'),
   session: (probe) => probe.session(),
   lost: (probe) => probe.lost(),
   remark: (probe) => probe.remark(),

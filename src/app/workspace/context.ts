@@ -131,7 +131,7 @@ export interface OutputSink {
   check?(): void;
 }
 
-export type InterruptReason = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'EPIPE';
+export type InterruptReason = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'SIGQUIT' | 'EPIPE';
 
 /** Asks running work to stop, and runs its clean-ups. */
 export interface Interruption {

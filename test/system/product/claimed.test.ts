@@ -63,7 +63,7 @@ describe('a command that runs under a claim', function () {
   });
 
   it('is told of a signal that only wn got, and the claim is given up', async () => {
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT'] as const) {
       const { child, end } = await begun('b.md', '--', 'sh', '-c', 'echo; sleep 100; echo on');
       child.kill(signal);
       const { status, stdout, stderr } = await end;
