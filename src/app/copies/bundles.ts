@@ -1,4 +1,5 @@
 /** Writes bundles to files atomically, and reads them as streams. */
+import { once } from 'node:events';
 import { createReadStream, createWriteStream, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -81,6 +82,8 @@ export async function writeStreamAtomically(
       return device.bytesWritten;
     }
     const written = createWriteStream(partial, { mode: 0o600, flush: true });
+    // Otherwise an early failure would remove the file before the stream has created it.
+    await once(written, 'open');
     await pipeline(parts, written);
     await retryWhileHeld(() => renameSync(partial, file));
     return written.bytesWritten;

@@ -266,7 +266,17 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
       about: replica.view.pathOf(node) ?? 'it',
       ...(stored && { stored: { ...stored, purpose: 'commit' } as const }),
     };
-    const { settled, signed } = await sendWrites(group, request, timeoutMs);
+    const { settled, signed } = await sendWrites(group, request, timeoutMs).catch(
+      (error: unknown) => {
+        if (!(error instanceof WnError) || error.code !== 'fenced') throw error;
+        // The error names the token, whether this device or the group noticed that the claim is over.
+        const { message, hint, details } = error;
+        throw new WnError('fenced', message, {
+          ...(hint && { hint }),
+          details: { token, ...details },
+        });
+      },
+    );
     return acceptedRequestReport(group, settled, signed, stored?.reported);
   }
 }
