@@ -18,6 +18,7 @@ import { runHundred, runTen } from '../test/system/soak/anchor.js';
 import { runAnchorKills } from '../test/system/soak/anchorkill.js';
 import { runBadLink } from '../test/system/soak/badLink.js';
 import { runBehindRelay } from '../test/system/soak/behindrelay.js';
+import { runCtrlC } from '../test/system/soak/ctrlC.js';
 import { DAMAGE_PARTS, runDamagePart } from '../test/system/soak/damage.js';
 import { runDatabases } from '../test/system/soak/databases.js';
 import { runOnKubernetes } from '../test/system/soak/deploy/kubernetes.js';
@@ -33,7 +34,7 @@ import { runKills } from '../test/system/soak/kill.js';
 import { runStorageLock } from '../test/system/soak/storageLock.js';
 import { runLockedCounter } from '../test/system/soak/lockedCounter.js';
 import { runRelayKills, runTenRelayed } from '../test/system/soak/relay.js';
-import { runWithRelease } from '../test/system/soak/release.js';
+import { runWithRelease } from '../test/system/soak/release/run.js';
 import { runRolling } from '../test/system/soak/rolling.js';
 import { runRunnersAtOnce, runRunnersOnGit, SERVICES } from '../test/system/soak/runners.js';
 import { ALL_ROWS as ROUTER_ROWS, runRouters } from '../test/system/soak/routers.js';
@@ -44,7 +45,7 @@ import { runWasiTestsuite } from '../test/system/soak/wasiTestsuite.js';
 import { runTestsUnderWine, runUnderWine } from '../test/system/soak/wine.js';
 import { purgeBetweenFolders, purgeEverywhere } from '../test/system/support/purgeEverywhere.js';
 import { discard, scratch } from '../test/support/device.js';
-import { buildRelease, FIRST_RELEASE, LAST_RELEASE } from '../test/support/release.js';
+import { buildRelease, FIRST_RELEASE, RELEASE_BEFORE_PURGE } from '../test/support/release.js';
 import { traceNames } from '../test/support/traces.js';
 import { runPurgeKill } from '../test/world/purge/kills.js';
 import { runFleetFaults } from '../test/world/simulation/fleetFaults.js';
@@ -86,7 +87,7 @@ function measuredTests(): string[] {
 
 const PLANTED = Object.entries({ ...COMMON_FAULTS, ...RARE_FAULTS, ...OPERATOR_FAULTS });
 const kills = runKills();
-const withRelease = runWithRelease();
+const ctrlC = runCtrlC();
 const claims = runClaims();
 const jobs = runJobs({ seconds: 60, perSecond: 5 });
 const fleet = runFleet({ seconds: 60, perSecond: 1, kills: 17 });
@@ -158,12 +159,14 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     run: runPurgeKill,
   },
   'purge-release': {
-    what: 'purges of histories that the last and the first release wrote, which then ask for an update',
+    what: 'purges of histories that two earlier releases wrote, which then ask for an update',
     n: 2,
     run: async (number) => {
       const folder = scratch();
       const [purge, release] =
-        number % 2 === 1 ? [purgeEverywhere, LAST_RELEASE] : [purgeBetweenFolders, FIRST_RELEASE];
+        number % 2 === 1
+          ? [purgeEverywhere, RELEASE_BEFORE_PURGE]
+          : [purgeBetweenFolders, FIRST_RELEASE];
       await purge(buildRelease(release, folder)).finally(() => discard(folder));
     },
   },
@@ -243,6 +246,12 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     n: 500,
     run: kills,
     end: kills.end,
+  },
+  'ctrl-c': {
+    what: 'rounds in which each long-running command gets Ctrl-C at a random moment',
+    n: 100,
+    run: ctrlC,
+    end: ctrlC.end,
   },
   scripts: {
     what: 'jobs of twenty steps whose workers are killed at random moments',
@@ -338,10 +347,8 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     run: () => runRolling(8),
   },
   release: {
-    what: 'workspaces that the last release and this program share, by turns with other anchors',
-    n: 4,
-    run: withRelease,
-    end: withRelease.end,
+    what: 'checks against earlier releases: scenarios, a planted exit code, library tests, shared workspaces',
+    ...runWithRelease(),
   },
   routers: {
     what: 'pairs of routers and their troubles, between two devices that run wn up',

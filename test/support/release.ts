@@ -6,8 +6,10 @@ import { ROOT } from './program.js';
 
 /** The first program with format 1. It knows no storages. */
 export const FIRST_RELEASE = '8c4cb6b';
-/** The newest release. Its program must sync with today's. */
-export const LAST_RELEASE = '5343d63f';
+/** It knows neither purges nor late work. Its program must sync with today's. */
+export const RELEASE_BEFORE_PURGE = '5343d63f';
+/** The newest release. Programs that were written for it must work with today's. */
+export const LAST_RELEASE = 'd830cb9f';
 
 /**
  * Builds in `folder`, with that commit's packages. Returns a `launcher` for devices and anchors, which

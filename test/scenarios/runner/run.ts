@@ -6,9 +6,9 @@ import { parseScript, readScript, SCENARIOS } from './script.js';
 import { NoShellError, Shell, type ScenarioHost } from './shell.js';
 
 /** The paths of the scenarios in a folder, relative to `test/scenarios`. */
-export function scenariosIn(folder: string): string[] {
+export function scenariosIn(folder: string, root = SCENARIOS): string[] {
   return fs
-    .readdirSync(join(SCENARIOS, folder), { recursive: true, encoding: 'utf8' })
+    .readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .map((name) => join(folder, name).replaceAll(sep, '/'))
     .filter((path) => path.endsWith('.txt') && !path.startsWith('setups'))
     .sort();

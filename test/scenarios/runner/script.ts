@@ -32,7 +32,8 @@ import { VERSION } from '../../../src/core/version.js';
 
 export const SCENARIOS = join(import.meta.dirname, '..');
 
-export const readScript = (path: string): string => readFileSync(join(SCENARIOS, path), 'utf8');
+export const readScript = (path: string, root = SCENARIOS): string =>
+  readFileSync(join(root, path), 'utf8');
 
 export interface ScriptStep {
   /** Comments and blank lines before the step. */

@@ -39,6 +39,13 @@ export interface ScenarioHost {
   control(directive: string, words: readonly string[]): Promise<string>;
 }
 
+interface ShellOptions {
+  /** The folder with `setups`, if it isn't this checkout's. */
+  readonly scenarios?: string;
+  /** If false, `@follow-hint` runs its command even if no hint names it. */
+  readonly checksHints?: boolean;
+}
+
 interface TypedLine {
   readonly machine: string;
   readonly line: string;
@@ -58,7 +65,10 @@ export class Shell {
   #last: TypedLine = { machine: '', line: '', output: '' };
   #lastFailed = this.#last;
 
-  constructor(private readonly host: ScenarioHost) {
+  constructor(
+    private readonly host: ScenarioHost,
+    private readonly options: ShellOptions = {},
+  ) {
     this.#placeholders = new Placeholders(host.root);
   }
 
@@ -94,7 +104,7 @@ export class Shell {
   }
 
   async #use(path: string): Promise<string> {
-    for (const step of parseScript(readScript(path))) {
+    for (const step of parseScript(readScript(path, this.options.scenarios))) {
       const output = await this.run(step);
       assert.doesNotMatch(output, /^\[exit \d+/m, `${path}: ${step.line}\n${output}`);
     }
@@ -107,8 +117,11 @@ export class Shell {
     const command = WN_LINE.exec(line)?.[1] ?? line;
     const sources = [this.#last, this.#lastFailed];
     const source = sources.find(({ output }) => namesCommand(output, command));
-    assert.ok(source !== undefined, `no hint names ${command}`);
-    return this.#succeed(machine ?? source.machine, line);
+    assert.ok(
+      source !== undefined || this.options.checksHints === false,
+      `no hint names ${command}`,
+    );
+    return this.#succeed(machine ?? (source ?? this.#last).machine, line);
   }
 
   async #succeed(machine: string, line: string): Promise<string> {

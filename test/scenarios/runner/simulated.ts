@@ -19,7 +19,7 @@ function millisecondsOf(duration = ''): number {
   return Number(duration.slice(0, -1)) * (UNIT_MS[duration.slice(-1)] ?? NaN);
 }
 
-class SimulatedHost implements ScenarioHost {
+export class SimulatedHost implements ScenarioHost {
   readonly knowsErrorCodes = true;
   /** The commands that were started with `&` and haven't been shown to end, with what was shown. */
   readonly #background = new Map<SimCommand, number>();

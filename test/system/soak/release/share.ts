@@ -1,20 +1,22 @@
 /**
- * The last release and today's program share a workspace. They take turns with a claim, write with
+ * An earlier release and today's program share a workspace. They take turns with a claim, write with
  * tokens and strongly, and sync through anchors of either program and through a storage. After each
  * step, both must show the same files.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AnchorProcess, eventually } from '../../support/anchor.js';
-import { Device, discard, scratch } from '../../support/device.js';
-import { buildRelease, LAST_RELEASE } from '../../support/release.js';
-import { runRunnersAtOnce } from './runners.js';
+import { AnchorProcess, eventually } from '../../../support/anchor.js';
+import { Device, discard, scratch } from '../../../support/device.js';
+import { runRunnersAtOnce } from '../runners.js';
 
 type Program = 'old' | 'new';
 
 /** The seed chooses one. Without anchors, the founder decides, and the others reach its folder. */
-const SETUPS: readonly { readonly founder: Program; readonly anchors: readonly Program[] }[] = [
+export const SETUPS: readonly {
+  readonly founder: Program;
+  readonly anchors: readonly Program[];
+}[] = [
   { founder: 'new', anchors: ['old'] },
   { founder: 'old', anchors: ['new'] },
   { founder: 'new', anchors: ['old', 'new', 'old'] },
@@ -30,17 +32,9 @@ const SCHEMA = `types:
       labels: {type: set}
 `;
 
-export function runWithRelease() {
-  let built: { readonly folder: string; readonly launcher: readonly string[] } | undefined;
-  const run = async (seed: number): Promise<void> => {
-    if (built === undefined) {
-      const folder = scratch();
-      built = { folder, launcher: buildRelease(LAST_RELEASE, folder) };
-    }
-    await share(SETUPS[seed % SETUPS.length]!, { old: built.launcher, new: [] });
-    await runRunnersAtOnce(seed, 15, built.launcher);
-  };
-  return Object.assign(run, { end: () => built && discard(built.folder) });
+export async function shareWithRelease(seed: number, launcher: readonly string[]): Promise<void> {
+  await share(SETUPS[seed % SETUPS.length]!, { old: launcher, new: [] });
+  await runRunnersAtOnce(seed, 15, launcher);
 }
 
 async function share(

@@ -1,0 +1,108 @@
+/** Compares two runs of a scenario, as a program that was written for the older one sees them. */
+import { Placeholders } from '../../../scenarios/runner/script.js';
+import type { StepRecord } from './record.js';
+
+/** Only the type of these counts: sentences for people, measurements, and numbers from the clock. */
+const ANY_VALUE =
+  /\.(error\.message|hint|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
+/** Repositories that scenarios keep outside of `.wn`. `test/abi` checks the stored data. */
+const STORED_DATA = /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\//;
+
+/** Returns a line for each value that is gone or has changed. New JSON fields are no difference. */
+export function compareSteps(old: readonly StepRecord[], fresh: readonly StepRecord[]): string[] {
+  let knownOfFiles: readonly string[] = [];
+  return old.flatMap((step, at) => {
+    const now = fresh[at]!;
+    const ofFiles = compareFiles(step, now);
+    // A file that differs is reported only at the step that wrote it.
+    const found = [
+      ...compareCommands(step, now),
+      ...ofFiles.filter((each) => !knownOfFiles.includes(each)),
+    ];
+    knownOfFiles = ofFiles;
+    return found.map((difference) => `${step.line}: ${difference}`);
+  });
+}
+
+function compareCommands(old: StepRecord, fresh: StepRecord): string[] {
+  const found = old.commands.flatMap(({ exit, json }, at) => {
+    const now = fresh.commands[at];
+    if (exit !== now?.exit) return differences(exit, now?.exit, 'exit');
+    return json.length === 1 && now.json.length === 1
+      ? differences(json[0], now.json[0], 'json')
+      : differences(json, now.json, 'json');
+  });
+  return [
+    ...found,
+    ...differences(old.commands.length, fresh.commands.length, 'ended commands'),
+    ...(fresh.failure === null ? [] : ['the step fails']),
+  ];
+}
+
+function compareFiles(old: StepRecord, fresh: StepRecord): string[] {
+  const [before, now] = [filesByPath(old), filesByPath(fresh)];
+  return [...new Set([...before.keys(), ...now.keys()])].flatMap((path) =>
+    differences(before.get(path), now.get(path), `file ${path}`),
+  );
+}
+
+/** Joins the files whose names differ only by an id. */
+function filesByPath({ files }: StepRecord): Map<string, string> {
+  const contents = new Map<string, string[]>();
+  for (const [path, content] of Object.entries(files)) {
+    if (STORED_DATA.test(path)) continue;
+    contents.set(hide(path), [...(contents.get(hide(path)) ?? []), hide(content)]);
+  }
+  return new Map([...contents].map(([path, texts]) => [path, texts.sort().join('')]));
+}
+
+function differences(old: unknown, fresh: unknown, path: string): string[] {
+  if (old === fresh) return [];
+  if (ANY_VALUE.test(path) && kindOf(old) !== 'Object' && kindOf(old) === kindOf(fresh)) return [];
+  if (Array.isArray(old) && Array.isArray(fresh)) return compareLists(old, fresh, path);
+  if (isObject(old) && isObject(fresh) && kindOf(old) === kindOf(fresh)) {
+    return Object.keys(old).flatMap((key) => differences(old[key], fresh[key], `${path}.${key}`));
+  }
+  return show(old) === show(fresh) ? [] : [`${path}: ${show(old)} → ${show(fresh)}`];
+}
+
+function compareLists(old: readonly unknown[], fresh: readonly unknown[], path: string): string[] {
+  // Rights are in the order of their random ids. Flags and settings may get new neighbours.
+  const mayGrow = path.endsWith('.flags') || (isObject(old[0]) && 'allowed' in old[0]);
+  if (mayGrow || (path.endsWith('.revoked') && old.length === fresh.length)) {
+    return old.flatMap((item, at) => {
+      const candidates = fresh.map((each) => differences(item, each, `${path}.${at}`));
+      return candidates.sort((a, b) => a.length - b.length)[0] ?? [`${path}.${at} is gone`];
+    });
+  }
+  return [
+    ...differences(old.length, fresh.length, `${path}.length`),
+    ...old
+      .slice(0, fresh.length)
+      .flatMap((item, at) => differences(item, fresh[at], `${path}.${at}`)),
+  ];
+}
+
+function kindOf(value: unknown): string {
+  return value?.constructor.name ?? String(value);
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null;
+}
+
+function show(value: unknown): string {
+  return (
+    JSON.stringify(value, (_, part: unknown) => (typeof part === 'string' ? hide(part) : part)) ??
+    'nothing'
+  );
+}
+
+/** Replaces help texts, and what differs between runs: ids, keys, times, tickets and receipts. */
+function hide(text: string): string {
+  if (/^wn .*\n\nUSAGE\n/.test(text)) return '[HELP]';
+  if (text.startsWith('wn-recovery-key-1\n')) return '[RECOVERY KEY]';
+  // Redirected output, which is compared as the command's JSON.
+  if (text.startsWith('{"ok":')) return '[JSON]';
+  return new Placeholders('[ROOT]').hide(text.replace(/\b(wn-[a-z]+-\d)\.[\w\n.-]+/g, '[$1]'));
+}

@@ -1,0 +1,76 @@
+/** Runs the tests of a release against today's program. `release` is the folder of its build. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { cpSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { scenariosIn } from '../../../scenarios/runner/run.js';
+import { discard, scratch } from '../../../support/device.js';
+import { ROOT } from '../../../support/program.js';
+import { loadWorld, type PlantedFault } from '../../../world/load.js';
+import { isAccepted } from './accepted.js';
+import { compareSteps } from './differences.js';
+import { recordScenario } from './record.js';
+
+const LIBRARY_TESTS = 'test/smoke/library.test.ts';
+const CHANGED_EXIT_CODE: PlantedFault = {
+  file: 'core/errors.ts',
+  pattern: 'conflict: 14',
+  replacement: 'conflict: 17',
+};
+
+/** Runs each scenario whose path begins with `prefix` in the simulated worlds of both programs. */
+export async function compareScenarios(
+  release: string,
+  prefix = '',
+  fault?: PlantedFault,
+): Promise<void> {
+  const scenarios = join(release, 'test/scenarios');
+  const loader = pathToFileURL(join(release, 'test/world/load.ts')).href;
+  const oldWorld = await ((await import(loader)) as { loadWorld: typeof loadWorld }).loadWorld();
+  const paths = scenariosIn('.', scenarios).filter((path) => path.startsWith(prefix));
+  assert.ok(paths.length > 0, `no scenario begins with ${prefix}`);
+  const found: string[] = [];
+  for (const path of paths) {
+    const old = await recordScenario(oldWorld, scenarios, path);
+    for (const { failure } of old)
+      assert.ok(failure === null, `the release fails ${path}: ${failure}`);
+    const fresh = await recordScenario(await loadWorld(fault), scenarios, path);
+    found.push(...compareSteps(old, fresh).map((difference) => `${path}: ${difference}`));
+  }
+  const broken = found.filter((difference) => !isAccepted(difference));
+  assert.ok(broken.length === 0, `results differ from the release's:\n${broken.join('\n')}`);
+}
+
+export function findPlantedExitCode(release: string): Promise<void> {
+  return assert.rejects(
+    compareScenarios(release, 'claims/one-owner', CHANGED_EXIT_CODE),
+    /exit: 14 → 17/,
+  );
+}
+
+/** Runs the release's tests and example program in a copy of this checkout. */
+export async function runLibraryTests(release: string): Promise<void> {
+  const cwd = scratch();
+  try {
+    for (const path of [
+      '.mocharc.json',
+      'package.json',
+      'oclif.manifest.json',
+      'bin',
+      'dist',
+      'src',
+      'test',
+    ])
+      cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
+    for (const path of [LIBRARY_TESTS, 'docs/reference/library.md'])
+      cpSync(join(release, path), join(cwd, path));
+    symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
+    execFileSync(process.execPath, ['node_modules/mocha/bin/mocha.js', LIBRARY_TESTS], {
+      cwd,
+      stdio: 'inherit',
+    });
+  } finally {
+    discard(cwd);
+  }
+}

@@ -1,0 +1,93 @@
+/** Runs a scenario, and records what a script can rely on after each step: exit codes, JSON and files. */
+import { isUtf8 } from 'node:buffer';
+import * as fs from 'node:fs';
+import { join, relative } from 'node:path';
+import { encodeJson, jsonDocumentOf } from '../../../../src/app/workspace/outcome.js';
+import { parseScript, readScript } from '../../../scenarios/runner/script.js';
+import { Shell } from '../../../scenarios/runner/shell.js';
+import { SimulatedHost } from '../../../scenarios/runner/simulated.js';
+import type { WorldFactory } from '../../../world/load.js';
+import type { SimCommand, SimWorld } from '../../../world/world.js';
+
+/** Larger files count as binary. Scenarios make sparse files of many gigabytes. */
+const TEXT_BYTES_MAX = 64 * 1024;
+
+export interface CommandRecord {
+  readonly argv: readonly string[];
+  /** Null after a kill. */
+  readonly exit: number | null;
+  /** The documents that the command printed, or would have printed with `--json`. */
+  readonly json: readonly unknown[];
+}
+
+export interface StepRecord {
+  readonly line: string;
+  /** Why the step failed, if it is one that must succeed. */
+  readonly failure: string | null;
+  /** The commands that ended during the step. */
+  readonly commands: readonly CommandRecord[];
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/** `path` is relative to the folder `scenarios`. */
+export async function recordScenario(
+  newWorld: WorldFactory,
+  scenarios: string,
+  path: string,
+): Promise<StepRecord[]> {
+  const world = newWorld();
+  const shell = new Shell(new SimulatedHost(world), { scenarios, checksHints: false });
+  const recorded = new Set<SimCommand>();
+  const steps: StepRecord[] = [];
+  try {
+    for (const step of parseScript(readScript(path, scenarios))) {
+      const failure = await shell.run(step).then(
+        () => null,
+        (error: Error) => error.message,
+      );
+      const ended = world.commands.filter((each) => !each.isRunning && !recorded.has(each));
+      for (const command of ended) recorded.add(command);
+      steps.push({
+        line: step.line,
+        failure,
+        commands: ended.map(recordOf),
+        files: filesOf(world),
+      });
+    }
+    return JSON.parse(JSON.stringify(steps).replaceAll(world.root, '[ROOT]')) as StepRecord[];
+  } finally {
+    await world.dispose();
+  }
+}
+
+function recordOf({ answer, argv, stdout }: SimCommand): CommandRecord {
+  if (answer === null) return { argv, exit: null, json: [] };
+  const { exit, result, failure } = answer;
+  const ending = { exit: 0, result: result ?? undefined, ...(failure && { failure }) } as const;
+  const lines = argv.includes('--json')
+    ? stdout.split('\n').slice(0, -1)
+    : [encodeJson(jsonDocumentOf(ending))];
+  return { argv, exit, json: lines.map((line): unknown => JSON.parse(line)) };
+}
+
+/** The files of all machines, without repositories and keys. */
+function filesOf(world: SimWorld): Record<string, string> {
+  const homes = new Set(world.commands.map(({ machine }) => machine.home));
+  const files: Record<string, string> = {};
+  const visit = (folder: string): void => {
+    for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
+      const path = join(folder, entry.name);
+      if (entry.name === '.wn' || homes.has(path)) continue;
+      if (entry.isDirectory()) visit(path);
+      else if (entry.isFile()) files[relative(world.root, path)] = contentOf(path);
+    }
+  };
+  visit(world.root);
+  return files;
+}
+
+/** Binary files in scenarios are random or encrypted, so only their existence counts. */
+function contentOf(path: string): string {
+  const bytes = fs.statSync(path).size > TEXT_BYTES_MAX ? null : fs.readFileSync(path);
+  return bytes !== null && isUtf8(bytes) ? bytes.toString() : '[BINARY]';
+}
