@@ -2,7 +2,7 @@
  * Commands that misbehave on purpose, run by the real `main` in a real process. With commands that
  * do little, the duties of the base class show best.
  */
-import { once } from 'node:events';
+import { once, type EventEmitter } from 'node:events';
 import {
   Args,
   Flags,
@@ -13,6 +13,7 @@ import {
 import type { CommandContext } from '../../src/cli/context.js';
 import { main } from '../../src/cli/main.js';
 import type { TextOutput } from '../../src/cli/output.js';
+import type { ProcessContext } from '../../src/cli/processContext.js';
 import { TABLE } from '../../src/main/bundle.js';
 import { EXIT, WnError } from '../../src/core/errors.js';
 
@@ -79,7 +80,7 @@ class Probe extends WnCommand<typeof Probe, Plain> {
 
   /** Sends itself Ctrl-C at a moment around synchronous work. */
   async interruptWork(moment: 'start' | 'middle' | 'end' | 'later'): Promise<undefined> {
-    const { progress, interruption } = this.context;
+    const { progress, interruption } = this.context as ProcessContext;
     const ctrlC = (): void => void process.kill(process.pid, 'SIGINT');
     const alive = setInterval(() => undefined, 1_000);
     interruption.onInterrupt(() => clearInterval(alive));
@@ -91,7 +92,7 @@ class Probe extends WnCommand<typeof Probe, Plain> {
       if (moment === 'start' && event === 'SIGINT') ctrlC();
       return process;
     };
-    if (moment === 'end') process.prependOnceListener('newListener', ctrlC);
+    if (moment === 'end') (process as EventEmitter).prependOnceListener('newListener', ctrlC);
     await progress.interruptible(() => {
       if (moment === 'middle') ctrlC();
       while (moment === 'start' || moment === 'middle');
