@@ -10,6 +10,7 @@ import {
   placeMark,
 } from '../../src/node/disk/copyIdentity.js';
 import { estimateBootId, sharedBootId } from '../../src/node/disk/sharedBootId.js';
+import { SYSTEM } from '../../src/node/system/current.js';
 import { bootTimeMs } from '../../src/node/system/oncePerBoot.js';
 import { removableDiskSequence } from '../../src/node/system/linux.js';
 import { throws } from '../conform/expect.js';
@@ -127,6 +128,11 @@ describe('place of a repository', () => {
     assert.equal(idOf('known', estimate), estimate);
     assert.equal(idOf('known', 'earlier'), 'known');
     assert.equal(idOf('known', 'booted-at-1000'), 'known');
+    const { plugId } = SYSTEM.machine;
+    Object.assign(SYSTEM.machine, { plugId: () => '2' });
+    const afterPlugging = [1, 2].map((plug) => idOf('known 2', `${estimate} ${plug}`));
+    Object.assign(SYSTEM.machine, { plugId });
+    assert.deepEqual(afterPlugging, ['known 2', `${estimate} 2`]);
     for (const otherBootMs of [bootTimeMs() - 5_000, Date.now() + 3_600_000]) {
       assert.equal(idOf(estimate, 'earlier', otherBootMs), estimate);
       assert.equal(idOf('known', estimate, otherBootMs), 'known');

@@ -4,6 +4,8 @@
  * leases again. So the id that was first stored with the index in this boot counts for all.
  */
 import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { SYSTEM } from '../system/current.js';
 import { bootTimeMs } from '../system/oncePerBoot.js';
 import { ignoringSystemErrors } from './faults.js';
 import { readText } from './readFile.js';
@@ -33,6 +35,9 @@ function isSameBoot(own: string, stored: string, file: string): boolean {
   if (stored === own) return true;
   const storedBootMs = ESTIMATE.exec(stored)?.[1];
   if (storedBootMs === undefined && !ESTIMATE.test(own)) return false;
+  // Pulling a disk out cuts its power, so the id must also be from this time that it is plugged in.
+  const plugged = SYSTEM.machine.plugId(dirname(file));
+  if (plugged !== null && !stored.endsWith(` ${plugged}`)) return false;
   const bootMs = bootTimeMs();
   // On a USB drive, the file may be from another machine.
   if (Math.abs(Number(storedBootMs ?? bootMs) - bootMs) > CLOCK_CORRECTION_MS) return false;

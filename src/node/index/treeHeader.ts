@@ -1,7 +1,7 @@
 /**
  * The first bytes of a `TreeMap`'s file, and the only ones that are overwritten.
  *
- *   header = CRC-32 of the rest (4) ‖ "wn tree 1" ‖ JSON, padded with spaces
+ *   header = CRC-32 of the rest (4) ‖ "wn/tree/1" ‖ JSON, padded with spaces
  */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -12,7 +12,7 @@ import type { Extent } from './appendOnlyTree.js';
 import { damagedIndexError } from './mapFile.js';
 
 export const TREE_HEADER_BYTES = 256;
-const MAGIC = 'wn tree 1';
+const MAGIC = 'wn/tree/1';
 const CHECKSUM_BYTES = 4;
 /** A read that overlaps another process's write can get parts of two headers. */
 const READ_TRIES_MAX = 50_000;

@@ -86,7 +86,8 @@ export class TreeMap implements MapFile {
     const { origin, end, compactBytes } = this.#header;
     if (end < 2 * compactBytes + SPARE_BYTES) return;
     ignoringSystemErrors(() => {
-      if (freeDiskBytes(dirname(this.#file)) > compactBytes)
+      // All of the file may be in use. With less space, each write would fill the disk in vain.
+      if (freeDiskBytes(dirname(this.#file)) > end)
         replaceWithTree(this.#file, origin, this.#pairs('', AFTER_ALL_KEYS, false));
     });
   }
