@@ -34,6 +34,9 @@ let watchdog: SigintWatchdog | null | undefined;
  */
 export function startSigintWatchdog(): void {
   if (watchdog !== undefined || process.listenerCount('SIGINT') === 0) return;
+  // With --pending-deprecation, `binding` would print a warning.
+  const { noDeprecation } = process;
+  Reflect.set(process, 'noDeprecation', true);
   try {
     const internal = process as unknown as { binding(name: 'contextify'): SigintWatchdog };
     const binding = internal.binding('contextify');
@@ -41,6 +44,8 @@ export function startSigintWatchdog(): void {
     setInterval(deliverPendingSigint, POLL_MS).unref();
   } catch {
     watchdog = null;
+  } finally {
+    Reflect.set(process, 'noDeprecation', noDeprecation);
   }
 }
 
