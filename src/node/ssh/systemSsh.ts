@@ -293,6 +293,12 @@ export function sshFailedError(target: SshTarget, stderr: string, setting?: stri
   const { host } = target;
   const [, reason] = REASONS.find(([words]) => words.test(stderr)) ?? [];
   const details = { host, stderr, ...(reason !== undefined && { reason }) };
+  if (/subsystem request failed/.test(stderr)) {
+    return new WnError('unreachable', `${host} takes the login, but offers no SFTP`, {
+      hint: 'nothing was exchanged; its sshd_config needs the line: Subsystem sftp internal-sftp',
+      details,
+    });
+  }
   return new WnError('unreachable', `ssh can’t reach ${host}${stderrSuffix(stderr)}`, {
     hint:
       reason === 'host_key'

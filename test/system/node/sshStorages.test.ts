@@ -75,6 +75,11 @@ describe('storages by SSH', () => {
     });
   });
 
+  it('says that a host offers no SFTP', async () => {
+    await start('');
+    await assert.rejects(open('sftp', folder).list('w'), /offers no SFTP/);
+  });
+
   describe('SFTP', () => {
     beforeEach(() => start('Subsystem sftp internal-sftp'));
 
