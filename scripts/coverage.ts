@@ -97,7 +97,7 @@ fs.chmodSync(top, 0o755); // some tests run the program as another user
 const [copy, hitsFile] = [join(top, 'wn'), join(top, 'hits')];
 const branches = markedCopy(copy, hitsFile);
 const files = process.argv.slice(2);
-for (const args of files.length > 0 ? [files] : [[], ['--system']]) {
+for (const args of files.length > 0 ? [files] : [[], ['--long'], ['--system']]) {
   spawnSync(process.execPath, ['scripts/test.mjs', ...args], { cwd: copy, stdio: 'inherit' });
 }
 const hits = fs.readFileSync(hitsFile);

@@ -96,9 +96,12 @@ const strongProcs = runStrongProcs({ clients: 8, seconds: 60 });
 
 const SOAKS: Readonly<Record<string, Soak>> = {
   seeds: {
-    what: 'runs of npm test, each with another seed for all property tests and simulations',
+    what: 'runs of the fast and the long tier, each with another seed for all property tests and simulations',
     n: 10,
-    run: (seed) => runTests([], { SEED: `${seed}`, ALL_ROUNDS: '1', MEASURED: '' }),
+    run: async (seed) => {
+      for (const tier of [[], ['--long']])
+        await runTests(tier, { SEED: `${seed}`, ALL_ROUNDS: '1', MEASURED: '' });
+    },
   },
   processes: {
     what: 'runs of the system tier in which every command is a process of the built wn',

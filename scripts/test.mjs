@@ -2,7 +2,8 @@
  * `npm test` prepares the clone and runs mocha. It ends with the slowest files, each skipped test
  * with its reason, and a line with the counts.
  *
- *   --system    runs `test/system` instead of all other folders
+ *   --long      runs the simulations and other long searches instead of the fast tier
+ *   --system    runs `test/system` instead
  *   --no-skips  counts a skipped test as failed, unless it only lacks reference data
  *   --times     lists the time of every file
  *
@@ -29,6 +30,17 @@ const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FILES_SHOWN = 10;
 const TEMPORARY_BYTES_MIN = 2 * 2 ** 30;
 
+/** These try many histories, or a fault at each step. They need only Node.js, but take minutes. */
+const LONG_FILES = [
+  'test/world/*/*.test.ts',
+  'test/world/!(roundTrips).test.ts',
+  'test/@(model|simulation)/*.test.ts',
+  'test/tree/@(overtaken|recover|mergeForms).test.ts',
+  'test/repo/@(longHistory|runnerDeps).test.ts',
+  'test/consensus/driver/mutants.test.ts',
+  'test/{conform,crdt/text}/traces.test.ts',
+];
+
 /**
  * Each tier starts with its longest files, so that no core is idle at the end. It has `moreWorkers`
  * than there are cores, because tests also wait: system tests for leases and elections in real time.
@@ -36,12 +48,14 @@ const TEMPORARY_BYTES_MIN = 2 * 2 ** 30;
 const TIERS = {
   fast: {
     files: [
-      'test/@(world|simulation|scenarios)/**/*.test.ts',
-      'test/!(system|world|simulation|scenarios)/**/*.test.ts',
+      'test/@(world|scenarios)/**/*.test.ts',
+      'test/!(system|world|scenarios)/**/*.test.ts',
       'test/*.test.ts',
     ],
+    except: LONG_FILES,
     moreWorkers: 1,
   },
+  long: { files: LONG_FILES, moreWorkers: 0 },
   system: {
     files: [
       'test/system/@(attack|board|soak)/*.test.ts',
@@ -57,11 +71,12 @@ const WORKERS_MAX = 8;
 const NO_REFERENCE_DATA = 'no reference data beside this checkout';
 
 /** Adds the files of `tier`, unless the arguments name files or folders. */
-function withFiles(args, { files }) {
+function withFiles(args, { files, except = [] }) {
   // Selects only the test files of a folder, because mocha would also run the other files there.
   const isFolder = (arg) => statSync(arg, { throwIfNoEntry: false })?.isDirectory() === true;
   const given = args.map((arg) => (isFolder(arg) ? `${arg}/**/*.test.ts` : arg));
-  return given.some((arg) => arg.endsWith('.ts')) ? given : [...given, ...files];
+  if (given.some((arg) => arg.endsWith('.ts'))) return given;
+  return [...given, ...files, ...except.map((pattern) => `--ignore=${pattern}`)];
 }
 
 /**
@@ -107,7 +122,7 @@ function takeFlag(name) {
   return args.includes(name) && args.splice(args.indexOf(name), 1).length > 0;
 }
 
-const tier = takeFlag('--system') ? TIERS.system : TIERS.fast;
+const tier = TIERS[['long', 'system'].find((name) => takeFlag(`--${name}`)) ?? 'fast'];
 const workers = Math.min(availableParallelism() + tier.moreWorkers, WORKERS_MAX);
 if (!args.includes('--jobs')) args.push('--jobs', `${workers}`);
 const options = {

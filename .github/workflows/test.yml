@@ -1,4 +1,4 @@
-# Runs the fast tier on each supported system. `.ci/run` has the other checks, which need Linux.
+# Runs the fast and the long tier on each supported system. `.ci/run` has the other checks, which need Linux.
 name: Test
 
 on:
@@ -28,3 +28,4 @@ jobs:
           cache: npm
       # This also installs the packages and builds.
       - run: npm test
+      - run: npm run test:long
