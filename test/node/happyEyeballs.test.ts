@@ -70,6 +70,11 @@ describe('a connection to a host', () => {
     await assert.rejects(reach(network(new Error('ENOTFOUND'), new Error('later'))), /ENOTFOUND/);
   });
 
+  it('reports the closed port of a host that has no IPv6 address', async () => {
+    const noAddress = Object.assign(new Error('ENOTFOUND'), { syscall: 'getaddrinfo' });
+    await assert.rejects(reach(network(noAddress, ['refused'])), /ECONNREFUSED/);
+  });
+
   it('is given up when nobody wants it any more', async () => {
     const leaving = new AbortController();
     const reached = reach(network(['silent'], ['silent']), leaving.signal);

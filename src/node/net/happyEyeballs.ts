@@ -70,5 +70,8 @@ async function firstSocket<Place>(
   const first = await firstConnection(nodeClock, attempts, (late) => late.destroy(), signal);
   if ('connection' in first) return first.connection;
   signal.throwIfAborted();
-  throw (first.failures[0]?.error.cause as Error | undefined) ?? new Error('it has no address');
+  const causes = first.failures.map(({ error }) => error.cause as NodeJS.ErrnoException);
+  // Many hosts lack one family, and that failed look-up says nothing about the other family's port.
+  const ofAnAddress = causes.find(({ syscall }) => syscall !== 'getaddrinfo');
+  throw ofAnAddress ?? causes[0] ?? new Error('it has no address');
 }
