@@ -175,6 +175,7 @@ export class PeerLinks {
       takesNoLinks: false,
     };
     this.diallers.set(device, dialler);
+    peers.noteDialled(device);
     while (!live.signal.aborted && this.members.has(device)) {
       const hasSession = (): boolean => live.sessions.of(device).length > 0;
       dialler.isResting = this.linksTo(device).length > 0 || (dialler.takesNoLinks && hasSession());

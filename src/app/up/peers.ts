@@ -26,6 +26,13 @@ export class PeerTable {
     return this.known.get(device)?.lastSeenMs ?? null;
   }
 
+  /** Lists a device from the first attempt on, which can take most of a minute to fail. */
+  noteDialled(device: DeviceId): void {
+    if (this.known.has(device)) return;
+    this.known.set(device, NEVER_SEEN);
+    this.changed();
+  }
+
   /** A null error means that the device has closed the connection. */
   noteFailure(device: DeviceId, error: WnError | null): void {
     if (this.live.sessions.of(device).length > 0) return;
