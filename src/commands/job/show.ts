@@ -19,7 +19,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   };
   static override readonly examples = ['wn job show nightly --json'];
   static override readonly result =
-    '{job, path, state, waits?, waitsFor, attempt, command, queue, priority, env, after, parent?, timeout?, retries, by, byName, ' +
+    '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, env, after, parent?, timeout?, retries, by, byName, ' +
     'worker?, started?, finished?, exit?, reason?, result?, question?, input?, claim?, ' +
     'steps?: [{step, call, args, started, ms?, result?, error?}], outputs: [{attempt, path}]}';
 

@@ -2,6 +2,7 @@
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import {
+  changesForRefusedRetry,
   changesForRetry,
   hasLostWorker,
   isFinished,
@@ -70,8 +71,8 @@ export async function retryJob(
 ): Promise<LoadedJob> {
   checkExecuteRight(group.repository.replica);
   return changeWithRetries(group, name, timeoutMs, ({ job, refusal }) => {
-    if (isFinished(job) || hasLostWorker(job) || (refusal !== null && !job.claimed))
-      return changesForRetry();
+    if (refusal !== null && !job.claimed) return changesForRefusedRetry(job);
+    if (isFinished(job) || hasLostWorker(job)) return changesForRetry();
     throw new WnError('conflict', `${name} has not ended: ${job.state}`, {
       hint: `nothing was changed; end it first: wn job cancel ${name}`,
     });

@@ -16,6 +16,8 @@ export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> 
   readonly after: readonly string[];
   /** Each thing that the job waits for. `waits` sums up those that need more than a worker. */
   readonly waitsFor: readonly string[];
+  /** Present if the job has succeeded, but workers don't trust that result. */
+  readonly warning?: string;
   /** The job that submitted this one. */
   readonly parent?: string;
   readonly timeoutMs?: number;
@@ -56,7 +58,7 @@ export async function jobDetails(
 ): Promise<JobDetails> {
   const { replica } = group.repository;
   const found = findJobOrThrow(replica, name);
-  const { node, job } = found;
+  const { node, job, refusal } = found;
   const { env, after, retries, timeoutMs } = job;
   const { device, deviceName } = deviceIdAndName(replica, submitterOf(replica, node) ?? '');
   const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
@@ -69,6 +71,8 @@ export async function jobDetails(
   return {
     ...jobStatusByName(replica, job.name, nowMs),
     waitsFor: isDue ? [`for a worker: ${workerCommandFor(job)}`] : waits,
+    ...(job.state === 'succeeded' &&
+      refusal !== null && { warning: `jobs that wait for this one won’t start: ${refusal}` }),
     ...(job.parent !== null && { parent: job.parent.name }),
     ...{ env, after: Object.keys(after), retries, ...(timeoutMs !== null && { timeoutMs }) },
     ...{ by: device, byName: deviceName },

@@ -320,6 +320,14 @@ export function changesForRetry(): JobFieldUpdates {
   return { state: 'queued', failures: null, lost: null, due: null };
 }
 
+/**
+ * The changes for a retry of a job that workers refuse. They replace all that an earlier worker
+ * wrote, because other workers don't trust a field of a worker that was revoked.
+ */
+export function changesForRefusedRetry({ attempt }: Job): JobFieldUpdates {
+  return { ...changesForRetry(), attempt, question: null, until: null };
+}
+
 function timeText(ms: number): string {
   return showTime(hlcFromMs(Math.min(ms, JOB_DUE_MS_MAX)));
 }
