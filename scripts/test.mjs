@@ -97,7 +97,9 @@ function fastTemporaryFolder() {
 function runMocha(args, tally, env) {
   const mocha = join(ROOT, 'node_modules/mocha/bin/mocha.js');
   const reporter = ['--reporter', join(ROOT, 'scripts/reporter.cjs'), '-O', `tally=${tally}`];
-  const line = [mocha, ...reporter, '--parallel', ...args];
+  // With `--parallel` and one job, mocha loads the files by `require()`, which can't read TypeScript.
+  const parallel = args[args.indexOf('--jobs') + 1] === '1' ? [] : ['--parallel'];
+  const line = [mocha, ...reporter, ...parallel, ...args];
   return spawnSync(process.execPath, line, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1;
 }
 
