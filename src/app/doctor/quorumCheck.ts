@@ -1,6 +1,13 @@
 /** The check of `wn doctor` that strong commits and claims can be decided. */
+import { RAFT_ELECTION_TICKS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
-import { fetchGroupStatus, whyVoteless, type MemberStatusResult } from '../anchors/groupStatus.js';
+import { sleep } from '../../core/retry.js';
+import {
+  fetchGroupStatus,
+  whyVoteless,
+  type GroupStatusResult,
+  type MemberStatusResult,
+} from '../anchors/groupStatus.js';
 import { anchorLagText } from '../anchors/holdings.js';
 import { ConsensusClient } from '../group/client.js';
 import { countPendingRequests } from '../group/summary.js';
@@ -14,6 +21,8 @@ import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
 const STOPPED = 'strong commits and claims don’t work';
+/** A voter begins an election after at most two time-outs. The third is for the election itself. */
+const ELECTION_MS = 3 * RAFT_ELECTION_TICKS * STRONG_TICK_MS;
 
 export async function checkQuorum(
   context: Context,
@@ -46,7 +55,7 @@ async function checkVoters(
   here: Repository,
   timeoutMs: number,
 ): Promise<readonly Finding[]> {
-  const { members, leader, commit, needsRecovery } = await fetchGroupStatus(
+  const { members, leader, commit, needsRecovery } = await statusAfterElection(
     context,
     here,
     timeoutMs,
@@ -54,7 +63,7 @@ async function checkVoters(
   if (needsRecovery)
     return [problem('most voters have lost their right to vote', 'wn anchors recover')];
   const voters = members.filter(({ role }) => role === 'voter');
-  const answering = voters.filter(({ state }) => state === 'leader' || state === 'follower');
+  const answering = voters.filter(isAnswering);
   const count = `${answering.length} of ${countWithNoun(voters.length, 'voter')} reached`;
   if (leader !== null && answering.length > voters.length / 2)
     return orOk(
@@ -75,6 +84,24 @@ async function checkVoters(
     finding(`${STOPPED}: ${count}, and no leader`, repair),
     ...members.flatMap((member) => memberFindings(member, false)),
   ];
+}
+
+/** A healthy group has no leader for a moment after its leader has left or restarted. */
+async function statusAfterElection(
+  context: Context,
+  here: Repository,
+  timeoutMs: number,
+): Promise<GroupStatusResult> {
+  const status = await fetchGroupStatus(context, here, timeoutMs);
+  const voters = status.members.filter(({ role }) => role === 'voter');
+  if (status.leader !== null || voters.filter(isAnswering).length <= voters.length / 2)
+    return status;
+  await sleep(context.clock, Math.min(ELECTION_MS, timeoutMs));
+  return fetchGroupStatus(context, here, timeoutMs);
+}
+
+function isAnswering({ state }: MemberStatusResult): boolean {
+  return state === 'leader' || state === 'follower';
 }
 
 function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonly Finding[] {
