@@ -42,7 +42,10 @@ import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context, RepositorySession } from './context.js';
-import type { LedgerStore } from './ledger.js';
+import { afterPurge } from './afterPurge.js';
+import { withoutChangesByGit } from './changesByGit.js';
+import { ledgerStoreOf, readStrongChangesAfter } from './ledger.js';
+import { purgeLedgerOf } from './purgeLedger.js';
 import { openForReading } from './readOnly.js';
 import { withSandboxHint } from './sandbox.js';
 import {
@@ -283,12 +286,10 @@ export function repositoryFromReplica(
   const work: WorkCopy = new WorkCopy(replica, dir, signer, context.lockTimeoutMs, context.inBatch);
   work.guard = async (state, found, moves) => {
     if (gitWorkTreeRoot(location.root) === null) return found;
-    const { withoutChangesByGit } = await import('./changesByGit.js');
     return withoutChangesByGit({ location, work, state }, found, moves);
   };
   const repository = new Repository(location, replica, work, context, signer);
-  work.onPurge = async (files) =>
-    (await import('./afterPurge.js')).afterPurge(context, repository, files);
+  work.onPurge = (files) => afterPurge(context, repository, files);
   return repository;
 }
 
@@ -341,19 +342,15 @@ export function createDiskPorts(
     chunks: (bytes) => chunkBoundaries(bytes),
     strong: async (after, genesis) => {
       if ((await storage.size('strong/log')) === null) return EMPTY_STRONG_LOG_UPDATE;
-      return (await import('./ledger.js')).readStrongChangesAfter(storage, after, genesis);
+      return readStrongChangesAfter(storage, after, genesis);
     },
-    purgeLedger: async (replica) => (await import('./purgeLedger.js')).purgeLedgerOf(replica),
+    purgeLedger: async (replica) => purgeLedgerOf(replica),
     strongRecords: {
       isHeld: () => storage.readSync('strong/log', 0, 1) !== null,
-      read: async (replica, ...range) => (await loadLedgerStore(replica)).recordsForSync(...range),
-      take: async (replica, ...batch) => (await loadLedgerStore(replica)).takeFromSync(...batch),
+      read: async (replica, ...range) => ledgerStoreOf(replica).recordsForSync(...range),
+      take: async (replica, ...batch) => ledgerStoreOf(replica).takeFromSync(...batch),
     },
   };
-}
-
-async function loadLedgerStore(replica: Replica): Promise<LedgerStore> {
-  return (await import('./ledger.js')).ledgerStoreOf(replica);
 }
 
 function diamondTypes(): DiamondTypes {
