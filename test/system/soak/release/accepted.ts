@@ -2,6 +2,7 @@
 
 /** Corrected results and lifted refusals. Each needs its line in the changelog. */
 const CHANGED: readonly RegExp[] = [
+  /: json\.result\.version: "0\.1\.0" → "0\.2\.0"$/,
   // Copies learn of all anchors and of the deciding storage, and sync with them.
   /^(anchors|claims|storage)\/.*: json\.result\.(remotes\.length: 1 → [23]|commits: 6 → 7)$/,
   /^(anchors|claims|storage)\/.*: json\.result\.remotes\.\d\.(sent|received): \d+ → \d+$/,
@@ -25,7 +26,7 @@ const CHANGED: readonly RegExp[] = [
 /** Results of chance or timing. */
 const UNSTEADY: readonly RegExp[] = [
   // The file has random bytes, which decide where its chunks end.
-  /^rights\/quarantine-without-content.*: json\.error\.blobs: \d+ → \d+$/,
+  /^rights\/quarantine-without-content.*: json\.(error|result)\.blobs: \d+ → \d+$/,
   // The file arrives one step sooner.
   /^up\/one-way.*&: file ann\/later\.md: nothing → /,
   /^up\/one-way.txt: ann\$ wn sync: .*\.sent: 1 → 0$/,

@@ -1,7 +1,7 @@
 /** Runs the tests of a release against today's program. `release` is the folder of its build. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, symlinkSync } from 'node:fs';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { scenariosIn } from '../../../scenarios/runner/run.js';
@@ -12,7 +12,10 @@ import { isAccepted } from './accepted.js';
 import { compareSteps } from './differences.js';
 import { recordScenario } from './record.js';
 
+const LIBRARY_PAGE = 'docs/reference/library.md';
 const LIBRARY_TESTS = 'test/smoke/library.test.ts';
+/** Internal modules that the release's tests import, with their paths of today. */
+const MOVED_MODULES = [['src/node/disk/keyValue.js', 'src/node/index/keyValue.js']] as const;
 const CHANGED_EXIT_CODE: PlantedFault = {
   file: 'core/errors.ts',
   pattern: 'conflict: 14',
@@ -63,8 +66,10 @@ export async function runLibraryTests(release: string): Promise<void> {
       'test',
     ])
       cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
-    for (const path of [LIBRARY_TESTS, 'docs/reference/library.md'])
-      cpSync(join(release, path), join(cwd, path));
+    cpSync(join(release, LIBRARY_PAGE), join(cwd, LIBRARY_PAGE));
+    let tests = readFileSync(join(release, LIBRARY_TESTS), 'utf8');
+    for (const [from, to] of MOVED_MODULES) tests = tests.replaceAll(from, to);
+    writeFileSync(join(cwd, LIBRARY_TESTS), tests);
     symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
     execFileSync(process.execPath, ['node_modules/mocha/bin/mocha.js', LIBRARY_TESTS], {
       cwd,
