@@ -15,6 +15,7 @@ import {
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
+import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
 import { stateAtMoment, type FoldedState } from '../repo/past.js';
 import type { CommitOutcome } from '../tree/commit/workCopy.js';
@@ -128,8 +129,11 @@ export default class Restore extends CommitCommand<typeof Restore> {
       throw new WnError('exists', `${folder} isn’t an empty folder`, {
         hint: 'nothing was written; give --to a new folder',
       });
-    mkdirSync(root, { recursive: true });
-    return withoutCommit(writePastTo(openWorkDir(root), past, path));
+    const makeTarget = (): WorkDir => {
+      mkdirSync(root, { recursive: true });
+      return openWorkDir(root);
+    };
+    return withoutCommit(writePastTo(makeTarget, past, path));
   }
 
   protected override render(result: CommitCommandResult, out: TextOutput): void {

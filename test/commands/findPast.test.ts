@@ -35,6 +35,14 @@ describe('finding the past', function () {
     assert.deepEqual(await listed('--deleted'), []);
   });
 
+  it('makes no folder for a time before the first file', async () => {
+    for (const path of ['.', 'food']) {
+      const { failure } = await desk.run('restore', path, '--at', '2001-01-01', '--to', 'early');
+      assert.equal(failure?.code, 'not_found');
+    }
+    assert.deepEqual((await desk.ok('status')).changes, []);
+  });
+
   it('restores a file whose folder was renamed since', async () => {
     await desk.ok('rm', 'food/b.md');
     await desk.ok('mv', 'food', 'meals');

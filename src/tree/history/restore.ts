@@ -124,13 +124,23 @@ export function discardEdits(
   });
 }
 
-/** Writes a past file or folder into an empty folder. Returns the files that it couldn't write. */
+/**
+ * Writes a past file or folder into an empty folder. Returns the files that it couldn't write.
+ * If there is nothing to write, it throws `not_found` before it makes the folder.
+ */
 export function writePastTo(
-  target: WorkDir,
+  makeTarget: () => WorkDir,
   past: FoldedState,
   top: string,
 ): readonly SkippedPath[] {
-  return entriesAt(past, top).flatMap(({ node, path }) => {
+  const entries = entriesAt(past, top);
+  if (entries.length === 0) {
+    throw new WnError('not_found', 'the workspace had no files then', {
+      hint: 'nothing was written; choose another time or a commit from: wn log',
+    });
+  }
+  const target = makeTarget();
+  return entries.flatMap(({ node, path }) => {
     const shown = renderNode(past, node, path);
     if (shown === null)
       return [{ path, why: 'not all of its content is here; try after: wn sync' }];
