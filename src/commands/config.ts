@@ -14,6 +14,7 @@ import {
 } from '../repo/config/setting.js';
 import type { Config as RepositoryConfig } from '../repo/config/configFiles.js';
 import { updateOmittedFiles } from '../app/copies/omitFolders.js';
+import { isSizeLimit, sizeLimitOf } from '../tree/scan/largeFiles.js';
 
 interface SettingResult {
   readonly key: string;
@@ -76,6 +77,12 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     }
     if (unset) await this.change(name, null);
     else if (value !== undefined) await this.change(name, parseSetting(name, value));
+    if (isSizeLimit(name)) {
+      const { config } = (await this.repository()).replica;
+      const bytes = sizeLimitOf(config, name, settingOf(config, 'up.allFiles'));
+      if (bytes !== sizeLimitOf(config, name))
+        await this.notice(`this is the limit of wn commit; wn up takes up to ${bytes} bytes`);
+    }
     return this.read(name);
   }
 
@@ -100,7 +107,9 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
       : (await this.repository()).replica.config.settings;
     const { default: fallback, allowed, description } = SETTINGS[name];
     const set = Object.hasOwn(settings, name);
-    const value = settingOf({ settings }, name);
+    const value = isSizeLimit(name)
+      ? sizeLimitOf({ settings }, name)
+      : settingOf({ settings }, name);
     return { key: name, value, default: fallback, set, allowed, description };
   }
 

@@ -83,6 +83,12 @@ describe('wn commit', function () {
     assert.match(refused[0].why, /wn config commit.newMediaBytesMax 10MB /);
   });
 
+  it('prints the limit for media that applies', async () => {
+    await desk.ok('config', 'commit.newFileBytesMax', '500MB');
+    assert.equal((await desk.ok('config', 'commit.newMediaBytesMax', '2MB')).value, 2e6);
+    assert.equal((await desk.ok('config', 'commit.newMediaBytesMax', '--unset')).value, 5e8);
+  });
+
   it('reads sizes with and without units, and refuses others', async () => {
     const set = (size: string) => desk.run('config', 'commit.newFileBytesMax', size);
     for (const [size, bytes] of Object.entries({

@@ -23,9 +23,22 @@ const MEDIA = 'commit.newMediaBytesMax';
 const MB = 1_000_000;
 
 type Settings = Pick<Config, 'settings'>;
+type SizeLimit = typeof OTHER | typeof MEDIA;
 
 export function hasOwnLimits({ settings }: Settings): boolean {
   return Object.hasOwn(settings, OTHER) || Object.hasOwn(settings, MEDIA);
+}
+
+export function isSizeLimit(name: string): name is SizeLimit {
+  return name === OTHER || name === MEDIA;
+}
+
+/** The limit that applies. Unless the user has set it, it can be above the setting's default. */
+export function sizeLimitOf(config: Settings, name: SizeLimit, allFiles = false): number {
+  const bytes = settingOf(config, name);
+  if (Object.hasOwn(config.settings, name)) return bytes;
+  if (name === MEDIA) return Math.max(bytes, sizeLimitOf(config, OTHER, allFiles));
+  return allFiles ? NEW_FILE_BYTES_MAX_WHEN_UP : bytes;
 }
 
 /** Why a new file is too large, with the ways to let it in. Null if it isn't. */
@@ -35,13 +48,8 @@ export function whyTooLarge(
   bytes: number,
   allFiles = false,
 ): string | null {
-  const otherMax =
-    allFiles && !Object.hasOwn(config.settings, OTHER)
-      ? NEW_FILE_BYTES_MAX_WHEN_UP
-      : settingOf(config, OTHER);
-  const mediaMax = Object.hasOwn(config.settings, MEDIA)
-    ? settingOf(config, MEDIA)
-    : Math.max(settingOf(config, MEDIA), otherMax);
+  const otherMax = sizeLimitOf(config, OTHER, allFiles);
+  const mediaMax = sizeLimitOf(config, MEDIA, allFiles);
   if (bytes <= Math.min(otherMax, mediaMax)) return null;
   const [setting, bytesMax] = isMedia(path) ? [MEDIA, mediaMax] : [OTHER, otherMax];
   if (bytes <= bytesMax) return null;
