@@ -142,7 +142,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     if (refused.length > 0) parts.push(`refused: ${refused.map(({ path }) => path).join(', ')}`);
     out.line`${out.style.bold(name)}: ${result.existed ? 'a workspace already' : parts.join('; ')}`;
     if (result.data !== undefined)
-      out.line`its data is in ${result.data}; git clean -x would delete it`;
+      out.line`its data is in ${result.data}; git clean -dx would delete it`;
     for (const program of programs) {
       out.line`${program.name}: .wnignore keeps its ${program.what} on this device`;
     }
@@ -156,7 +156,8 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;
     else if (!result.existed && !this.flags['no-recovery-key'])
       out.line(
-        'made no recovery key; without a terminal, a new workspace gets one only with --recovery-key FILE',
+        'made no recovery key, so if you lose all devices, a backup of this workspace can only be read; ' +
+          'without a terminal, wn init makes the key only with --recovery-key FILE',
       );
     if (result.instructions !== undefined)
       out.line`instructions for agents: ${result.instructions.join(', ')}`;
