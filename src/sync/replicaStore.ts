@@ -149,6 +149,10 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return this.replica.wanted.list(limit);
   }
 
+  pendingCommits(): number {
+    return this.replica.view.waiting().pending;
+  }
+
   smallBlobsWanted(): readonly string[] {
     return this.replica.wanted.listSmall();
   }

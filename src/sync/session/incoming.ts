@@ -26,7 +26,7 @@ import { FEW_CHUNKS, type ChunkShare } from './chunkReservations.js';
 import { OPEN_WANTS_MAX } from './chunkQueue.js';
 
 export interface IncomingConfig {
-  readonly store: Pick<SyncStoreQueries, 'blobsWanted' | 'smallBlobsWanted'>;
+  readonly store: Pick<SyncStoreQueries, 'blobsWanted' | 'smallBlobsWanted' | 'pendingCommits'>;
   /** Set if chunks may be left to other exchanges. */
   readonly share?: ChunkShare | undefined;
   /** True if the peer should learn which chunks were left so. */
@@ -363,7 +363,9 @@ export class IncomingStream {
    * sides don't hold the same.
    */
   get heldBack(): number {
-    return this.pending + this.rejected.length;
+    // Entries of the strong log are stored after the commits, and may have released them since.
+    const stillPending = this.pending > 0 ? this.config.store.pendingCommits?.() : 0;
+    return Math.min(this.pending, stillPending ?? Infinity) + this.rejected.length;
   }
 
   /** Returns the next page of wanted chunks, without those that the peer lacks or others fetch. */

@@ -84,6 +84,8 @@ export interface SyncStoreQueries {
    * the log's end covers the whole log.
    */
   since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun>;
+  /** The number of stored commits that can't be used yet. */
+  pendingCommits?(): number;
   /** Tells the store the peer's heads, so that it can show how much is left to receive. */
   expect?(theirs: readonly AdvertisedLogHead[]): void;
   /**
