@@ -149,18 +149,30 @@ export async function prepareReplacementLedger({
   await other.take(other.head().index, [...tail.between, ...records]);
   const { successions, index } = other.state;
   const hasMove = other.lastMove() > 0;
+  // A storage offers its log from the start, so the offer may repeat entries that are here.
+  const shared = lastSharedEntry(ours, other, after);
+  const lost = concat(tail.replaced.filter((one) => one.index > shared).map((one) => one.record));
   const bytes = await next.read(LEDGER_LOG_PATH);
   await clear(next);
   if (compareSuccessions(successions, ours.state.successions).counts !== 'ours') return null;
   const put = async (): Promise<void> => {
     assert(bytes !== null, 'the recovered group’s log is missing just after it was written');
-    const name = `${after + 1}-${toHex(ours.state.entryHash).slice(0, 16)}`;
-    if (tail.lost.byteLength > 0) await storage.create(LOST + name, tail.lost);
+    const name = `${shared + 1}-${toHex(ours.state.entryHash).slice(0, 16)}`;
+    if (lost.byteLength > 0) await storage.create(LOST + name, lost);
     // Without this file, the index files are rebuilt.
     await storage.remove('strong/state');
     await storage.replace(LEDGER_LOG_PATH, bytes);
   };
-  return { index, loses: tail.lost.byteLength > 0, hasMove, put };
+  return { index, loses: lost.byteLength > 0, hasMove, put };
+}
+
+/** Both ledgers are known to be equal up to entry `after`. */
+function lastSharedEntry(ours: Ledger, other: Ledger, after: number): number {
+  const last = Math.min(ours.head().index, other.head().index);
+  let index = after;
+  while (index < last && toHex(ours.entryHash(index + 1)) === toHex(other.entryHash(index + 1)))
+    index += 1;
+  return index;
 }
 
 /**
@@ -199,11 +211,11 @@ async function splitLog(storage: Storage, genesis: GenesisSettings, after: numbe
   if (after > ledger.head().index) throw refusedRecordsError('the records before them are missing');
   let [index, end] = [0, 0];
   let between: Uint8Array[] = [];
-  const lost: Uint8Array[] = [];
+  const replaced: { readonly index: number; readonly record: Uint8Array }[] = [];
   for await (const { next, payload, record } of readRecords(storage, 0)) {
     if (record.record === 'entry') index += 1;
     if (index > after) {
-      lost.push(encodeRecord(payload));
+      replaced.push({ index, record: encodeRecord(payload) });
     } else if (record.record === 'entry') {
       between.push(payload.slice());
     } else {
@@ -212,7 +224,7 @@ async function splitLog(storage: Storage, genesis: GenesisSettings, after: numbe
     }
   }
   const log = (end === 0 ? null : await storage.read(LEDGER_LOG_PATH, 0, end)) ?? new Uint8Array();
-  return { ledger, log, tail: { between, lost: concat(lost) } };
+  return { ledger, log, tail: { between, replaced } };
 }
 
 /** The same storage, limited to the folder `strong/next/`. */

@@ -171,6 +171,24 @@ describe('a group that was recovered', () => {
     await assert.rejects(now.take(0, lost), { code: 'invalid' });
   });
 
+  for (const dropped of [0, 1]) {
+    it(`counts ${dropped} as lost if the offer repeats all other entries`, async () => {
+      const { ledger: other } = await ledgerOn();
+      await other.take(0, await everything(ledger));
+      if (dropped > 0) {
+        log.ask(ALICE, [set(A, 'lost')]);
+        await certify(ledger, log);
+      }
+      await recover(other);
+      const { index } = other.head();
+      const storage = disk.open();
+      const records = await everything(other);
+      assert.equal(await succeed({ storage, genesis: GENESIS, after: 0, records }), index);
+      const lost = (await listLostEntries(storage)).map(({ from, entries }) => [from, entries]);
+      assert.deepEqual(lost, dropped > 0 ? [[index, dropped]] : []);
+    });
+  }
+
   it('is looked into only if somebody signed it who may', async () => {
     const { ledger: other } = await ledgerOn();
     await other.take(0, await everything(ledger));
