@@ -6,7 +6,13 @@ import type { Context } from '../../app/workspace/context.js';
 import type { WebResponse, WebClient } from '../../node/net/webClient.js';
 import { JOB_HTTP_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
 import { resolveSecretHeaders, type SecretHeader } from './secrets.js';
-import { badArgumentError, StepFailure, expectObject, expectText } from './stepArguments.js';
+import {
+  badArgumentError,
+  StepFailure,
+  expectDurationMs,
+  expectObject,
+  expectText,
+} from './stepArguments.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -15,6 +21,7 @@ interface Request {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
+  readonly signal?: AbortSignal;
   /** The names of secrets, by header. */
   readonly secret: Readonly<Record<string, unknown>>;
 }
@@ -23,10 +30,11 @@ interface Request {
 export async function runHttpStep(
   [method, url, given]: readonly unknown[],
   key: string,
-  { env, network }: Context,
+  { env, network, clock }: Context,
   signal: AbortSignal,
 ): Promise<unknown> {
-  const { check = true, ...options } = expectObject(given, 'the options of job.http');
+  const { check = true, timeout, ...options } = expectObject(given, 'the options of job.http');
+  const timeoutMs = timeout === undefined ? null : expectDurationMs(timeout);
   const request = buildRequest(
     expectText(method, 'a method').toUpperCase(),
     expectUrl(url),
@@ -34,17 +42,30 @@ export async function runHttpStep(
     key,
   );
   const client = await network.webClient();
-  const close = (): void => client.close();
-  signal.addEventListener('abort', close);
+  const stopped = new AbortController();
+  const stop = (): void => stopped.abort();
+  signal.addEventListener('abort', stop);
+  let cancelTimeout = (): void => undefined;
+  // An aborted request fails only once it has a connection, which can take longer than `timeout`.
+  const timedOut = new Promise<never>((_, reject) => {
+    if (timeoutMs === null) return;
+    const message = `${request.method} ${request.url.host} took too long`;
+    cancelTimeout = clock.after(timeoutMs, () =>
+      reject(new StepFailure({ name: 'HttpError', message })),
+    );
+  });
   try {
     signal.throwIfAborted();
-    const { status, headers, body } = await sendWithRedirects(client, request, env);
+    const sent = sendWithRedirects(client, { ...request, signal: stopped.signal }, env);
+    const { status, headers, body } = await Promise.race([sent, timedOut]);
     const response = { status, headers, body };
     if (check === false || (status >= 200 && status < 300)) return response;
     const message = `${request.method} ${request.url.host} was answered with ${status}`;
     throw new StepFailure({ name: 'HttpError', message, ...response });
   } finally {
-    signal.removeEventListener('abort', close);
+    signal.removeEventListener('abort', stop);
+    cancelTimeout();
+    stop();
     client.close();
   }
 }

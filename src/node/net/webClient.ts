@@ -32,6 +32,8 @@ export interface WebRequest {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
+  /** Ends the request, and keeps it from being sent again. */
+  readonly signal?: AbortSignal;
   /** Largest answer that is read. */
   readonly answerBytesMax: number;
   /** Takes the body of an answer with status 200 piece by piece. `WebResponse.body` is then empty. */
@@ -165,7 +167,7 @@ export class WebClient {
     throw refusal;
   }
 
-  private start({ method, url, headers, body }: WebRequest): ClientRequest {
+  private start({ method, url, headers, body, signal }: WebRequest): ClientRequest {
     const isTls = url.protocol === 'https:';
     const proxy = isTls ? undefined : this.forwarders.get(plainPlace(url));
     return (isTls ? httpsRequest : httpRequest)(url, {
@@ -181,6 +183,7 @@ export class WebClient {
       agent: this.agents[isTls ? 'https:' : 'http:'],
       maxHeaderSize: HTTP_HEAD_BYTES_MAX,
       timeout: WEB_IDLE_MS,
+      signal,
     });
   }
 }

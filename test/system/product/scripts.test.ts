@@ -255,6 +255,17 @@ describe('a script as a job', function () {
     }
   });
 
+  it('gives up on a request after its timeout', async () => {
+    await submit(
+      'silent',
+      `return await job.http.get(input.url, { timeout: 200 }).catch(({ message }) => message);`,
+    );
+    answer = () => 0;
+    const { result } = await toEnd('silent');
+    answer = () => 200;
+    assert.equal(result, `GET ${new URL(url).host} took too long`);
+  });
+
   it('learns that a request was cut off, and doesn’t send it again', async () => {
     await submit(
       'cut',
