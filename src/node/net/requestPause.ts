@@ -9,8 +9,11 @@ import type { CacheFile } from '../../core/ports.js';
 const PAUSE_MS_MAX = 3_600_000;
 const WAIT_MS_MAX = 30_000;
 
+/** When requests may go on, and the time that the service named, which may be later. */
+type PauseEnds = readonly [untilMs: number, askedUntilMs: number];
+
 export class RequestPause {
-  private untilMs = 0;
+  private ends: PauseEnds = [0, 0];
 
   constructor(
     private readonly file: CacheFile | null = null,
@@ -18,15 +21,21 @@ export class RequestPause {
     readonly waitMsMax = WAIT_MS_MAX,
   ) {}
 
+  /** What is left of the time that the service asked for, or 0 once requests may go on. */
   async leftMs(): Promise<number> {
-    const stored = Number(Buffer.from((await this.file?.load()) ?? []).toString());
-    const left = [stored, this.untilMs].map((untilMs) => untilMs - Date.now());
-    // A longer pause comes from a clock that was set back.
-    return Math.max(0, ...left.filter((ms) => ms <= PAUSE_MS_MAX));
+    const stored = Buffer.from((await this.file?.load()) ?? []).toString();
+    const nowMs = Date.now();
+    const left = [stored.split(' ').map(Number), this.ends].map(([untilMs = 0, askedUntilMs]) =>
+      // A longer pause comes from a clock that was set back.
+      untilMs > nowMs && untilMs <= nowMs + PAUSE_MS_MAX ? (askedUntilMs || untilMs) - nowMs : 0,
+    );
+    return Math.max(0, ...left);
   }
 
   async begin(ms: number): Promise<void> {
-    this.untilMs = Math.max(this.untilMs, Date.now() + Math.min(ms, PAUSE_MS_MAX));
-    await this.file?.save(utf8(String(this.untilMs)));
+    const nowMs = Date.now();
+    const untilMs = nowMs + Math.min(ms, PAUSE_MS_MAX);
+    if (untilMs >= this.ends[0]) this.ends = [untilMs, nowMs + ms];
+    await this.file?.save(utf8(this.ends.join(' ')));
   }
 }
