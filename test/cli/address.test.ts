@@ -78,6 +78,14 @@ describe('addresses', () => {
   for (const [text, storage] of stored) {
     it(text, () => assert.deepEqual(parseAddress(text, CWD), { kind: 'storage', storage }));
   }
+  it('of folders take no branches, and the error shows the way to a bare repository', () => {
+    for (const url of ['b.git', 'file:b.git', pathToFileURL(resolve(CWD, 'b.git')).href]) {
+      assert.throws(() => parseAddress(`${url}#branches=x`, CWD), {
+        code: 'usage',
+        hint: /b\.git\.insteadOf.* use the address .?git@local\.invalid:b\.git#branches=x/,
+      });
+    }
+  });
   it('of storages hold no password, and nothing that is unknown', () => {
     const bad = ['https://a:b@git.example/c.git', 'https://git.example', 's3://b?key=x', 's3://B_'];
     for (const text of [

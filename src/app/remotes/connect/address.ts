@@ -115,10 +115,11 @@ const LAN = /^mdns:(z[1-9A-Za-z]+)?$/;
 /** Throws `usage`. Resolves relative folders against `cwd`. */
 export function parseAddress(text: string, cwd: string): Address {
   if (text === '' || OPTION_LIKE.test(text) || hasControlCharacters(text)) throw badAddress(text);
-  const prefixed = parseAddressWithBranchPrefix(
-    text,
-    (url) => parseAddressOfKind('storage', url, cwd)?.storage ?? null,
-  );
+  const prefixed = parseAddressWithBranchPrefix(text, (url) => {
+    const address = parseAddress(url, cwd);
+    if (address.kind === 'path') return { kind: 'folder', folder: address.folder };
+    return address.kind === 'storage' ? address.storage : null;
+  });
   if (prefixed !== null) return { kind: 'storage', storage: prefixed };
   if (/^file:/i.test(text)) return fileAddress(text, cwd);
   if (DHT_URL.test(text)) return dhtAddress(text);

@@ -1,4 +1,6 @@
 /** Addresses of services that keep files: Git repositories, buckets and folders by SFTP. */
+import { basename } from 'node:path';
+import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { WnError } from '../../../core/errors.js';
 import { readAwsConfig } from '../../../node/storage/awsConfig.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
@@ -51,6 +53,7 @@ export function parseAddressWithBranchPrefix(
   const [, url, given] = /^([^#]+)#branches=(.*)$/.exec(text) ?? [];
   if (url === undefined || given === undefined) return null;
   const address = parse(url);
+  if (address?.kind === 'folder') throw branchesOfFolderError(address.folder, given);
   if (address?.kind !== 'git-https' && address?.kind !== 'git-ssh') {
     throw new WnError('usage', `${url} is no Git repository, so it has no branches`, {
       hint: 'nothing was changed; leave out #branches=…',
@@ -65,6 +68,19 @@ export function parseAddressWithBranchPrefix(
   }
   throw new WnError('usage', `names of branches can’t begin with ${JSON.stringify(given)}`, {
     hint: 'nothing was changed; give up to three words with slashes between them, as in #branches=claude/wn',
+  });
+}
+
+/**
+ * A push to a folder runs that repository's hooks on this machine, and addresses also come from
+ * tickets. So only a rule in the user's own Git settings can lead to one.
+ */
+function branchesOfFolderError(folder: string, prefix: string): WnError {
+  const alias = `git@local.invalid:${basename(folder).replace(/[^\w.]/g, '_')}`;
+  const rule = [`url.${folder}.insteadOf`, alias].map(shellQuoteIfNeeded).join(' ');
+  const address = shellQuoteIfNeeded(`${alias}#branches=${prefix}`);
+  return new WnError('usage', `#branches= needs an HTTP or SSH address, not the folder ${folder}`, {
+    hint: `nothing was changed; for a bare Git repository, run git config --global ${rule}, then use the address ${address}; for another folder, leave out #branches=…`,
   });
 }
 
