@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { DOORS, type BoardDoor } from '../doors/doors.js';
 import { noise } from '../support/noise.js';
 import { Machine, workspaceOfOne, type Workspace } from './machine.js';
 
@@ -84,6 +85,30 @@ describe('large files', () => {
     assert.equal((await lap.ok('fsck', '--full')).missing, undefined);
     await lap.ok('pull', '--old-versions');
     assert(chunkBytes(lap) > 3 * MB);
+  });
+
+  it('come back with an undo on the board, which answers while it fetches them', async () => {
+    await addStorage();
+    const lap = await joined(`file:${box}`);
+    const { network } = lap.context();
+    let answers = 0;
+    const openStorage: typeof network.openStorage = (...given) => {
+      const storage = network.openStorage(...given);
+      const list = storage.list.bind(storage);
+      storage.list = async (...folder) => {
+        await board.ask('GET', 'workspace');
+        answers += 1;
+        return list(...folder);
+      };
+      return storage;
+    };
+    const board: BoardDoor = await DOORS.board(
+      lap,
+      lap.context({ network: { ...network, openStorage } }),
+    );
+    await board.ask('POST', `changes/${commits[1]}/undo`).finally(() => board.close());
+    assert(answers > 0);
+    assert(filmOf(lap).equals(version(0)));
   });
 
   async function whileDeskIsAway(work: () => Promise<void>): Promise<void> {

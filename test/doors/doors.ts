@@ -83,7 +83,11 @@ async function library(machine: Machine): Promise<Door> {
   };
 }
 
-async function mcp(machine: Machine): Promise<Door> {
+export interface McpDoor extends Door {
+  call(tool: string, given: Json): Promise<Json>;
+}
+
+async function mcp(machine: Machine): Promise<McpDoor> {
   const context = machine.context();
   const session = new TaskSession(
     context,
@@ -93,6 +97,7 @@ async function mcp(machine: Machine): Promise<Door> {
   const call = (tool: string, given: Json): Promise<Json> =>
     TOOLS[tool]!.run(session, given, new AbortController().signal);
   return {
+    call,
     search: async (query) => pathsOf((await call('list', { query })).tasks),
     claim: (task) => call('claim', { task }),
     release: (task) => call('release', { task }),
@@ -104,9 +109,12 @@ async function mcp(machine: Machine): Promise<Door> {
   };
 }
 
+export interface BoardDoor extends Door {
+  ask(method: string, route: string): Promise<Json>;
+}
+
 /** Without its background sync, which would hide an action that sends nothing. */
-async function board(machine: Machine): Promise<Door> {
-  const context = machine.context();
+async function board(machine: Machine, context = machine.context()): Promise<BoardDoor> {
   const live = new LiveWorkspace(context, await openCurrentRepository(context));
   const session = new BoardSession(live, new EventFeed(live), new FileCatalog(live));
   session.pairing = new BoardPairing(live, () => undefined);
@@ -121,6 +129,7 @@ async function board(machine: Machine): Promise<Door> {
     return ask('POST', card(path), { version, ...change(body) });
   };
   return {
+    ask,
     async search(query) {
       const { columns } = await ask('GET', 'cards', {}, { query });
       return columns.flatMap(({ cards }: Json) => pathsOf(cards));

@@ -14,6 +14,7 @@ import { missingChunkHashes } from '../../repo/blobs/wanted.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
+import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
@@ -38,11 +39,12 @@ export async function fetchBlobs(
   context: Context,
   repository: Repository,
   refs: readonly BlobRef[],
+  shared?: SharedReplica,
 ): Promise<readonly RemoteFailure[]> {
   const { replica } = repository;
   if (replica.config.oldVersionsUpToMs === undefined) return [];
   const hashes = (): Iterable<string> => missingChunkHashes(replica.blobs, refs);
-  return fetchChunks(replica, hashes, (remote) => pull(context, repository, remote));
+  return fetchChunks(replica, hashes, (remote) => pull(context, repository, remote, { shared }));
 }
 
 /** Like `fetchBlobs`, for every chunk of the history. A copy that can't be written counts as a failure. */
@@ -57,7 +59,7 @@ export async function fetchAllChunks(
     for (const hash of wanted) if (!replica.blobs.holds(hash)) yield hash;
   }
   const failed = await fetchChunks(replica, hashes, (remote) =>
-    pull(context, repository, remote, updateFilesAfterReceive).catch(rethrowIfBug),
+    pull(context, repository, remote, { updateFiles: updateFilesAfterReceive }).catch(rethrowIfBug),
   );
   if (context.interruption.signal.aborted) throw interruptedError();
   return failed;
@@ -100,11 +102,13 @@ export async function fetchBlobsOrThrow(
 
 /**
  * Fetches the old versions that a change has made current again, and writes their files. Returns
- * notes about those that the next sync has to bring.
+ * notes about those that the next sync has to bring. A live workspace passes `shared`, and calls this
+ * outside of a write.
  */
 export async function fetchRevivedBlobs(
   context: Context,
   repository: Repository,
+  shared?: SharedReplica,
 ): Promise<readonly string[]> {
   const { replica } = repository;
   if (replica.config.oldVersionsUpToMs === undefined) return [];
@@ -114,28 +118,32 @@ export async function fetchRevivedBlobs(
       const [path, ref] = [view.pathOf(node), view.blobOf(node)];
       return path === null || ref === null || view.holdsBlob(ref) ? [] : [{ path, ref }];
     });
-  await fetchBlobs(
-    context,
-    repository,
-    lacking().map(({ ref }) => ref),
-  );
-  const paths = lacking().map(({ path }) => path);
+  const refs = (await (shared?.read(lacking) ?? lacking())).map(({ ref }) => ref);
+  await fetchBlobs(context, repository, refs, shared);
+  const paths = (await (shared?.read(lacking) ?? lacking())).map(({ path }) => path);
   return paths.length === 0 ? [] : missingContentNotes(replica, paths);
+}
+
+interface PullOptions {
+  readonly updateFiles?: (repository: Repository) => Promise<unknown>;
+  /** Set if others in this process share the replica. */
+  readonly shared?: SharedReplica | undefined;
 }
 
 async function pull(
   context: Context,
   repository: Repository,
   remote: Remote,
-  updateFiles = ({ work }: Repository): Promise<unknown> => work.updateFiles(),
+  { updateFiles = ({ work }) => work.updateFiles(), shared }: PullOptions = {},
 ): Promise<SyncReport | WnError> {
-  await repository.flush();
-  const exchange = new ExchangeContext(context, repository, { searchesAll: true });
+  const settings = { searchesAll: true, ...(shared && { shared }) };
+  const exchange = new ExchangeContext(context, repository, settings);
+  await exchange.shared.write(() => repository.flush());
   const run = async (): Promise<SyncReport> =>
     runSession(exchange, endpointOf(remote, repository.location.root), 'pull');
   const report = await run().catch(rethrowIfBug);
   if (context.interruption.signal.aborted) throw interruptedError();
-  await updateFiles(repository);
+  await exchange.shared.write(() => updateFiles(repository));
   return report instanceof WnError ? report : (report.error ?? report);
 }
 

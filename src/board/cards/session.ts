@@ -70,13 +70,13 @@ export class BoardSession {
   }
 
   /** Runs a change that may bring back files whose content only a remote has, and fetches that. */
-  commitRevival<T>(change: () => Promise<T>): Promise<T> {
-    return this.live.commit(async () => {
-      const result = await change();
-      for (const message of await fetchRevivedBlobs(this.context, this.repository))
-        this.news.publish({ notice: { message } });
-      return result;
-    });
+  async commitRevival<T>(change: () => Promise<T>): Promise<T> {
+    const { context, repository, live } = this;
+    const result = await live.commit(change);
+    // Within the commit, a slow remote would block all other requests, and the background sync.
+    for (const message of await fetchRevivedBlobs(context, repository, live.shared))
+      this.news.publish({ notice: { message } });
+    return result;
   }
 
   /** Reads the newest commits first, so that a revocation counts at once. */
