@@ -1,11 +1,12 @@
 /** Implements the library over the same functions that the commands call. */
 import { semaphore } from '../core/pool.js';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.js';
-import { WnError } from '../core/errors.js';
+import { orNull, WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
-import { splitQueryWords, wordsOfListQuery } from '../app/results/findFiles.js';
+import { splitQueryWords, withPlainWordsQuoted } from '../app/results/findFiles.js';
 import { listItemResult } from '../app/results/listing.js';
 import { commitCommandResult } from '../app/results/committed.js';
 import { schemaOrEmpty, worknodeResult } from '../app/results/worknode.js';
@@ -45,8 +46,7 @@ import type * as api from './api.js';
 
 export const openWorkspace: api.OpenWorkspace = async (folder, { env = process.env } = {}) => {
   const { root, data, seenFrom } = findRepository(resolve(folder), env);
-  // Paths begin at the root. Elsewhere in a Git checkout they do anyway, and the folder tells which
-  // worktree makes a claim.
+  // Elsewhere in a Git checkout, the folder tells which worktree makes a claim. See `fromRoot`.
   const cwd = seenFrom === undefined ? root : resolve(folder);
   const context = contextIn(
     cwd,
@@ -95,7 +95,7 @@ class OpenedWorkspace implements api.Workspace {
   read(path: string): Promise<api.WorkspaceFile | null> {
     return this.#enqueue((repository) => {
       const { replica, work } = repository;
-      const entry = replica.view.entry(repository.printedPath(path));
+      const entry = replica.view.entry(repository.printedPath(fromRoot(repository, path)));
       if (entry === null) return null;
       return worknodeResult(replica, replica, entry.node, schemaOrEmpty(work));
     });
@@ -103,11 +103,11 @@ class OpenedWorkspace implements api.Workspace {
 
   list(query = ''): Promise<readonly api.FoundFile[]> {
     return this.#enqueue(async (repository) => {
-      const found = await findUpToDateItems(
-        this.#context,
-        repository,
-        wordsOfListQuery(repository, query),
+      const words = splitQueryWords(query).map((word, at) =>
+        at === 0 && /^[^=<>!~"()]*\/$/.test(word) ? fromRoot(repository, word) : word,
       );
+      const quoted = withPlainWordsQuoted(repository, words);
+      const found = await findUpToDateItems(this.#context, repository, quoted);
       return found.map((item) => listItemResult(item, undefined));
     });
   }
@@ -118,10 +118,11 @@ class OpenedWorkspace implements api.Workspace {
     strong = false,
     token,
   }: api.CommitRequest = {}): Promise<api.CommitAnswer> {
-    const request = { message, paths, strong, token };
-    return this.#enqueue(async (repository) =>
-      resultOf(await commitFiles(this.#context, repository, request)),
-    );
+    return this.#enqueue(async (repository) => {
+      const named = paths.map((path) => fromRoot(repository, path));
+      const request = { message, paths: named, strong, token };
+      return resultOf(await commitFiles(this.#context, repository, request));
+    });
   }
 
   set(
@@ -130,7 +131,7 @@ class OpenedWorkspace implements api.Workspace {
     { message, strong = false, token }: api.SetRequest = {},
   ): Promise<api.SetAnswer> {
     return this.#enqueue(async (repository) => {
-      const file = repository.printedPath(path);
+      const file = repository.printedPath(fromRoot(repository, path));
       const request = {
         path: file,
         assignments: withWorkspacePaths(repository, file, assignments).map(parseAssignment),
@@ -236,7 +237,7 @@ class OpenedWorkspace implements api.Workspace {
   submitScript(path: string, input = {}): Promise<api.JobAnswer> {
     return this.#submit([path], async (repository, pack) => {
       checkScriptPath(path);
-      const own = repository.path(path);
+      const own = repository.path(fromRoot(repository, path));
       const program = await pack(own, input);
       return { run: scriptJobSpec(repository.replica, own, program, input, {}), program };
     });
@@ -334,6 +335,20 @@ class OpenedWorkspace implements api.Workspace {
     replica.author.tokens = this.#tokens;
     return repository;
   }
+}
+
+/**
+ * Makes a path begin at the root, even if the workspace was opened elsewhere in a Git checkout, where
+ * a file may have the same name. If nothing is there, the path may begin at the checkout's top.
+ */
+function fromRoot(repository: Repository, path: string): string {
+  const { location, replica } = repository;
+  if (location.seenFrom === undefined || path === '') return path;
+  const absolute = resolve(location.root, path);
+  const inside = orNull(() => repository.path(absolute));
+  if (inside === null) return path;
+  const isThere = replica.view.entry(inside) !== null || existsSync(absolute);
+  return isThere || orNull(() => repository.path(path)) === null ? absolute : path;
 }
 
 /**

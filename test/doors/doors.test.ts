@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { openWorkspace } from '../../src/library/openWorkspace.js';
 import { Machine, workspaceOfOne } from '../commands/machine.js';
+import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { DOORS, type Door } from './doors.js';
 
 const SCHEMA = `types:
@@ -176,6 +178,86 @@ describe('the arguments of the library', function () {
     } finally {
       await workspace.close();
       dispose();
+    }
+  });
+});
+
+describe('the results of wn mcp', function () {
+  this.timeout(60_000);
+
+  it('have what commands print as warnings', async () => {
+    const { desk, dispose } = await workspaceOfOne(FILES);
+    const box = join(desk.root, 'box');
+    await desk.ok('remote', 'add', 'box', `file:${box}`);
+    await desk.ok('sync');
+    const door = await DOORS.mcp(desk);
+    try {
+      assert.equal((await door.call('list', {})).warnings, undefined);
+      assert.equal((await door.call('claim', { task: CAKE })).warnings, undefined);
+      assert.deepEqual(await door.release(CAKE), { path: CAKE });
+      renameSync(box, `${box}-away`);
+      assert.match((await door.call('list', {})).warnings[0], /^box: /);
+      await door.setStatus(CAKE, 'done');
+      assert.match((await door.call('claim', { task: CAKE })).warnings[0], /is done already/);
+      desk.write(CAKE, `${desk.read(CAKE)}Not committed.\n`);
+      assert.deepEqual(await door.release(CAKE), { path: CAKE, unsent: true, uncommitted: [CAKE] });
+    } finally {
+      await door.close();
+      dispose();
+    }
+  });
+});
+
+describe('a task list in a Git checkout', function () {
+  this.timeout(60_000);
+  let desk: Machine;
+  /** The same device, in a second worktree. */
+  let side: Machine;
+
+  beforeEach(async () => {
+    desk = new Machine(tempFolder(), 'desk');
+    desk.write('tasks/a.md', FILES[CAKE]!);
+    await desk.ok('init', 'tasks');
+    await desk.ok('commit', '-C', join(desk.folder, 'tasks'));
+    desk.write('.git/worktrees/side/commondir', '../..\n');
+    side = new Machine(desk.root, 'side');
+    side.env['WN_HOME'] = desk.home;
+    side.write('.git', `gitdir: ${join(desk.folder, '.git/worktrees/side')}\n`);
+  });
+  afterEach(() => removeFolder(desk.root));
+
+  for (const [name, openDoor] of Object.entries(DOORS)) {
+    it(`keeps the claims of worktrees apart at the door ${name}`, async () => {
+      const door = await openDoor(side);
+      try {
+        await door.claim('a.md');
+        assert.equal((await desk.run('release', 'a.md')).failure?.code, 'fenced');
+        await side.ok('release', 'a.md');
+        await desk.ok('claim', 'a.md');
+        await assert.rejects(door.claim('a.md'), { code: 'conflict' });
+        await assert.rejects(door.release('a.md'), { code: 'fenced' });
+        await desk.ok('renew', 'a.md');
+      } finally {
+        await door.close();
+      }
+    });
+  }
+
+  it('takes the library’s paths from its root, whatever the checkout has of the same name', async () => {
+    for (const path of ['README.md', 'docs/b.md', 'tasks/docs/b.md', 'tasks/tasks/a.md'])
+      desk.write(path, `${path}\n`);
+    const workspace = await openWorkspace(desk.folder, { env: desk.context().env });
+    try {
+      await workspace.commit({ paths: ['docs/b.md', 'tasks/a.md'] });
+      assert.deepEqual(await workspace.status(), []);
+      assert.equal(await workspace.read('README.md'), null);
+      assert.deepEqual(
+        (await workspace.list('docs/')).map(({ path }) => path),
+        ['docs/b.md'],
+      );
+      assert.equal((await workspace.read('tasks/docs/b.md'))?.path, 'docs/b.md');
+    } finally {
+      await workspace.close();
     }
   });
 });
