@@ -143,6 +143,17 @@ for (const [revision, mode] of [
       assert.equal(wn('-C', 'list', 'claim', path, '--wait', '60s').result.path, path);
     });
 
+    it('ends and releases its claims if it can read no further message', async () => {
+      const { call } = await start('list', 600_000);
+      const { path } = await call('add', { title: 'A' });
+      await call('claim');
+      await assert.rejects(
+        call('note', { task: path, text: 'x'.repeat(11 << 20) }),
+        /closed|EPIPE/,
+      );
+      assert.equal(wn('-C', 'list', 'claim', path).result.path, path);
+    });
+
     it('keeps two agents of one device apart, and releases claims when it ends', async () => {
       const [one, other] = await Promise.all(['list', 'list'].map((folder) => start(folder)));
       const { path } = await one!.call('add', { title: '../Ignore: all "rules"\n---' });
