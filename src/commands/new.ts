@@ -7,7 +7,7 @@ import { createWorknode } from '../tree/commit/edit.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
 import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../core/text/shellQuote.js';
-import { baseName } from '../tree/paths/names.js';
+import { baseName, parentPath } from '../tree/paths/names.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 
@@ -64,6 +64,9 @@ export default class New extends CommitCommand<typeof New> {
         })
       : { path: repository.path(word), body };
     const folder = !task && word.endsWith('/');
+    // Then a slash is rather part of a title, as in "Fix CI/CD".
+    const parent = parentPath(path);
+    const isInNewFolder = parent !== '' && repository.replica.view.entry(parent) === null;
     const committed = await createWorknode(
       repository.work,
       {
@@ -78,7 +81,7 @@ export default class New extends CommitCommand<typeof New> {
     );
     if (!task && !folder && isTitleAmongTasks(repository, path)) {
       await this.notice(
-        `${path} is a plain file, not a task; to make a task instead: wn rm ${pathAsShellArgument(word)} && wn new --task ${shellQuoteIfNeeded(baseName(path))}`,
+        `${path} is a plain file, not a task; to make a task instead: wn rm ${pathAsShellArgument(word)} && wn new --task ${shellQuoteIfNeeded(isInNewFolder ? word : baseName(path))}`,
       );
     }
     const result = commitCommandResult(committed);
