@@ -35,7 +35,11 @@ import { watchWorkspace, type WatchEvent } from '../app/live/watch.js';
 import { closeRepositorySession, type Context } from '../app/workspace/context.js';
 import { ResultWithExitCode } from '../app/workspace/outcome.js';
 import { withSkippedJobs } from '../jobs/client/skippedJobs.js';
-import { openCurrentRepository, type Repository } from '../app/workspace/repository.js';
+import {
+  openCurrentRepository,
+  openRepositoryForCall,
+  type Repository,
+} from '../app/workspace/repository.js';
 import { pushAndReleaseClaim } from '../app/claims/handIn.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
 import { commitFiles } from '../app/sync/commitFiles.js';
@@ -329,7 +333,7 @@ class OpenedWorkspace implements api.Workspace {
 
   /** Commits name the claims that this object still holds. */
   async #open(): Promise<Repository> {
-    const repository = await openCurrentRepository(this.#context);
+    const repository = await openRepositoryForCall(this.#context);
     const { replica } = repository;
     this.#tokens = this.#tokens.filter((token) => nodeOfToken(replica, token) !== null);
     replica.author.tokens = this.#tokens;

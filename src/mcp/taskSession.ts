@@ -16,7 +16,7 @@ import { listTasks, taskDetails, taskNamed, type TaskDetails } from '../app/task
 import type { TaskChoice } from '../app/tasks/ownClaim.js';
 import type { Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
-import { openCurrentRepository } from '../app/workspace/repository.js';
+import { openRepositoryForCall } from '../app/workspace/repository.js';
 import type { NodeId } from '../core/model/ids.js';
 import { catchUpWithRemotes } from '../app/remotes/catchUp.js';
 import { wordsOfListQuery } from '../app/results/findFiles.js';
@@ -193,7 +193,7 @@ export class TaskSession {
   private inTurn<T>(work: (group: ConsensusClient) => T | Promise<T>): Promise<T> {
     return this.oneAtATime(async () => {
       try {
-        const group = new ConsensusClient(this.context, await openCurrentRepository(this.context));
+        const group = new ConsensusClient(this.context, await openRepositoryForCall(this.context));
         return await withHandIn(this.context, () => work(group));
       } finally {
         this.onTokens([...this.tokens.values()]);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { openWorkspace } from '../../src/library/openWorkspace.js';
 import { Machine, workspaceOfOne } from '../commands/machine.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
+import { needs } from '../support/needs.js';
 import { DOORS, type Door } from './doors.js';
 
 const SCHEMA = `types:
@@ -75,6 +76,21 @@ for (const [name, openDoor] of Object.entries(DOORS)) {
       await desk.ok('claim', CAKE);
       assert.match(desk.read(CAKE), /Baked/);
     });
+
+    // The board ends with an error instead, as other live commands do.
+    if (name !== 'board') {
+      it('hold after another process has rebuilt the index', async function () {
+        needs(this, 'replacing an open file');
+        await setUp();
+        await door.claim(CAKE);
+        await bot.ok('reindex');
+        await bot.ok('note', TEA, 'With lemon.');
+        assert.deepEqual(await door.search('lemon'), [TEA]);
+        await door.append(CAKE, 'Baked.');
+        await door.release(CAKE);
+        assert.match(desk.read(CAKE), /Baked/);
+      });
+    }
 
     it('leave the next holder’s claim alone', async () => {
       await setUp();

@@ -41,7 +41,7 @@ import { signAndBufferOwnCommits } from '../../repo/writer.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
-import type { Context, RepositorySession } from './context.js';
+import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
 import { withoutChangesByGit } from './changesByGit.js';
 import { ledgerStoreOf, readStrongChangesAfter } from './ledger.js';
@@ -209,6 +209,17 @@ export function openCurrentRepository(context: Context): Repository | Promise<Re
   session.own.lockTimeoutMs = context.lockTimeoutMs;
   session.replica.author.tokens = [];
   return session;
+}
+
+/**
+ * Like `openCurrentRepository`, for a program that serves one call after the other. After another
+ * process has rebuilt the index, the open repository would show old files and refuse all changes.
+ */
+export async function openRepositoryForCall(context: Context): Promise<Repository> {
+  const { session } = context.shared;
+  if (session instanceof Repository && session.replica.tables.isWiped)
+    await closeRepositorySession(context);
+  return openCurrentRepository(context);
 }
 
 async function openHere(context: Context): Promise<Repository> {
