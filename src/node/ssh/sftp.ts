@@ -92,6 +92,17 @@ export class SftpClient {
 
   /** Throws `unreachable`. */
   static async connect(command: SystemSshSettings, target: SshTarget): Promise<SftpClient> {
+    try {
+      return await SftpClient.start(command, target);
+    } catch (error) {
+      const isSilent = error instanceof WnError && error.details['stderr'] === '';
+      if (!isSilent || command.keepSeconds === 0) throw error;
+      // Over a shared login, `ssh` ends without a word if the host has no SFTP. Alone, it says so.
+      return SftpClient.start({ ...command, keepSeconds: 0 }, target);
+    }
+  }
+
+  private static async start(command: SystemSshSettings, target: SshTarget): Promise<SftpClient> {
     const program = await RemoteProgram.start(command, target, 'sftp', true);
     const sftp = new SftpClient(program, target.host);
     program.write(packet(REQUEST.init, 3));

@@ -323,6 +323,8 @@ function hostKeyHint(target: SshTarget, stderr: string): string {
     : `nothing was exchanged; this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`;
 }
 
-function byHand({ user, host, port }: SshTarget): string {
-  return `ssh ${port === null ? '' : `-p ${port} `}${user === null ? '' : `${user}@`}${host}`;
+/** The line that a user types to log in there. */
+export function byHand({ user, host, port }: SshTarget, program: 'ssh' | 'sftp' = 'ssh'): string {
+  const portOption = port === null ? '' : `${program === 'ssh' ? '-p' : '-P'} ${port} `;
+  return `${program} ${portOption}${user === null ? '' : `${user}@`}${host}`;
 }

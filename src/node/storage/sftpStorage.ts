@@ -5,7 +5,7 @@ import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { ConditionalWrites, FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
-import type { SystemSshSettings, SshLocation } from '../ssh/systemSsh.js';
+import { byHand, type SystemSshSettings, type SshLocation } from '../ssh/systemSsh.js';
 import { nodeRng } from '../rng.js';
 import { checkStoredName, foldersOf } from './names.js';
 
@@ -129,10 +129,11 @@ export class SftpStorage implements FileStorage {
       const isShared = shared !== undefined && (await sftp.attributes(shared)) !== null;
       await sftp.close();
       const { host } = this.place;
+      const sftpLine = byHand(this.place, 'sftp');
       throw new WnError('unreachable', `${host} has no folder ${this.root}`, {
         hint: isShared
           ? `nothing was exchanged; over SFTP the folder is ${shared}, so put that into the address`
-          : `nothing was exchanged; mount its disk there, or make the folder: sftp ${host}, then mkdir`,
+          : `nothing was exchanged; mount its disk there, or make the folder: ${sftpLine}, then mkdir`,
       });
     })();
     // Forgets a failed connection, so that the next call tries again.

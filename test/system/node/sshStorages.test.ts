@@ -25,12 +25,13 @@ describe('storages by SSH', () => {
     folder = tempFolder();
     sshd = await Sshd.start(join(folder, 'sshd'), [line]);
   };
-  const open = (kind: 'git-ssh' | 'sftp', path: string): FileStorage => {
+  const open = (kind: 'git-ssh' | 'sftp', path: string, keepSeconds = 0): FileStorage => {
     const { port } = sshd!;
     const target = { user: userInfo().username, host: '127.0.0.1', port };
     const env = { PATH: process.env['PATH'] ?? '', HOME: folder };
     const address = { kind, ...target, path, url: sshd!.url(path) };
-    return openFileStorage(address, storageOptions(env, sshd!.command()));
+    const options = storageOptions(env, sshd!.command());
+    return openFileStorage(address, { ...options, ssh: { ...options.ssh, keepSeconds } });
   };
 
   before(function () {
@@ -75,9 +76,10 @@ describe('storages by SSH', () => {
     });
   });
 
-  it('says that a host offers no SFTP', async () => {
+  it('says that a host offers no SFTP, also over a shared login', async () => {
     await start('');
     await assert.rejects(open('sftp', folder).list('w'), /offers no SFTP/);
+    await assert.rejects(open('sftp', folder, 1).list('w'), /offers no SFTP/);
   });
 
   describe('SFTP', () => {

@@ -128,11 +128,11 @@ describe('a hint on a host', function () {
     const serves = runs(`exec ${SFTP_SERVER}`);
     await expectFollowed(desk, [
       serves,
-      [`remote add nas sftp://far${desk.root}/nas`],
+      [`remote add nas sftp://me@far:2222${desk.root}/nas`],
       [
         'sync nas',
         'unreachable',
-        /make the folder: sftp far, then mkdir/,
+        /make the folder: sftp -P 2222 me@far, then mkdir/,
         () => fs.mkdirSync(join(desk.root, 'nas')),
       ],
       ['set a.md k=1'],
