@@ -2,8 +2,10 @@
  * `wn leave`: revokes this device's rights, then tells the remotes. Can be repeated until all
  * remotes know.
  */
+import { WnError } from '../../core/errors.js';
 import type { Context } from '../workspace/context.js';
-import type { ResultWithExitCode } from '../workspace/outcome.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult } from '../sync/types.js';
@@ -21,26 +23,37 @@ export async function leaveWorkspace(
   const { replica } = repository;
   if (replica.author.held.length > 0) await retireOwnDevice(context, repository, force);
   const upNote = await endBackgroundSync(context, repository);
-  // A remote that already knows refuses this device, so it isn't asked again.
-  const remotes = await remoteStatuses(replica);
-  const unaware = remotes.filter(({ ahead }) => ahead > 0);
-  if (unaware.length === 0) {
-    const note =
-      remotes.length > 0
-        ? 'all remotes know already that this device has left'
-        : (upNote ?? NO_REMOTE);
+  const nothingSent = (note: string): SyncResult => {
     const nothing = { remotes: [], merged: [], waiting: [], unwritten: [], refused: [] };
     return { ...nothing, applied: 0, conflicts: countConflicts(replica), note };
-  }
-  return synchronise(context, {
+  };
+  const remotes = await remoteStatuses(replica);
+  if (remotes.length === 0) return nothingSent(upNote ?? NO_REMOTE);
+  // A remote that already knows refuses this device, so it isn't asked again.
+  const unaware = remotes.filter(({ ahead }) => ahead > 0).map(({ name }) => name);
+  if (unaware.length === 0)
+    return nothingSent('all remotes know already that this device has left');
+  const ending = await synchronise(context, {
     mode: 'push',
-    remotes: unaware.map(({ name }) => name),
+    remotes: unaware,
     lan: false,
     commit: null,
     failOnConflict: false,
-    retryMs: 0,
-    tolerateMs: 0,
-  });
+  }).catch(rethrowIfBug);
+
+  // A remote may have heard of it another way: at a second address, from an anchor, or from
+  // `wn up`. It then refuses this device, which is what leaving asks for.
+  const unconfirmed = (await remoteStatuses(replica)).filter(({ ahead }) => ahead > 0);
+  const refusing = unconfirmed.filter(({ refusedAt }) => refusedAt !== undefined);
+  const hasSpread = upNote !== null || unconfirmed.length < remotes.length;
+  if (hasSpread && refusing.length > 0 && refusing.length === unconfirmed.length) {
+    const note = `this device is already shut out at ${refusing.map(({ name }) => name).join(', ')}`;
+    if (ending instanceof WnError) return nothingSent(note);
+    const result = ending instanceof ResultWithExitCode ? ending.result : ending;
+    return { ...result, remotes: result.remotes.filter(({ ok }) => ok), note };
+  }
+  if (ending instanceof WnError) throw ending;
+  return ending;
 }
 
 const NO_REMOTE =
