@@ -10,7 +10,7 @@ export default class Engine extends ServerCommand<typeof Engine> {
   static override readonly description =
     'Usually each worker starts an engine of its own. Many small workers can share one instead, ' +
     'which saves memory:\n\n' +
-    '  wn engine --listen ./engine.sock          for workers on this machine\n' +
+    '  wn engine --listen ../engine.sock         for workers on this machine\n' +
     '  wn engine --listen :5002                  for workers on others\n' +
     '  wn worker --engine ADDRESS[,ADDRESS…]     with the address that it prints\n\n' +
     'An engine only computes: the worker carries out the steps, with its own files, secrets and ' +
@@ -31,7 +31,7 @@ export default class Engine extends ServerCommand<typeof Engine> {
     module: Flags.boolean({ hidden: true, exclusive: ['listen'] }),
   };
   static override readonly examples = [
-    'wn engine --listen ./engine.sock',
+    'wn engine --listen ../engine.sock',
     'wn engine --listen :5002',
   ];
   static override readonly result = '{ready, address, http?}, once it listens';
@@ -50,7 +50,7 @@ export default class Engine extends ServerCommand<typeof Engine> {
       });
     } else {
       throw new WnError('usage', 'wn engine needs an address to listen on', {
-        hint: 'a single worker starts its engine itself; for many: wn engine --listen ./engine.sock',
+        hint: 'a single worker starts its engine itself; for many: wn engine --listen ../engine.sock',
       });
     }
   }

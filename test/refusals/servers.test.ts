@@ -29,8 +29,8 @@ describe('a hint on a server', () => {
         [
           'engine',
           'usage',
-          /wn engine --listen \.\/engine\.sock/,
-          runs('engine --listen ./engine.sock'),
+          /wn engine --listen \.\.\/engine\.sock/,
+          runs('engine --listen ../engine.sock'),
         ],
         [
           'engine --listen ./a.md',
