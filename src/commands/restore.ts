@@ -39,7 +39,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'way, wn restores nothing.\n\n' +
     'If an old version of a large file isn’t in this copy, wn pulls from the remotes until it has it.\n\n' +
     'When a pull merges something into your uncommitted edits, wn keeps your version for 7 days. ' +
-    'Use --saved to bring it back.\n\n' +
+    'So does a restore over edits that need a strong commit. Use --saved to bring it back.\n\n' +
     'If only strong commits may change a file, wn writes the old version but doesn’t commit it. ' +
     'Add --strong, or run wn commit --strong afterwards. A file that a strong commit deleted ' +
     'comes back as a new file.';

@@ -4,9 +4,9 @@
  * bytes are written to disk and committed like any edit.
  *
  * Uncommitted edits at these paths are committed first, so that they can be restored, too. If this
- * device may not commit them, they are kept like the files that a pull replaces. A commit moves `@`,
- * so nothing is committed until all content was read, nor is the deletion of a file that comes back.
- * So after damage is repaired, the same command works.
+ * device may not commit them, or only strongly, they are kept like the files that a pull replaces.
+ * A commit moves `@`, so nothing is committed until all content was read, nor is the deletion of a
+ * file that comes back. So after damage is repaired, the same command works.
  */
 import { WnError } from '../../core/errors.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
@@ -18,9 +18,11 @@ import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { compareWithDisk, blockingPath, statOf } from '../write/onDisk.js';
+import { isUpToDate } from '../write/upToDate.js';
 import { isCommittedSideFile } from '../write/withheld.js';
 import { hashOfFile, interruptiblyIfLarge } from '../text/fileBytes.js';
 import { renderNode, type RenderedFile, type RenderedNode } from '../text/renderFile.js';
+import { changesNeedingStrong } from '../commit/boundFiles.js';
 import { revivableEntries } from '../commit/revival.js';
 import type { TreeState } from '../snapshot/state.js';
 import {
@@ -269,14 +271,17 @@ async function keepUncommitted(
   if (statOf(work.dir, folder) === null) work.dir.makeFolder(folder);
   const undeleted = new Set(wanted.map(({ path }) => path));
   const { refused } = await work.commit({ message: null, leavesAll: true, undeleted, ...under });
-  const { entries } = await work.treeState();
+  const state = await work.treeState();
+  const { entries } = state;
+  const changes = refused.length === 0 ? [] : (await work.status(under.under, state)).changes;
+  const needsStrong = new Set(changesNeedingStrong(work, state, changes).map(({ path }) => path));
   return wanted.flatMap((entry) => {
     const { path } = entry;
     const isFile = (statOf(work.dir, path)?.kind ?? 'folder') !== 'folder';
     if (!isFile || isCommitted(work.dir, entries.get(path)) || isSaved(work, path)) return [];
     // The refused path may be a folder above this one.
     const left = refused.find((each) => matchesPathFilter(path, [each.path]));
-    if (left?.outdated === true) return [];
+    if (left?.outdated === true || needsStrong.has(path)) return [];
     const isUnsynced = left === undefined && entries.has(path);
     return [{ entry, left: left ?? { path, why: 'it is ignored' }, isUnsynced }];
   });
@@ -376,6 +381,9 @@ async function writeOut(
   const saved = await interruptiblyIfLarge(work.replica.progress, work.dir, path, () =>
     backupOptions(work, state, entry),
   );
+  // An incoming change may have waited for the edit that goes now.
+  const known = state.entries.get(path);
+  if (known?.node === node && !isUpToDate(work.replica, known)) work.replica.markOutdated(node);
   if (shown.type === 'symlink' || dir.stat(path)?.kind === 'symlink') dir.remove(path, saved);
   if (shown.type === 'symlink') dir.symlink(path, shown.target);
   else return writeFile(work, path, shown, saved);
