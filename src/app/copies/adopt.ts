@@ -185,13 +185,13 @@ async function sourceOfTicket(
 }
 
 /**
- * Pulls from a storage that decides although the ticket doesn't name it, and from its successors.
- * Their keys are sealed for the ticket, which later commands lack. Returns a note if one fails.
+ * Pulls from a storage that decides although it wasn't the copy's source, and from its successors.
+ * Their keys may be sealed for a ticket, which later commands lack. Returns a note if one fails.
  */
 async function followMoves(
   context: Context,
   repository: Repository,
-  ticket: Ticket,
+  ticket: Ticket | undefined,
 ): Promise<readonly string[]> {
   const { config, ports } = repository.replica;
   const tried = new Set(config.remotes.map(({ name }) => name));
@@ -199,7 +199,7 @@ async function followMoves(
     const remote = decidingRemoteOf(repository);
     if (remote === null || tried.has(remote.name)) return [];
     tried.add(remote.name);
-    const source = await sourceOfTicket(context, remote, ticket);
+    const source: CopySource = ticket ? await sourceOfTicket(context, remote, ticket) : { remote };
     if (source.memory !== undefined)
       await saveStorageState(ports.storage, remote.name, source.memory);
     const pulled = await pullFromAnySource(context, repository, [source])
@@ -422,7 +422,7 @@ async function finishCopy(
   },
 ): Promise<JoinResult> {
   const { replica, location } = repository;
-  const unread = ticket ? await followMoves(context, repository, ticket) : [];
+  const unread = await followMoves(context, repository, ticket);
   // Introduces the new device to the other members. If this fails, the next sync does it.
   if (needsIntroductionCommit(replica) && !isSilentRunner(replica))
     await exchangeWithRemotes(context, repository, [remote], 'sync', {

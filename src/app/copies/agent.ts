@@ -5,6 +5,7 @@ import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Config } from '../../repo/config/configFiles.js';
 import { endpointOf } from '../remotes/endpoint.js';
+import { pushStorageKeysForTicket } from '../remotes/exchangeAll.js';
 import { createCopyFrom, originRemote, targetFolder } from './adopt.js';
 import type { JoinResult } from './renewal.js';
 import type { Context } from '../workspace/context.js';
@@ -60,7 +61,8 @@ export async function cloneForAgent(
     };
     return makeUncommittedTicket(repository, { ...terms, via: [from.root], name: null });
   });
-  return createCopyFrom(
+  let warnings: readonly string[] = [];
+  const copy = await createCopyFrom(
     context,
     root,
     async (location) => {
@@ -69,9 +71,15 @@ export async function cloneForAgent(
       const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng);
       const config = { workspace: ticket.ws, name: ticket.name, device, remotes: [], settings };
       const confirm = (): Promise<void> =>
-        withRepositoryAt(there, from, (repository) => commitTicketCap(repository, ticket));
-      return { config, joining: { deviceName: key.name, caps }, confirm };
+        withRepositoryAt(there, from, async (repository) => {
+          await commitTicketCap(repository, ticket);
+          warnings = await pushStorageKeysForTicket(there, repository, []);
+        });
+      return { config, joining: { deviceName: key.name, caps }, confirm, ticket };
     },
     origin,
   );
+  if (warnings.length === 0) return copy;
+  const next = `to allow claims, run wn sync in ${from.root}, then in the new copy`;
+  return { ...copy, note: copy.note === undefined ? next : `${copy.note}; ${next}` };
 }

@@ -1,4 +1,5 @@
 /** Answers a device's request with a capability. */
+import { pushStorageKeysForTicket } from '../../app/remotes/exchangeAll.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { readTextArgument } from '../../app/workspace/input.js';
 import { resolveFetchAddresses } from '../../app/rights/fetchAddresses.js';
@@ -56,8 +57,10 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
       expiresMs: expires === 0 ? null : expires,
       via: resolveFetchAddresses(via, repository.replica, this.context.cwd),
     });
-    for (const warning of granted.warnings) await this.notice(warning);
-    return granted;
+    const unreached = await pushStorageKeysForTicket(this.context, repository, granted.addresses);
+    const warnings = [...granted.warnings, ...unreached];
+    for (const warning of warnings) await this.notice(warning);
+    return { ...granted, warnings };
   }
 
   protected render(result: GrantResult, out: TextOutput): void {

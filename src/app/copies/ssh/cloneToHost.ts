@@ -12,8 +12,13 @@ import { INSTALL_HINT } from '../../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../../repo/config/configFiles.js';
 import { isWnUrl, parseAddressOfKind, type SshAddress } from '../../remotes/connect/address.js';
 import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
+import { decidingRemoteOf } from '../../remotes/decidingStorage.js';
 import { endpointOf } from '../../remotes/endpoint.js';
-import { exchangeWithRemotes, type ExchangeResult } from '../../remotes/exchangeAll.js';
+import {
+  exchangeWithRemotes,
+  pushStorageKeysForTicket,
+  type ExchangeResult,
+} from '../../remotes/exchangeAll.js';
 import { deleteRemoteState, putRemote } from '../../remotes/remotes.js';
 import { partlyIfUnseeded } from '../../remotes/seedingState.js';
 import { countWithNoun } from '../../results/counted.js';
@@ -178,6 +183,7 @@ async function fillCopy(
   const { length: uncommitted } = (await work.status()).changes;
   const notes = [
     ...syncNotes,
+    ...(await admitToDecidingStorage(context, repository)),
     ...(uncommitted > 0
       ? [`that copy lacks ${countWithNoun(uncommitted, 'uncommitted change')}`]
       : []),
@@ -193,6 +199,20 @@ async function fillCopy(
     ...(notes.length > 0 && { note: notes.join('; ') }),
   };
   return refusedCommits ? partlyIfRefused(result) : partlyIfUnseeded(replica, remote.name, result);
+}
+
+/** Decisions come only from the storage, so the host needs its keys. Returns the next step. */
+async function admitToDecidingStorage(
+  context: Context,
+  repository: Repository,
+): Promise<readonly string[]> {
+  const storage = decidingRemoteOf(repository);
+  if (storage === null) return [];
+  const unreached = await pushStorageKeysForTicket(context, repository, []);
+  const where = unreached.length === 0 ? 'there' : 'here, then there';
+  return [
+    `that copy gets claims and strong commits only from ${storage.url}: run wn sync ${where}`,
+  ];
 }
 
 function withResumeHint(error: WnError): WnError {
