@@ -3,7 +3,6 @@
  * and history keeps it for ever. Photos and documents are there on purpose, so their limit is higher.
  */
 import { WORKDIR_FILE_BYTES_MAX, NEW_FILE_BYTES_MAX_WHEN_UP } from '../../core/limits.js';
-import type { Config } from '../../repo/config/configFiles.js';
 import { settingOf } from '../../repo/config/setting.js';
 import { forceCommand } from './forceCommand.js';
 
@@ -22,7 +21,7 @@ const OTHER = 'commit.newFileBytesMax';
 const MEDIA = 'commit.newMediaBytesMax';
 const MB = 1_000_000;
 
-type Settings = Pick<Config, 'settings'>;
+type Settings = Parameters<typeof settingOf>[0];
 type SizeLimit = typeof OTHER | typeof MEDIA;
 
 export function hasOwnLimits({ settings }: Settings): boolean {
