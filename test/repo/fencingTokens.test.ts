@@ -1,6 +1,7 @@
 /** Every claim gets a greater token than all before it, whatever the clocks say. */
 import assert from 'node:assert/strict';
 import type { StrongChange } from '../../src/core/model/strong.js';
+import { TokenForecast } from '../../src/jobs/dispatch/tokenForecast.js';
 import { assignFencingTokens, tokenLowerBoundAt } from '../../src/repo/fencingTokens.js';
 
 const NODE = 'a'.repeat(64);
@@ -47,6 +48,22 @@ describe('fencing tokens', () => {
       tokens([claim(1, NOW_MS, request.repeat(64)), claim(2, NOW_MS, request.repeat(64))]);
     const both = [...of('1'), ...of('2')];
     assert.equal(new Set(both).size, 4, both.join());
+  });
+
+  it('are known to a leader before it folds them, which reads no entry for each later claim', () => {
+    const claims = Array.from({ length: 2_000 }, (_, at) => claim(at + 1, NOW_MS + (at >> 3)));
+    const expected = [0, ...tokens(claims)];
+    let [head, read] = [0, 0];
+    const forecast = new TokenForecast((after) => {
+      read += head - after;
+      return { index: head, changes: claims.slice(after, head), successions: [] };
+    });
+    for (head = 1; head <= claims.length; head++) {
+      const index = Math.max(0, head - (head % 500) - 10);
+      const unfolded = forecast.after({ index, lastToken: expected[index]! });
+      assert.deepEqual([unfolded.get(head), unfolded.size], [expected[head], head - index]);
+    }
+    assert.ok(read < 1.1 * claims.length, `read ${read} entries`);
   });
 
   it('stay exact as JSON numbers, and don’t run ahead of 1000 claims a second', () => {

@@ -12,6 +12,7 @@ import { pathKey } from '../../crdt/registry.js';
 import type { QueueGauges } from '../../node/net/metrics.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { VotingWorkspace } from '../../app/servers/jobService.js';
+import { ledgerChangesAfter } from '../../app/workspace/ledger.js';
 import type { LoadedJob } from '../client/load.js';
 import { isFinished } from '../model/job.js';
 import { FileVersionTracker } from './fileVersion.js';
@@ -19,6 +20,7 @@ import { OfferMaker } from './makeOffer.js';
 import { PING_MS, type Submission, type ToWorker } from './messages.js';
 import { OpenJobs } from './openJobs.js';
 import { QueueCounter } from './queueGauges.js';
+import { TokenForecast } from './tokenForecast.js';
 
 /** If a worker hasn't claimed an offered job within this time, another worker gets it. */
 const RESERVATION_MS = 5_000;
@@ -65,6 +67,7 @@ interface Reservation {
 }
 
 export class Dispatcher {
+  readonly tokens: TokenForecast;
   private readonly clock: Clock;
   private readonly jobs: OpenJobs;
   private readonly files: FileVersionTracker;
@@ -96,6 +99,7 @@ export class Dispatcher {
     this.jobs = new OpenJobs(shared);
     this.files = new FileVersionTracker(shared, voter.ledger);
     this.offers = new OfferMaker(shared.replica, voter.ledger);
+    this.tokens = new TokenForecast((index) => ledgerChangesAfter(voter.ledger, index));
     this.task = new BackgroundTask(
       this.clock,
       () => this.work(),

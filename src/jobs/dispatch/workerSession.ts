@@ -2,10 +2,8 @@
 import { STRONG_RPC_TIMEOUT_MS_MAX } from '../../consensus/limits.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { WnError } from '../../core/errors.js';
-import { assignFencingTokens } from '../../repo/fencingTokens.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { VotingWorkspace, WorkerCall } from '../../app/servers/jobService.js';
-import { ledgerChangesAfter } from '../../app/workspace/ledger.js';
 import type { Dispatcher, WorkerPort } from './dispatcher.js';
 import { MessageChannel } from './messageChannel.js';
 import { PING_MS, TO_LEADER, TO_WORKER, type ToLeader, type ToWorker } from './messages.js';
@@ -128,16 +126,13 @@ export class WorkerSession {
   /** The fencing tokens by entry. A token depends on all earlier claims, which a worker lacks. */
   private tokensOf(outcomes: readonly SettledEntry[]): ReadonlyMap<number, number> {
     const { replica } = this.workspace.shared;
-    const { changes, successions } = ledgerChangesAfter(
-      this.workspace.voter.ledger,
-      replica.strong.index,
-    );
-    const tokens = new Map(
-      assignFencingTokens(changes, successions ?? [], replica.strong.lastToken),
-    );
-    for (const node of outcomes.flatMap((settled) => claimedNode(settled) ?? [])) {
-      const claim = claimOn(replica, node);
-      if (claim !== null) tokens.set(claim.entry, claim.token);
+    const unfolded = this.dispatcher.tokens.after(replica.strong);
+    const tokens = new Map<number, number>();
+    for (const settled of outcomes) {
+      const node = claimedNode(settled);
+      const claim = node === null ? null : claimOn(replica, node);
+      const token = claim?.entry === settled.index ? claim.token : unfolded.get(settled.index);
+      if (token !== undefined) tokens.set(settled.index, token);
     }
     return tokens;
   }
