@@ -5,7 +5,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { FieldPath } from '../../core/model/op.js';
+import { ATTRIBUTE, type FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { decodeRequest } from '../../consensus/strong/request.js';
@@ -139,7 +139,7 @@ export function failedExpectationText(
   if (!failed) return null;
   const { node, path } = failed;
   const file = lastKnownPath(replica.view, node);
-  if (path === null) return file;
+  if (path === null || path[0] === ATTRIBUTE.body) return file;
   const shown = `${file}#${fieldName(path)}`;
   if (typeof path[0] !== 'string') return shown;
   return `${shown} is ${currentValueText(replica, node, path)}`;
