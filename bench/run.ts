@@ -128,7 +128,7 @@ function sizeRow(): Row {
   const theirs = bytesBelow(join(gitFolder, '.git/objects'));
   const kb = (bytes: number): string => `${Math.round(bytes / 1000)} kB`;
   return row(
-    'store of 10,000 one-field commits, index and all, after gc',
+    'store of 10,000 one-field commits, with the index and its copy, after gc',
     kb(ours),
     `packed Git ${kb(theirs)}`,
     ours / theirs,
