@@ -132,8 +132,11 @@ function formerFieldsIn(
 /** The versions of a text, oldest first, up to the first concurrent edit. */
 function* earlierTexts({ view, fold }: Replica, node: string): Iterable<string> {
   const { document } = view.record(node);
-  // A task may have had only fields so far.
-  if (document === null) return yield '';
+  if (document === null) {
+    // A task may have had only fields so far.
+    yield '';
+    return;
+  }
   let [text, chars] = ['', 0];
   let last: readonly TextOpId[] = [];
   for (const op of fold.documents.ops(node, document)) {
