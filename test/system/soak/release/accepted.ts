@@ -10,6 +10,8 @@ const CHANGED: readonly RegExp[] = [
   // Tickets name the anchors. So Ben syncs with those, and no longer with Ann's folder.
   /: @use three-anchors: json\.result\.(addresses|warnings)\.(0|length): /,
   /^claims\/(late-work|work-in-time|writer-told).*: (file (ann|ben)\/\w+\.md|json\.result\.applied): /,
+  // Commits that a sync had wrongly counted as held back made the next sync send others again.
+  /^typing\/quoted-hints.txt: ben\$ wn sync .*\.sent: 3 → 1$/,
   // Anchors have names.
   /\.(name|deviceName): null → "a1"$/,
   // The decisions move between anchors and storages. The later steps count on the refusal.
