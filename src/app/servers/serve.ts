@@ -3,7 +3,6 @@ import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
-import { placeForCallers } from '../../node/net/listen.js';
 import { FramedChannel } from '../../node/net/framing.js';
 import type { ListenOptions } from '../../node/net/tcp.js';
 import { readConfig } from '../../repo/config/configFiles.js';
@@ -39,12 +38,7 @@ export async function serveOnPort(
     ...listenerCallbacks(host),
   });
   await ready(
-    showWnAddress({
-      kind: 'wn',
-      ...placeForCallers(listener.place),
-      device: toHex(publicKey),
-      workspace,
-    }),
+    showWnAddress({ kind: 'wn', ...listener.place, device: toHex(publicKey), workspace }),
   );
   await untilStopped(context);
   await listener.close(SERVE_DRAIN_MS);

@@ -10,7 +10,6 @@ import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { backOffMs, retry, type BackOff } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
-import { placeForCallers } from '../../node/net/listen.js';
 import type { Listener } from '../../node/net/tcp.js';
 import { denyAndClose, readGreeting } from '../../sync/session/readHello.js';
 import { showWnAddress } from '../remotes/connect/address.js';
@@ -313,12 +312,7 @@ class UpProcess {
     const replica = workspace?.live.repository.replica;
     if (this.listening === null || replica?.device !== this.listening.device) return { path };
     const { listener, device } = this.listening;
-    const address = {
-      kind: 'wn',
-      ...placeForCallers(listener.place),
-      device,
-      workspace: replica.ws,
-    } as const;
+    const address = { kind: 'wn', ...listener.place, device, workspace: replica.ws } as const;
     return { path, address: showWnAddress(address) };
   }
 

@@ -12,7 +12,6 @@ import { RemoteEngine } from '../engine/remote/remoteEngine.js';
 import { sendRefusalToWorker, serveEngine } from '../engine/remote/serveEngine.js';
 import { startEngineProcess } from '../node/engineProcess.js';
 import { createScratch } from '../node/scratchFile.js';
-import { placeForCallers } from '../../node/net/listen.js';
 import { createEngineMetrics } from '../../node/net/engineMetrics.js';
 import type { StatusServer } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
@@ -123,12 +122,7 @@ async function serveMembers(
   });
   const { workspace } = await readConfig(createDiskPorts(context, repository.location).storage);
   await ready(
-    showWnAddress({
-      kind: 'wn',
-      ...placeForCallers(listener.place),
-      device: toHex(publicKey),
-      workspace,
-    }),
+    showWnAddress({ kind: 'wn', ...listener.place, device: toHex(publicKey), workspace }),
   );
   await untilStopped(context);
   await listener.close(SERVE_DRAIN_MS);

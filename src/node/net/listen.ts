@@ -1,16 +1,10 @@
 /** Starts a server at a given host and port. */
 import type { AddressInfo, Server } from 'node:net';
-import { hostname } from 'node:os';
 import { WnError } from '../../core/errors.js';
 import type { HostPort } from './tcp.js';
 
 /** The wildcard host, with which a server listens on all addresses of this machine. */
 export const ALL_INTERFACES_HOST = '::';
-
-/** Others can't call a wildcard address, so this puts the machine's name in its place. */
-export function placeForCallers({ host, port }: HostPort): HostPort {
-  return { host: host === ALL_INTERFACES_HOST || host === '0.0.0.0' ? hostname() : host, port };
-}
 
 export { isIPv6 as isIpv6 } from 'node:net';
 
