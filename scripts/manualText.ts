@@ -50,6 +50,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
   ['WN_DHT', 'HOST:PORT of a wn relay --dht, which wn then uses instead of the public DHT.'],
   ['WN_TOKEN', 'Fencing token of a claim, instead of --token.'],
   [
+    'WN_CLAIM',
+    'Set by wn beside WN_TOKEN: the token’s workspace. Other workspaces ignore the token.',
+  ],
+  [
     'WN_JOB_FILES',
     'With own, a worker doesn’t fetch the files of other jobs before it starts a command.',
   ],

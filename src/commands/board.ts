@@ -9,6 +9,7 @@ import {
   type PhoneAccessOptions,
 } from '../board/serveBoard.js';
 import { phoneRightFlags } from '../cli/options/rightFlags.js';
+import { withoutForeignToken } from '../app/claims/foreignToken.js';
 import type { DelegationOptions } from '../app/rights/delegation.js';
 import { readTlsFiles } from '../board/server.js';
 import { openBrowser } from '../node/openBrowser.js';
@@ -91,7 +92,8 @@ export default class Board extends ServerCommand<typeof Board> {
     }
     const wish = { port, phone: phone ? this.phone() : null };
     const note = (text: string): Promise<void> => this.notice(text);
-    await serveBoard(this.context, wish, (said) => this.printAddress(said), note);
+    const context = await withoutForeignToken(this.context);
+    await serveBoard(context, wish, (said) => this.printAddress(said), note);
   }
 
   private rights(): DelegationOptions {

@@ -45,7 +45,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
   protected async execute(): Promise<TaskClosed | ResultWithExitCode<TaskClosed>> {
     const { context, flags } = this;
     const group = new ConsensusClient(context, await this.repository());
-    const token = tokenFromFlagOrEnv(context, flags.token);
+    const token = tokenFromFlagOrEnv(context, group.repository, flags.token);
     const choice = { name: this.args.task, token, timeoutMs: flags.timeout };
     const closed = await closeTask(context, group, choice, {
       note: flags.message,

@@ -43,7 +43,7 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
     const note = given === '-' ? Buffer.from(await readStdin(context)).toString('utf8') : given;
     const choice = {
       name,
-      token: tokenFromFlagOrEnv(context, flags.token),
+      token: tokenFromFlagOrEnv(context, repository, flags.token),
       timeoutMs: flags.timeout,
     };
     const noted = await noteTask(context, new ConsensusClient(context, repository), choice, note);

@@ -41,6 +41,7 @@ import {
   type Repository,
 } from '../app/workspace/repository.js';
 import { pushAndReleaseClaim } from '../app/claims/handIn.js';
+import { withoutForeignToken } from '../app/claims/foreignToken.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
 import { commitFiles } from '../app/sync/commitFiles.js';
 import { taskPath } from '../app/tasks/findTasks.js';
@@ -77,7 +78,7 @@ const JOBS_PER_COMMIT = 32;
 
 class OpenedWorkspace implements api.Workspace {
   readonly root: string;
-  readonly #context: Context;
+  #context: Context;
   /** Calls run one at a time, as a repository requires. */
   readonly #oneAtATime = semaphore(1);
   readonly #pending: PendingJob[] = [];
@@ -122,7 +123,7 @@ class OpenedWorkspace implements api.Workspace {
     strong = false,
     token,
   }: api.CommitRequest = {}): Promise<api.CommitAnswer> {
-    return this.#enqueue(async (repository) => {
+    return this.#enqueueChange(async (repository) => {
       const named = paths.map((path) => fromRoot(repository, path));
       const request = { message, paths: named, strong, token };
       return resultOf(await commitFiles(this.#context, repository, request));
@@ -134,7 +135,7 @@ class OpenedWorkspace implements api.Workspace {
     assignments: readonly string[],
     { message, strong = false, token }: api.SetRequest = {},
   ): Promise<api.SetAnswer> {
-    return this.#enqueue(async (repository) => {
+    return this.#enqueueChange(async (repository) => {
       const file = repository.printedPath(fromRoot(repository, path));
       const request = {
         path: file,
@@ -252,9 +253,11 @@ class OpenedWorkspace implements api.Workspace {
     return new Promise((resolve, reject) => {
       this.#pending.push({ command, make, resolve, reject });
       if (this.#pending.length > 1) return;
-      this.#enqueue((repository) => this.#submitPending(repository)).catch((error: unknown) => {
-        for (const one of this.#pending.splice(0)) one.reject(error);
-      });
+      this.#enqueueChange((repository) => this.#submitPending(repository)).catch(
+        (error: unknown) => {
+          for (const one of this.#pending.splice(0)) one.reject(error);
+        },
+      );
     });
   }
 
@@ -325,6 +328,14 @@ class OpenedWorkspace implements api.Workspace {
 
   #enqueue<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
     return this.#oneAtATime(() => withHandIn(this.#context, async () => work(await this.#open())));
+  }
+
+  /** Only changes check WN_TOKEN, because that may have to ask the group. */
+  #enqueueChange<Answer>(work: (repository: Repository) => Promise<Answer>): Promise<Answer> {
+    return this.#enqueue(async (repository) => {
+      this.#context = await withoutForeignToken(this.#context, repository);
+      return work(repository);
+    });
   }
 
   #earlierCalls(): Promise<void> {

@@ -4,6 +4,7 @@ import { serveStdio, StdioServerTransport } from '@modelcontextprotocol/server/s
 import type { LeaseOptions } from '../app/claims/claims.js';
 import { withInterruptSignal, type Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
+import { withoutForeignToken } from '../app/claims/foreignToken.js';
 import { ReleaseWatchdog } from '../app/claims/releaseWatchdog.js';
 import { TaskSession } from './taskSession.js';
 import { TOOLS, type Tool } from './tools.js';
@@ -36,7 +37,9 @@ export async function serveMcp(
     json: true,
   };
   const watchdog = new ReleaseWatchdog(context, terms.timeoutMs);
-  const session = new TaskSession(unattended, terms, (tokens) => watchdog.watch(tokens));
+  const session = new TaskSession(await withoutForeignToken(unattended), terms, (tokens) =>
+    watchdog.watch(tokens),
+  );
   const { interruption } = context;
   const forget = interruption.onInterrupt(() => undefined, 2 * terms.timeoutMs);
   const transport = new WatchedTransport();

@@ -154,7 +154,7 @@ export class TaskSession {
   ): Promise<T> {
     return this.inTurn(async (group) => {
       const { node } = taskNamed(group.repository, name);
-      const token = tokenFromFlagOrEnv(this.context, this.tokens.get(node));
+      const token = tokenFromFlagOrEnv(this.context, group.repository, this.tokens.get(node));
       const choice = { name, token, timeoutMs: this.terms.timeoutMs, findsToken: false };
       try {
         const result = await act(group, choice, node);

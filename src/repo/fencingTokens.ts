@@ -45,7 +45,7 @@ export function tokenLowerBoundAt(timeMs: number, recoveries: number): number {
  * Renewals get none. `last` is the latest token before these changes.
  */
 export function assignFencingTokens(
-  changes: readonly StrongChange[],
+  changes: Iterable<StrongChange>,
   successions: readonly Succession[],
   last: number,
 ): ReadonlyMap<number, number> {

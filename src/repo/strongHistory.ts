@@ -130,6 +130,12 @@ export class StrongHistory {
     return change;
   }
 
+  /** All entries, oldest first. */
+  *changes(): Iterable<StrongChange> {
+    for (const [at] of this.tables.prefix(key.table('strongChange')))
+      yield this.change(seqOfKey(at));
+  }
+
   lastChange(): StrongChange | undefined {
     const [last] = this.tables.prefix(key.table('strongChange'), { reverse: true });
     return last && this.change(seqOfKey(last[0]));

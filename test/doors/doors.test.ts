@@ -129,6 +129,27 @@ for (const [name, openDoor] of Object.entries(DOORS)) {
       assert.deepEqual(await door.search('tea'), [TEA]);
     });
 
+    it('ignore the claim of another workspace, but no mistyped token', async () => {
+      await setUp();
+      const other = await workspaceOfOne({ 'deploy.md': 'The lock.\n' });
+      const { token } = await other.desk.ok('claim', 'deploy.md').finally(other.dispose);
+      const reopenWith = async (env: object): Promise<void> => {
+        await door.close();
+        Object.assign(bot.env, env);
+        door = await openDoor(bot);
+      };
+      await reopenWith({ WN_TOKEN: String(token), WN_CLAIM: `${token}@other` });
+      await door.append(CAKE, 'Under wn claim.');
+      await reopenWith({ WN_TOKEN: '999' });
+      await refuses('fenced', () => door.setStatus(TEA, 'done'));
+      await reopenWith({ WN_TOKEN: String(token), WN_CLAIM: '' });
+      const exported = () => door.append(CAKE, 'Under an exported token.');
+      await (name === 'command' ? refuses('fenced', exported) : exported());
+      const { body } = await bot.ok('show', CAKE);
+      assert.match(body, /Under wn claim/);
+      assert.equal(/Under an exported token/.test(body), name !== 'command');
+    });
+
     it('let a reader change nothing', async () => {
       await setUp('read');
       await refuses(

@@ -1,5 +1,6 @@
 /** The four ways into a workspace behind one interface, so that each scenario runs through all. */
 import assert from 'node:assert/strict';
+import { withoutForeignToken } from '../../src/app/claims/foreignToken.js';
 import { LiveWorkspace } from '../../src/app/live/liveWorkspace.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
@@ -88,7 +89,7 @@ export interface McpDoor extends Door {
 }
 
 async function mcp(machine: Machine): Promise<McpDoor> {
-  const context = machine.context();
+  const context = await withoutForeignToken(machine.context());
   const session = new TaskSession(
     context,
     { leaseMs: 600_000, timeoutMs: 60_000 },
@@ -114,7 +115,8 @@ export interface BoardDoor extends Door {
 }
 
 /** Without its background sync, which would hide an action that sends nothing. */
-async function board(machine: Machine, context = machine.context()): Promise<BoardDoor> {
+async function board(machine: Machine, given = machine.context()): Promise<BoardDoor> {
+  const context = await withoutForeignToken(given);
   const live = new LiveWorkspace(context, await openCurrentRepository(context));
   const session = new BoardSession(live, new EventFeed(live), new FileCatalog(live));
   session.pairing = new BoardPairing(live, () => undefined);

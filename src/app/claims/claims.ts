@@ -284,7 +284,7 @@ export function tokenFromArguments(
 ): number {
   if (flag === undefined && path !== undefined)
     return ownTokenOn(repository, nodeAt(repository.replica, repository.printedPath(path)), path);
-  const token = tokenFromFlagOrEnv(context, flag);
+  const token = tokenFromFlagOrEnv(context, repository, flag);
   if (token !== undefined) return token;
   throw new WnError('usage', 'no claim was named', {
     hint: 'nothing was changed; name its token (--token N) or its path',

@@ -21,6 +21,7 @@ import {
   uncommittedWork,
   uncommittedWorkText,
 } from './handIn.js';
+import { claimVariables } from './token.js';
 import { GuardedCommand } from './guardedCommand.js';
 import { watchMachineSleep } from './machineSleep.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
@@ -77,7 +78,8 @@ export async function runUnderClaim(
   }
   const { path, token } = held.claimed;
   const task = relativeWithSlashes(context.cwd, join(group.repository.location.root, path));
-  const running = new GuardedCommand(context, command, { WN_TOKEN: String(token), WN_TASK: task });
+  const variables = { ...claimVariables(group.repository, token), WN_TASK: task };
+  const running = new GuardedCommand(context, command, variables);
   const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
   const forwardSignal = (): void =>
     running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);

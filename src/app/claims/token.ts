@@ -1,11 +1,31 @@
-/** Finds the fencing token of a command. */
+/** Finds the fencing token of a command, and passes tokens on to other programs. */
 import { WnError } from '../../core/errors.js';
+import { showId } from '../../core/model/ids.js';
 import type { Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
 
-/** The token from the flag, else from WN_TOKEN. Undefined for none. Throws `usage`. */
-export function tokenFromFlagOrEnv({ env }: Context, flag: number | undefined): number | undefined {
+/**
+ * The variables for a program that runs under a claim. WN_CLAIM repeats the token, so that it doesn't
+ * apply to a WN_TOKEN that the program sets by itself.
+ */
+export function claimVariables({ replica }: Repository, token: number): Record<string, string> {
+  return { WN_TOKEN: String(token), WN_CLAIM: `${token}@${showId(replica.ws)}` };
+}
+
+/**
+ * The token from the flag, else from WN_TOKEN, unless WN_CLAIM says that its claim is in another
+ * workspace. Undefined for none. Throws `usage`.
+ */
+export function tokenFromFlagOrEnv(
+  { env }: Context,
+  { replica }: Repository,
+  flag: number | undefined,
+): number | undefined {
   const text = env['WN_TOKEN'];
   if (flag !== undefined || text === undefined || text === '') return flag;
+  const [token, workspace] = env['WN_CLAIM']?.split('@') ?? [];
+  if (token === text && workspace !== undefined && workspace !== showId(replica.ws))
+    return undefined;
   if (/^[1-9]\d{0,15}$/.test(text)) return Number(text);
   throw new WnError('usage', `WN_TOKEN is no token: ${text}`, {
     hint: 'it is the number that wn claim printed; unset it to go on without a claim',

@@ -31,14 +31,15 @@ export async function assignFields(
  */
 function needsStrongCommit(
   context: Context,
-  { work }: Repository,
+  repository: Repository,
   { path, assignments }: SetFieldsRequest,
   { token, expect = [] }: CommitLevelFlags,
 ): boolean {
-  const schema = schemaOrEmpty(work);
+  const schema = schemaOrEmpty(repository.work);
   const isDeclared = (key: string): boolean => firstStrongOnlyField(schema, path, [key]) !== null;
   if (!assignments.some(({ key }) => isDeclared(key))) return false;
-  if (expect.length > 0 || tokenFromFlagOrEnv(context, token) === undefined) return true;
+  if (expect.length > 0 || tokenFromFlagOrEnv(context, repository, token) === undefined)
+    return true;
   return [...relativeKeys(assignments)].every(isDeclared);
 }
 

@@ -70,11 +70,11 @@ export async function workCopyAfterClaimCheck(
 /** Finds the command's token, and makes the command's commits name that claim. */
 function takeToken(
   context: Context,
-  { replica }: Repository,
+  repository: Repository,
   flag: number | undefined,
 ): number | undefined {
-  const token = tokenFromFlagOrEnv(context, flag);
-  const { author } = replica;
+  const token = tokenFromFlagOrEnv(context, repository, flag);
+  const { author } = repository.replica;
   if (token !== undefined && !author.tokens.includes(token))
     author.tokens = [...author.tokens, token];
   return token;

@@ -54,7 +54,7 @@ export class BoardSession {
 
   /** The claim that the board was started under, by WN_TOKEN. It never binds a guest. */
   get token(): number | undefined {
-    return this.isGuest ? undefined : tokenFromFlagOrEnv(this.context, undefined);
+    return this.isGuest ? undefined : tokenFromFlagOrEnv(this.context, this.repository, undefined);
   }
 
   /** Under a claim, has the group confirm it before `change`, and hands in the commits afterwards. */

@@ -283,7 +283,7 @@ async function submitByGroup(
   const { replica } = repository;
   const { timeoutMs } = submission;
   const group = new ConsensusClient(context, repository);
-  const token = tokenFromFlagOrEnv(context, undefined);
+  const token = tokenFromFlagOrEnv(context, repository, undefined);
   const committer = new StrongCommitter(group, { expect: [], token, timeoutMs });
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);

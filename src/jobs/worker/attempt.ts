@@ -3,6 +3,7 @@
  * comes, and writes the result. The worker can write the result only while it still holds the
  * claim.
  */
+import { claimVariables } from '../../app/claims/token.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
@@ -175,7 +176,7 @@ export class Attempt {
   private jobVariables(): Readonly<Record<string, string>> {
     const { found, claim } = this.claimedJob;
     return {
-      WN_TOKEN: String(claim.claim.token),
+      ...claimVariables(this.worker.repository, claim.claim.token),
       WN_TASK: found.path,
       WN_JOB: this.job.name,
       WN_ATTEMPT: String(this.job.attempt),
