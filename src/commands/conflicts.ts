@@ -31,7 +31,12 @@ import type { Repository } from '../app/workspace/repository.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readTypedOverConflicts, refreshConflictsFile } from '../app/trouble/conflictsFile.js';
 import { listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
-import { parseChoice, resolveConflicts, type ResolveRequest } from '../tree/conflicts/resolve.js';
+import {
+  parseChoice,
+  resolveConflicts,
+  type ConflictChoice,
+  type ResolveRequest,
+} from '../tree/conflicts/resolve.js';
 import { matchesPathFilter } from '../tree/paths/names.js';
 import { CONFLICTS_FILE } from '../tree/scan/ignore.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
@@ -63,9 +68,11 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'fields, whole files, deletes, names and moves.\n\n' +
     'To resolve a conflict, edit that place and commit, or use --resolve. Use mine or ours to keep ' +
     'what this device wrote, theirs to keep the other version, and both to keep the two versions ' +
-    'of a text, or of a whole file as two files. ' +
+    'of a text, or of a whole file as two files. The labels kept and lost choose the version ' +
+    'that this command lists after them. ' +
     'Any other value replaces them; for a name conflict, it is the new name. For a ' +
-    'field, ours and both are values, too. The conflict is then gone on every device.\n\n' +
+    'field, ours and both are values, too, and so are kept and lost if one of the versions or ' +
+    'wn.yaml has that value. With --literal, every word is a value. The conflict is then gone on every device.\n\n' +
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md.\n\n' +
     'For deletes, names and moves, mine keeps the present state. The same is true if this device ' +
@@ -78,8 +85,12 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   };
   static override readonly flags = {
     resolve: Flags.string({
-      helpValue: 'mine|theirs|both|VALUE',
+      helpValue: 'mine|theirs|kept|lost|both|VALUE',
       description: 'Resolve the conflicts at PATH.',
+    }),
+    literal: Flags.boolean({
+      dependsOn: ['resolve'],
+      description: 'Take the word after --resolve as a value.',
     }),
     field: Flags.string({ helpValue: 'NAME', description: 'Only conflicts of this field.' }),
     line: Flags.integer({
@@ -141,7 +152,10 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     }
     const path = repository.path(this.args.path);
     const matches = (conflict: Conflict): boolean => this.isMeant(conflict);
-    const choice = parseChoice(answer, listConflicts(repository.replica, [path]).filter(matches));
+    const conflicts = listConflicts(repository.replica, [path]).filter(matches);
+    const choice: ConflictChoice = this.flags.literal
+      ? { take: 'value', text: answer }
+      : parseChoice(answer, conflicts, repository.work.schema());
     const request: ResolveRequest = { path, matches, choice };
     const committer = await committerOf(this.context, repository, this.flags);
     const { strong, token, timeout } = this.flags;

@@ -1,8 +1,11 @@
-/** Which side of a conflict `--resolve mine` and `--resolve theirs` mean. */
+/** Which side of a conflict a word after `--resolve` means. */
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { strongAuthor } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
+
+/** `kept` and `lost` are the labels that `wn conflicts` prints. */
+export type SideName = 'mine' | 'theirs' | 'kept' | 'lost';
 
 /** A value, text or content in conflict. */
 export interface ConflictingWrite {
@@ -19,9 +22,11 @@ export function chooseSide<S extends ConflictingWrite>(
   replica: Replica,
   node: NodeId,
   sides: readonly [shown: S, ...others: S[]],
-  take: 'mine' | 'theirs',
+  take: SideName,
 ): S {
-  const [shown] = sides;
+  const [shown, newestLoser = shown] = sides;
+  if (take === 'kept') return shown;
+  if (take === 'lost') return newestLoser;
   const mine = sides.find(({ at }) => isOwn(replica, node, at)) ?? shown;
   if (take === 'mine') return mine;
   const others = sides.filter((side) => side !== mine);

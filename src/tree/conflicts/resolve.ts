@@ -1,8 +1,9 @@
 /**
  * Settles conflicts. The operation for it has both sides in its past, so the conflict is gone on
  * every device. For fields and contents, `mine` keeps what this device wrote (`chooseSide.ts`). For
- * deletes, names and moves, it keeps what shows. `theirs` takes the other side, `both` keeps the
- * two versions of a text or file, and a value replaces them.
+ * deletes, names and moves, it keeps what shows. `theirs` takes the other side. `kept` keeps what
+ * shows, and `lost` takes what doesn't. `both` keeps the two versions of a text or file, and a value
+ * replaces them.
  */
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
@@ -15,7 +16,7 @@ import { makesCycle } from '../../crdt/tree.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { chooseSide } from './chooseSide.js';
+import { chooseSide, type SideName } from './chooseSide.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { bothVersions } from './keepBoth.js';
 import { settleLateWork } from './lateWork.js';
@@ -30,28 +31,47 @@ import { whyBadName, baseName, joinPath, parentPath } from '../paths/names.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
 import { resolveClashOps, chosenClashText } from './textClashes.js';
+import type { Schema } from '../fields/schema.js';
 import { parseValue } from '../fields/assignments.js';
 import type { CommitOutcome } from '../commit/workCopy.js';
 import { losingVersions } from './versionCopies.js';
 import { addFileBeside } from '../commit/fileBeside.js';
 
 export type ConflictChoice =
-  | { readonly take: 'mine' | 'theirs' }
+  | { readonly take: SideName }
   | { readonly take: 'both' }
   /** As typed; the schema decides how to read it. */
   | { readonly take: 'value'; readonly text: string };
 
 /**
  * Reads the answer that a user typed for these conflicts. `ours` and `both` are keywords, except
- * for fields: there they can be values, as in `audience: both`.
+ * for fields: there they can be values, as in `audience: both`. `kept` and `lost` are keywords,
+ * except for a field that is known to take the word, as in `deal: lost`.
  */
-export function parseChoice(answer: string, conflicts: readonly Conflict[]): ConflictChoice {
+export function parseChoice(
+  answer: string,
+  conflicts: readonly Conflict[],
+  schema: Schema,
+): ConflictChoice {
   if (answer === 'mine' || answer === 'theirs') return { take: answer };
   const value = { take: 'value', text: answer } as const;
+  if (answer === 'kept' || answer === 'lost') {
+    const [only, ...others] = conflictsForChoice(value, conflicts);
+    const isValue = only !== undefined && others.length === 0 && takesWord(only, answer, schema);
+    return isValue ? value : { take: answer };
+  }
   const isField = ({ kind }: Conflict): boolean => kind === 'field' || kind === 'type';
   if (conflictsForChoice(value, conflicts).every(isField)) return value;
   if (answer === 'ours') return { take: 'mine' };
   return answer === 'both' ? { take: 'both' } : value;
+}
+
+/** Whether a side of a field's conflict has this value, or the schema lists it for the field. */
+function takesWord(conflict: Conflict, word: string, schema: Schema): boolean {
+  if (conflict.kind !== 'field' && conflict.kind !== 'type') return false;
+  const { field, path } = conflict;
+  const listed = schema.fieldOf(path, null, String(field.path[0]))?.values ?? [];
+  return listed.includes(word) || [field, ...field.losers].some(({ value }) => value === word);
 }
 
 export interface ResolveRequest {
@@ -96,10 +116,11 @@ export async function resolveConflicts(
     // Late work has the last round, because undoing it starts from the other conflicts' results.
     const conflicts = all.filter((conflict) => conflict.kind !== 'late');
     if (conflicts.length === 0) {
-      if (!isSide(choice)) throw noValue('late work');
+      const { take } = choice;
+      if (take !== 'mine' && take !== 'theirs') throw noValue('late work');
       const settle = (sink: OpSink): void => {
         const late = matching().filter((conflict) => conflict.kind === 'late');
-        notUndone = settleLateWork(replica, sink, late, choice.take);
+        notUndone = settleLateWork(replica, sink, late, take);
       };
       if (draft.afterwards === undefined) settle(draft);
       else draft.afterwards(settle);
@@ -109,7 +130,7 @@ export async function resolveConflicts(
     for (const op of textOpsOf(replica, conflicts, choice)) draft.add(op);
     for (const conflict of conflicts) {
       if (conflict.kind === 'edit')
-        settleLostEdits(replica, draft, conflict.node, choice.take === 'theirs');
+        settleLostEdits(replica, draft, conflict.node, takesOtherSide(choice));
       for (const copy of choice.take === 'both' ? losingVersions(work, conflict) : [])
         addFileBeside(replica, draft, copy.node, baseName(copy.path), copy.value);
       const ops = resolutionOps(work, conflict, choice, path);
@@ -118,17 +139,31 @@ export async function resolveConflicts(
   });
   // Resolving can cause a new conflict: a renamed folder may reappear when its last file is
   // deleted. Applies the same choice again.
-  if (rounds > 1 && isSide(choice) && matching().length > 0) {
+  if (
+    rounds > 1 &&
+    isSide(choice) &&
+    matching().some(({ kind }) => kind !== 'late' || !isLabel(choice))
+  ) {
     return { ...(await resolveConflicts(work, options, by, ordinary, rounds - 1)), resolved };
   }
   return { ...committed, resolved, remaining: listConflicts(replica).length, notUndone };
 }
 
-function isSide(choice: ConflictChoice): choice is { readonly take: 'mine' | 'theirs' } {
-  return choice.take === 'mine' || choice.take === 'theirs';
+function isSide(choice: ConflictChoice): choice is { readonly take: SideName } {
+  return choice.take !== 'both' && choice.take !== 'value';
 }
 
-/** A typed value and `both` apply only to the conflicts that can take them, if there are any. */
+/** Late work has no labels. */
+function isLabel({ take }: Pick<ConflictChoice, 'take'>): boolean {
+  return take === 'kept' || take === 'lost';
+}
+
+/** For deletes, names and moves, where `mine` means the present state. */
+function takesOtherSide({ take }: ConflictChoice): boolean {
+  return take === 'theirs' || take === 'lost';
+}
+
+/** A typed value, a label and `both` apply only to the conflicts that can take them, if there are any. */
 function conflictsForChoice(
   { take }: ConflictChoice,
   conflicts: readonly Conflict[],
@@ -136,7 +171,9 @@ function conflictsForChoice(
   if (take === 'mine' || take === 'theirs') return conflicts;
   const kinds =
     take === 'both' ? ['text', 'name', 'body'] : ['text', 'name', 'field', 'type', 'body'];
-  const fitting = conflicts.filter(({ kind }) => kinds.includes(kind));
+  const fitting = conflicts.filter(({ kind }) =>
+    isLabel({ take }) ? kind !== 'late' : kinds.includes(kind),
+  );
   return fitting.length > 0 ? fitting : conflicts;
 }
 
@@ -183,9 +220,9 @@ function resolutionOps(
       return [];
     case 'delete':
       if (!isSide(choice)) throw noValue('a delete');
-      return choice.take === 'mine'
-        ? [{ op: 'revive', node: conflict.node }]
-        : deleteOps(replica, conflict.path);
+      return takesOtherSide(choice)
+        ? deleteOps(replica, conflict.path)
+        : [{ op: 'revive', node: conflict.node }];
     case 'edit':
       if (!isSide(choice)) throw noValue('a delete');
       return [];
@@ -302,7 +339,7 @@ function nameOps(
     }
     return rename(replica, only, freeName(replica, only, choice.text));
   }
-  if (choice.take !== 'theirs') {
+  if (!takesOtherSide(choice)) {
     return (named === undefined ? others : [named]).flatMap((other) =>
       rename(replica, other, other.name),
     );
@@ -348,7 +385,7 @@ function moveOps(
 ): readonly Op[] {
   if (!isSide(choice)) throw noValue('a move');
   const [lost] = moves;
-  const target = choice.take === 'mine' ? view.record(node).placed : (lost ?? null);
+  const target = takesOtherSide(choice) ? (lost ?? null) : view.record(node).placed;
   if (target === null) return [];
   const placementOf = (id: NodeId): ReturnType<typeof view.record>['placed'] =>
     view.record(id).placed;

@@ -11,7 +11,7 @@ import { rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import { chooseSide } from './chooseSide.js';
+import { chooseSide, type SideName } from './chooseSide.js';
 import { textHeadsOf } from '../text/renderFile.js';
 import { textOps } from '../text/textOps.js';
 
@@ -68,12 +68,12 @@ function isNotBlank(line: string): boolean {
   return line.trim() !== '';
 }
 
-/** The version of a clash that `--resolve mine` keeps, or the other. */
+/** The version of a clash that a word after `--resolve` means. */
 export function chosenClashText(
   replica: Replica,
   node: NodeId,
   { clash, kept }: TextClash,
-  take: 'mine' | 'theirs',
+  take: SideName,
 ): string {
   const shown = { at: stampOfTextOp(replica, clash.keptBy), text: kept };
   const other = { at: stampOfTextOp(replica, clash.lostBy), text: clash.lost };
