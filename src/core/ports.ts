@@ -276,6 +276,8 @@ export interface WorkDir {
    * and a `remove` with `over` check this themselves, and fail for that path.
    */
   whyInUse(path: Path): string | null;
+  /** The files that a program has open for writing. A call may take milliseconds, so ask for many. */
+  openForWriting(paths: readonly Path[]): ReadonlySet<Path>;
   /** Why a copy of this database would lack rows, or have half a transaction. Null for other files. */
   whyInconsistent(path: Path): string | null;
   /**

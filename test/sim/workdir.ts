@@ -36,6 +36,7 @@ export class SimWorkDir implements WorkDir {
   /** Called before each step. The program gets any error that it throws. */
   before: (step: Step, path: Path) => void = () => undefined;
   outerRules: WorkDir['outerRules'] = () => [];
+  openForWriting: WorkDir['openForWriting'] = () => new Set();
   whyInUse: WorkDir['whyInUse'] = () => null;
   whyInconsistent: WorkDir['whyInconsistent'] = () => null;
   rulesIgnoreCase: WorkDir['rulesIgnoreCase'] = () => this.traits.caseInsensitive;

@@ -1,6 +1,7 @@
 /** Linux, which tells about its disks and processes through statfs(2), `/proc` and `/sys`. */
 import * as fs from 'node:fs';
-import { basename } from 'node:path';
+import { dirname } from 'node:path';
+import { isOpen, isWritingDatabase, openForWriting } from './linuxOpenFiles.js';
 import type { FileRules, OperatingSystem } from './operatingSystem.js';
 import { mountAt, POSIX, readFirstLine, readSystemFile, whyTooLongForSocket } from './posix.js';
 
@@ -11,8 +12,9 @@ export const LINUX: OperatingSystem = {
     givesCtimeAsBirthTime: lacksStatx,
     networkFileSystem: (path) => networkFileSystemName(path, fs.statfsSync(path).type),
     keepsModes,
-    isOpen: (path, stat) => sqliteLocksOf(stat).length > 0 || hasDescriptor(path, stat),
-    isWritingDatabase: (stat) => sqliteLocksOf(stat).includes('WRITE'),
+    isOpen: (path, stat) => isOpen(path, stat, isLocalDisk(dirname(path))),
+    openForWriting: (folder, paths) => openForWriting(paths, isLocalDisk(folder)),
+    isWritingDatabase,
     whyNoSocket: (path) => whyTooLongForSocket(path, 107),
   },
   machine: { ...POSIX.machine, plugId: removableDiskSequence },
@@ -57,6 +59,10 @@ export function networkFileSystemName(path: string, type: number): string | null
   return isLocalFuse(path, readSystemFile('/proc/self/mountinfo')) ? null : kind;
 }
 
+function isLocalDisk(folder: string): boolean {
+  return LINUX.files.networkFileSystem(folder) === null;
+}
+
 /** Local file systems by FUSE: NTFS, exFAT, encrypted folders. The kernel keeps their locks. */
 const LOCAL_FUSE = /^fuse(?:blk|\.(?:ntfs-3g|exfat|gocryptfs|cryfs|encfs))$/;
 
@@ -98,39 +104,6 @@ export function removableDiskSequence(folder: string, devices = '/sys/dev/block'
   } catch {
     return null; // the folder is on no block device, as with tmpfs or overlayfs
   }
-}
-
-/** SQLite's shared and exclusive locks end at this byte of the database. */
-const SQLITE_LOCK_END = 0x4000_01ff;
-
-/**
- * Reads proc_locks(5), which covers all users. Trying to take a lock could make the program's own
- * attempt fail. Ignores the device, for which Btrfs gives another number there than in `stat`.
- */
-function sqliteLocksOf({ ino }: fs.Stats): readonly string[] {
-  const line = new RegExp(`(READ|WRITE) +\\S+ +\\w+:\\w+:${ino} \\d+ ${SQLITE_LOCK_END}$`, 'gm');
-  return [...readSystemFile('/proc/locks').matchAll(line)].map(([, kind = '']) => kind);
-}
-
-/** Compares the names first, because a `stat` of a file on a lost network drive would hang. */
-function hasDescriptor(path: string, { dev, ino }: fs.Stats): boolean {
-  const ending = `/${basename(path)}`;
-  const leadsThere = (link: string): boolean => {
-    const stat = fs.readlinkSync(link).endsWith(ending) ? fs.statSync(link) : null;
-    return stat?.ino === ino && stat.dev === dev;
-  };
-  return anyIn('/proc', (folder) => /\/\d+$/.test(folder) && anyIn(`${folder}/fd`, leadsThere));
-}
-
-/** Skips what has ended meanwhile, or belongs to another user. */
-function anyIn(folder: string, matches: (path: string) => boolean): boolean {
-  return (fs.existsSync(folder) ? fs.readdirSync(folder) : []).some((name) => {
-    try {
-      return matches(`${folder}/${name}`);
-    } catch {
-      return false;
-    }
-  });
 }
 
 /** Containers often have no init process that removes zombies. */

@@ -2,7 +2,8 @@
  * macOS. Node.js already syncs with F_FULLFSYNC there, which also empties the drive's own cache.
  * Whether names ignore case and Unicode form depends on the disk, and is probed.
  */
-import { statfsSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { lstatSync, statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { orNull } from '../../core/errors.js';
@@ -15,7 +16,13 @@ display notification (item 2 of argv) with title (item 1 of argv)
 end run`;
 
 export const MACOS: OperatingSystem = {
-  files: { ...POSIX.files, networkFileSystem, watchesTrees: true, isOpen },
+  files: {
+    ...POSIX.files,
+    networkFileSystem,
+    watchesTrees: true,
+    isOpen,
+    openForWriting: (_, paths) => openForWritingByLsof(paths),
+  },
   machine: {
     ...POSIX.machine,
     id: () => lastingId(cacheFile('machine.json'), askMachineId),
@@ -36,6 +43,27 @@ export const MACOS: OperatingSystem = {
 /** Without an answer in time, the file may be open. */
 function isOpen(path: string): boolean {
   return orNull(() => askProgram('/usr/sbin/lsof', ['-t', '--', path])) !== '';
+}
+
+/** Keeps the arguments of one call below the system's limit. */
+const PATHS_PER_LSOF = 512;
+const LSOF_TIMEOUT_MS = 20_000;
+
+/** `lsof` escapes names, so this reads the access mode and the inode of each descriptor. */
+export function openForWritingByLsof(
+  paths: readonly string[],
+  lsof = '/usr/sbin/lsof',
+): readonly string[] {
+  const inodes = new Set<string>();
+  for (let at = 0; at < paths.length; at += PATHS_PER_LSOF) {
+    const args = ['-n', '-w', '-F', 'ai', '--', ...paths.slice(at, at + PATHS_PER_LSOF)];
+    // It exits with 1 unless all files are open.
+    const { stdout } = spawnSync(lsof, args, { encoding: 'latin1', timeout: LSOF_TIMEOUT_MS });
+    for (const [, inode = ''] of String(stdout).matchAll(/^a[wu]\ni(\d+)$/gm)) inodes.add(inode);
+  }
+  const inodeOf = (path: string): string =>
+    String(lstatSync(path, { bigint: true, throwIfNoEntry: false })?.ino);
+  return inodes.size === 0 ? [] : paths.filter((path) => inodes.has(inodeOf(path)));
 }
 
 function cacheFile(name: string): string {

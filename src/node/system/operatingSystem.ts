@@ -20,10 +20,12 @@ export interface FileRules {
   readonly syncsFolders: boolean;
   /** Whether a file can be renamed over one that some process has open. */
   readonly replacesOpenFiles: boolean;
-  /** Whether a process that this user can see has the file open. False if the system doesn't say. */
+  /** Whether a process has the file open. False if the system doesn't say. */
   isOpen(path: string, stat: Stats): boolean;
+  /** Those of these absolute paths below `folder` that a process is known to have open for writing. */
+  openForWriting(folder: string, paths: readonly string[]): readonly string[];
   /** Whether SQLite holds the exclusive lock of this file. False if the system doesn't say. */
-  isWritingDatabase(stat: Stats): boolean;
+  isWritingDatabase(path: string, stat: Stats): boolean;
   /** Whether two files can get each other's name in one step. */
   readonly swapsFiles: boolean;
   /** Whether a descriptor that was opened for appending can also truncate its file. */

@@ -30,6 +30,7 @@ export const POSIX: OperatingSystem = {
     syncsFolders: true,
     replacesOpenFiles: true,
     isOpen: () => false,
+    openForWriting: () => [],
     isWritingDatabase: () => false,
     swapsFiles: true,
     truncatesAppendedFiles: true,

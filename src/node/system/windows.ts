@@ -27,6 +27,7 @@ export const WINDOWS: OperatingSystem = {
     syncsFolders: false,
     replacesOpenFiles: false,
     isOpen: () => false,
+    openForWriting: () => [],
     isWritingDatabase: () => false,
     swapsFiles: false,
     truncatesAppendedFiles: false,

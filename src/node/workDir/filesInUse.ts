@@ -40,7 +40,7 @@ export function whyInconsistent(path: string): string | null {
   const writing = `${IN_USE}: a program is changing this database; it can be committed once the program closes it`;
   const side = neededSideFile(path);
   // A writer that keeps its journal in memory shows only by its lock.
-  if (side === null) return SYSTEM.files.isWritingDatabase(stat) ? writing : null;
+  if (side === null) return SYSTEM.files.isWritingDatabase(path, stat) ? writing : null;
   const mayBeOpen = !SYSTEM.files.replacesOpenFiles || SYSTEM.files.isOpen(path, stat);
   return mayBeOpen ? writing : whyAbandoned(path, side);
 }

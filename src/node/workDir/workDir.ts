@@ -172,6 +172,13 @@ class DiskWorkDir implements WorkDir {
     return this.#inspect(path, whyInUse);
   }
 
+  openForWriting(paths: readonly Path[]): ReadonlySet<Path> {
+    if (paths.length === 0) return new Set();
+    const absolute = paths.map((path) => this.#absolute(path));
+    const open = new Set(SYSTEM.files.openForWriting(this.#root, absolute));
+    return new Set(paths.filter((path) => open.has(this.#absolute(path))));
+  }
+
   whyInconsistent(path: Path): string | null {
     return this.#inspect(path, whyInconsistent);
   }

@@ -293,7 +293,8 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   const removed: string[] = [];
   for (const step of done) {
     const { entry, from, edited } = step;
-    if (from !== null && isSameNameOnDisk(dir, from.path, entry.path)) removed.push(from.path);
+    if (from !== null && (step.renames ?? isSameNameOnDisk(dir, from.path, entry.path)))
+      removed.push(from.path);
     // The old path still holds the user's edited file. Recording its hash lets it be removed,
     // instead of counting as a new file.
     else if (from !== null && from.path !== entry.path && edited !== null)
@@ -371,9 +372,13 @@ async function write(
  */
 function make(
   dir: WorkDir,
-  { entry, shown, from, over }: WriteStep,
+  { entry, shown, from, over, renames }: WriteStep,
 ): FileStat | 'file' | 'folder' | null {
   const { path, type } = entry;
+  if (renames && from !== null)
+    return dir.stat(path) === null && dir.stat(from.path) !== null
+      ? dir.rename(from.path, path)
+      : null;
   const isOtherwise = from !== null && isSameNameOnDisk(dir, from.path, path);
   // `writeAll` checks itself that nothing has come into the place of a new file.
   if (shown.type === 'file' && from === null && over === null) return 'file';

@@ -28,6 +28,7 @@ import {
   type DiskComparison,
 } from './onDisk.js';
 import { isOnlyInICloud, ONLY_IN_ICLOUD } from '../scan/placeholders.js';
+import { spareOpenFiles } from './openFiles.js';
 import { isUpToDate } from './upToDate.js';
 import { renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
@@ -69,6 +70,8 @@ export interface WriteStep {
   /** False if the file on disk is right already. */
   readonly writes: boolean;
   readonly merged: boolean;
+  /** Set if the file is renamed instead of written again, because a program has it open. */
+  readonly renames?: true;
 }
 
 /**
@@ -89,7 +92,7 @@ export interface BlockedIncomingChange {
 
 export type WritePlan = ReturnType<typeof makeWritePlan>;
 
-type PlanState = ReturnType<typeof begin>;
+export type PlanState = ReturnType<typeof begin>;
 
 function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFiles) {
   let replaced: ReplacedVersionsByNode | undefined;
@@ -154,6 +157,7 @@ export function makeWritePlan(input: WritePlanInput, targets: WriteTargets, sent
       planning.settled.push(node);
     }
   }
+  spareOpenFiles(planning);
   return { ...planning, ...orderSteps(planning) };
 }
 

@@ -1,6 +1,7 @@
 /** Compares the recorded state of files with the view, without reading the files. */
 import { utf8 } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
+import { OPEN_FOR_WRITING } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -74,8 +75,12 @@ export function pathsInUse(
   dir: WorkDir,
   paths: readonly string[],
 ): readonly SkippedPath[] {
+  const onDisk = (path: string): string => state.pathOf(view.entry(path)?.node ?? '') ?? path;
+  const open = dir.openForWriting(paths.map(onDisk).filter((path) => state.entries.has(path)));
   return paths.flatMap((path) => {
-    const why = orNull(() => dir.whyInUse(state.pathOf(view.entry(path)?.node ?? '') ?? path));
+    const why =
+      orNull(() => dir.whyInUse(onDisk(path))) ??
+      (open.has(onDisk(path)) ? OPEN_FOR_WRITING : null);
     return why === null ? [] : [{ path, why }];
   });
 }

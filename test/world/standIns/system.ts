@@ -4,6 +4,8 @@ import { POSIX } from '../../../src/node/system/posix.js';
 
 export const SYSTEM = {
   ...real.SYSTEM,
+  // No real program has a simulated machine's files open, and asking would start one.
+  files: { ...real.SYSTEM.files, openForWriting: () => [] },
   machine: { id: () => 'simulated', bootId: () => 'simulated', plugId: () => null },
   programs: { ...POSIX.programs, hasLiveProcess: () => false },
 };

@@ -1,0 +1,129 @@
+/**
+ * Finds out which files programs have open on Linux. `/proc` shows only the processes of this user
+ * and of this container. File leases and `F_GETLK` cover all processes, but Node.js has no fcntl(2),
+ * so Perl makes these calls.
+ */
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { basename } from 'node:path';
+import { readSystemFile } from './posix.js';
+
+/** SQLite's shared and exclusive locks end at this byte of the database. */
+const SQLITE_LOCK_END = 0x4000_01ff;
+
+/**
+ * Reads paths that end with NUL, and prints a line for each. The kernel refuses a read lease
+ * (F_SETLEASE is 1024) with EAGAIN (11) while anybody has the file open for writing. Only the file's
+ * owner and root may ask. Closing the file ends the lease; a program that opens the file before then
+ * causes a SIGIO. F_GETLK (5) takes no lock, and returns the type of a lock that is in the way.
+ */
+const PROBE = String.raw`
+$SIG{IO} = 'IGNORE'; $/ = "\0";
+while (my $path = <STDIN>) {
+  chomp $path;
+  my ($file, $writer, $lock) = (undef, 'unknown', 2);
+  if (sysopen($file, $path, $ARGV[0]) && -f $file) {
+    $writer = fcntl($file, 1024, 0) ? 'no' : $! == 11 ? 'yes' : 'unknown';
+    my $range = pack('s s x4 q q x8', 1, 0, $ARGV[1], 1);
+    $lock = unpack('s', $range) if fcntl($file, 5, $range);
+  }
+  close $file;
+  print $writer, ' ', ('READ', 'WRITE', 'none')[$lock], "\n";
+}`;
+const PROBE_TIMEOUT_MS = 20_000;
+
+interface KernelAnswer {
+  /** `yes`, `no` or `unknown`. */
+  readonly hasWriter: string;
+  /** `READ`, `WRITE` or `none`. */
+  readonly sqliteLock: string;
+}
+
+/** One answer for each path. Without Perl, all are unknown. */
+function askKernel(paths: readonly string[], hasLeases: boolean): readonly KernelAnswer[] {
+  const { O_RDONLY, O_NONBLOCK, O_NOFOLLOW } = fs.constants;
+  const args = ['-e', PROBE, String(O_RDONLY | O_NONBLOCK | O_NOFOLLOW), String(SQLITE_LOCK_END)];
+  const { stdout } = spawnSync('perl', args, {
+    input: paths.map((path) => `${path}\0`).join(''),
+    // With a relative folder in PATH, a synced file named `perl` would run otherwise.
+    cwd: '/',
+    env: { PATH: process.env['PATH'] ?? '/usr/bin:/bin' },
+    encoding: 'utf8',
+    maxBuffer: Infinity,
+    timeout: PROBE_TIMEOUT_MS,
+  });
+  const lines = ((stdout as string | null) ?? '').split('\n');
+  return paths.map((_, at) => {
+    const [hasWriter, sqliteLock = 'none'] = (lines[at] || 'unknown').split(' ');
+    return { hasWriter: hasLeases ? hasWriter! : 'unknown', sqliteLock };
+  });
+}
+
+/** See `FileRules.openForWriting`. `hasLeases` is false for network drives, which refuse them all. */
+export function openForWriting(paths: readonly string[], hasLeases: boolean): readonly string[] {
+  const answers = askKernel(paths, hasLeases);
+  const answered = (hasWriter: string): readonly string[] =>
+    paths.filter((_, at) => answers[at]?.hasWriter === hasWriter);
+  return [...answered('yes'), ...withDescriptor(answered('unknown'), 'writing')];
+}
+
+export function isOpen(path: string, stat: fs.Stats, hasLeases: boolean): boolean {
+  if (sqliteLocksOf(stat).length > 0 || withDescriptor([path], 'any').length > 0) return true;
+  const [answer] = askKernel([path], hasLeases);
+  return answer?.hasWriter === 'yes' || answer?.sqliteLock !== 'none';
+}
+
+export function isWritingDatabase(path: string, stat: fs.Stats): boolean {
+  if (sqliteLocksOf(stat).includes('WRITE')) return true;
+  return !seesAllProcesses() && askKernel([path], false)[0]?.sqliteLock === 'WRITE';
+}
+
+/** The first PID namespace has a fixed number, `PROC_PID_INIT_INO`. */
+function seesAllProcesses(): boolean {
+  return fs.statSync('/proc/self/ns/pid', { throwIfNoEntry: false })?.ino === 0xefff_fffc;
+}
+
+/**
+ * Reads proc_locks(5), which covers all users, but only this PID namespace. Trying to take a lock
+ * could make the program's own attempt fail. Ignores the device, for which Btrfs gives another number
+ * there than in `stat`.
+ */
+function sqliteLocksOf({ ino }: fs.Stats): readonly string[] {
+  const line = new RegExp(`(READ|WRITE) +\\S+ +\\w+:\\w+:${ino} \\d+ ${SQLITE_LOCK_END}$`, 'gm');
+  return [...readSystemFile('/proc/locks').matchAll(line)].map(([, kind = '']) => kind);
+}
+
+/**
+ * The paths that a visible process has open. Compares the names first, because a `stat` of a file on
+ * a lost network drive would hang.
+ */
+function withDescriptor(paths: readonly string[], mode: 'writing' | 'any'): readonly string[] {
+  if (paths.length === 0) return [];
+  const names = new Set(paths.map((path) => basename(path)));
+  const open = new Set<string>();
+  const note = (link: string): void => {
+    if (!names.has(basename(fs.readlinkSync(link)))) return;
+    // The link's own mode says how the file was opened.
+    if (mode === 'any' || (fs.lstatSync(link).mode & fs.constants.S_IWUSR) !== 0)
+      open.add(identityOf(link));
+  };
+  forEachIn('/proc', (folder) => {
+    if (/\/\d+$/.test(folder)) forEachIn(`${folder}/fd`, note);
+  });
+  return open.size === 0 ? [] : paths.filter((path) => open.has(identityOf(path)));
+}
+
+function identityOf(path: string): string {
+  const stat = fs.statSync(path, { throwIfNoEntry: false });
+  return stat === undefined ? path : `${stat.dev} ${stat.ino}`;
+}
+
+function forEachIn(folder: string, visit: (path: string) => void): void {
+  for (const name of fs.existsSync(folder) ? fs.readdirSync(folder) : []) {
+    try {
+      visit(`${folder}/${name}`);
+    } catch {
+      // The process has ended meanwhile, or belongs to another user.
+    }
+  }
+}
