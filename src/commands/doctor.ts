@@ -2,17 +2,18 @@
 import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
 import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
 import { countWithNoun } from '../app/results/counted.js';
+import { renderFindingTable } from '../cli/render/findings.js';
 
 /** Long enough to find a device in the DHT. */
 const ANSWER_MS = 15_000;
-const COLOURS = { ok: 'green', warning: 'yellow', problem: 'red' } as const;
 
 export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   static override readonly summary = 'Find out what is wrong, and how to repair it';
   static override readonly purpose = 'care';
   static override readonly description =
-    'Checks the remotes, the quorum, clocks, versions of wn, rights that end soon, the schedule, ' +
-    'the service of wn up, and disks. It calls each remote and voter, but commits and syncs ' +
+    'Reports all that wn status finds: work that isn’t committed, sent, accepted or written. It ' +
+    'also checks the remotes, the quorum, clocks, versions of wn, rights that end soon, the ' +
+    'schedule, and disks. It calls each remote and voter, but commits and syncs ' +
     'nothing. Each problem and warning comes with its repair.\n\n' +
     'wn exits with 4 if there is a problem. With --quiet it prints nothing otherwise, so cron ' +
     'sends mail only if you need to act. To check the stored data, run wn fsck.';
@@ -26,7 +27,7 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   static override readonly examples = ['wn doctor', 'wn doctor --quiet --strict'];
   static override readonly reports = true;
   static override readonly result =
-    '{findings: [{check, level: ok|warning|problem, message, repair?}], problems, warnings}';
+    '{findings: [{check, level: ok|warning|problem, message, repair?, kind?, subject?}], problems, warnings}';
 
   protected async execute(): Promise<DoctorResult | ResultWithExitCode<DoctorResult>> {
     const result = await runChecks(this.context, await this.repository(), this.flags.timeout);
@@ -37,11 +38,10 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   }
 
   protected render({ findings }: DoctorResult, out: TextOutput): void {
-    for (const finding of findings) {
-      const { level, check, message } = finding;
-      if (level === 'ok' && this.context.quiet) continue;
-      out.line`${out.style[COLOURS[level]](level.padEnd(7))}  ${check.padEnd(8)}  ${message}`;
-      if (level !== 'ok') out.line`         repair:   ${finding.repair}`;
-    }
+    const isQuiet = this.context.quiet;
+    renderFindingTable(
+      findings.filter(({ level }) => level !== 'ok' || !isQuiet),
+      out,
+    );
   }
 }

@@ -9,7 +9,7 @@ import { NO_INTERNET_HINT } from '../app/remotes/connect/discovery.js';
 import { rightText } from '../app/results/capabilities.js';
 import { rightsForOwnDevice } from '../app/rights/delegation.js';
 import type { DeviceGrant } from '../app/rights/grant.js';
-import { readUpState } from '../app/up/state.js';
+import { readUpState } from '../app/live/upState.js';
 import { closeRepositorySession, withInterruptSignal } from '../app/workspace/context.js';
 import { writeSecretFile } from '../app/workspace/secretFile.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';

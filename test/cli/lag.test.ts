@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { timeAgoText } from '../../src/app/results/counted.js';
-import { remoteCheckFailure, remoteStatusText } from '../../src/app/remotes/lag.js';
+import { remoteFindings } from '../../src/app/findings/remoteFindings.js';
+import { remoteStatusText } from '../../src/app/remotes/lag.js';
 import type { RemoteStatus } from '../../src/app/remotes/remotes.js';
 
 const NOW_MS = Date.UTC(2026, 10, 21, 12);
@@ -12,7 +13,9 @@ function remote(ahead: number, behind: number, hoursAgo: number | null): RemoteS
 }
 
 const complain = (remoteStatus: RemoteStatus, maxLagMs?: number): string | null =>
-  remoteCheckFailure(remoteStatus, NOW_MS, maxLagMs);
+  remoteFindings({ remotes: [] }, [remoteStatus], NOW_MS, maxLagMs).find(
+    ({ holdsWork }) => holdsWork,
+  )?.message ?? null;
 
 describe('lag of a remote', () => {
   it('without a bound is whatever one side lacks', () => {

@@ -1,13 +1,18 @@
-/** Runs the checks of `wn doctor`. No check commits or syncs, and one that fails stops no other. */
+/**
+ * Runs `wn doctor`: takes the list of findings, and adds what only a probe can show. No check commits
+ * or syncs, and one that fails stops no other.
+ */
 import { WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
+import { repairOf, type CopyFinding } from '../findings/finding.js';
+import { listFindings } from '../findings/listFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { problem, repairOf, type Finding } from './finding.js';
+import { ok, problem, type Finding } from './finding.js';
 import { checkDisk, checkSchedule, checkService } from './machineChecks.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
 import { checkQuorum } from './quorumCheck.js';
@@ -25,30 +30,58 @@ export async function runChecks(
   here: Repository,
   timeoutMs: number,
 ): Promise<DoctorResult> {
+  const listed = await listFindings(here).catch(rethrowIfBug);
   const probes = await probeRemotes(context, here, timeoutMs);
   const checks: Record<string, () => readonly Finding[] | Promise<readonly Finding[]>> = {
     remotes: () => checkRemotes(here, probes),
     quorum: () => checkQuorum(context, here, probes, timeoutMs),
-    clocks: () => checkClocks(here, probes),
+    clocks: () => checkClocks(probes),
     versions: () => checkVersions(here, probes),
     rights: () => checkRights(here),
     schedule: () => checkSchedule(context, here),
     service: () => checkService(here),
     disk: () => checkDisk(here, probes),
+    files: () => [
+      listed instanceof WnError ? failureOf(listed) : ok('all are committed and up to date'),
+    ],
+    commits: () => (listed instanceof WnError ? [] : [ok('none waits')]),
   };
   const findings: DoctorResult['findings'][number][] = [];
   for (const [check, run] of Object.entries(checks)) {
     if (context.interruption.signal.aborted) throw interruptedError();
     const found = await Promise.resolve().then(run).catch(rethrowIfBug);
-    const all =
-      found instanceof WnError
-        ? [problem(found.message, repairOf(found, 'to look for damage: wn fsck'))]
-        : found;
+    const probed = found instanceof WnError ? [failureOf(found)] : found;
+    const all = combine(
+      probed,
+      listed instanceof WnError ? [] : listed.filter((each) => each.check === check),
+    );
     findings.push(...all.map((finding) => ({ check, ...finding })));
   }
   const count = (wanted: Finding['level']): number =>
     findings.filter(({ level }) => level === wanted).length;
   return { findings, problems: count('problem'), warnings: count('warning') };
+}
+
+function failureOf(error: WnError): Finding {
+  return problem(error.message, repairOf(error, 'to look for damage: wn fsck'));
+}
+
+/**
+ * What a probe has found about a subject is newer than what the list has. Its "ok" counts only if
+ * the list has nothing on that subject, or, without a subject, on the whole check.
+ */
+function combine(probed: readonly Finding[], listed: readonly CopyFinding[]): readonly Finding[] {
+  const failed = new Set(probed.map((each) => each.level !== 'ok' && each.subject));
+  const added = listed.filter(({ subject }) => !failed.has(subject));
+  const isOverruled = ({ level, subject }: Finding): boolean =>
+    level === 'ok' && added.some((each) => subject === undefined || each.subject === subject);
+  return [
+    ...probed.filter((each) => !isOverruled(each)),
+    ...added.map(({ level, message, repair, kind, subject }) => ({
+      ...{ level, message, repair, kind },
+      ...(subject !== '' && { subject }),
+    })),
+  ];
 }
 
 async function probeRemotes(

@@ -1,34 +1,31 @@
 /** The result of a check of `wn doctor`. */
+import type { FindingKind } from '../findings/finding.js';
 
 export type Finding =
-  | { readonly level: 'ok'; readonly message: string }
+  | { readonly level: 'ok'; readonly message: string; readonly subject?: string }
   | {
       /** A problem stops work now or within days. A warning can wait, or may be intended. */
       readonly level: 'warning' | 'problem';
       readonly message: string;
       readonly repair: string;
+      /** The path, remote or device that the message names. Equal findings then share a line. */
+      readonly subject?: string;
+      /** Present if `wn status` finds it, too. */
+      readonly kind?: FindingKind;
     };
 
 export function ok(message: string): Finding {
   return { level: 'ok', message };
 }
 
-export function warning(message: string, repair: string): Finding {
-  return { level: 'warning', message, repair };
+export function warning(message: string, repair: string, subject?: string): Finding {
+  return { level: 'warning', message, repair, ...(subject !== undefined && { subject }) };
 }
 
-export function problem(message: string, repair: string): Finding {
-  return { level: 'problem', message, repair };
+export function problem(message: string, repair: string, subject?: string): Finding {
+  return { level: 'problem', message, repair, ...(subject !== undefined && { subject }) };
 }
 
 export function orOk(findings: readonly Finding[], message: string): readonly Finding[] {
   return findings.length > 0 ? findings : [ok(message)];
-}
-
-/** An error's hint without its first part, which says what the failed command has left safe. */
-export function repairOf(
-  { hint }: { readonly hint?: string | undefined },
-  otherwise: string,
-): string {
-  return hint?.replace(/^(nothing (was|is) \w+|wn keeps what has arrived)(; |$)/, '') || otherwise;
 }

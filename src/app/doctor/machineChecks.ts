@@ -5,16 +5,14 @@ import { orNull } from '../../core/errors.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { freeDiskBytes, ROOM_BYTES_MIN } from '../../node/disk/faults.js';
 import { parseDuration } from '../../tree/fields/dates.js';
-import type { LiveProblem } from '../live/problems.js';
 import { timeAgoText } from '../results/counted.js';
 import { wordAfter } from '../schedule/plan.js';
 import { readSchedules, type ScheduleWithCommand } from '../schedule/schedule.js';
 import { checkNoRunHangs, lastRunStartMs } from '../schedule/unattended.js';
-import { readRecordedProblems } from '../trouble/notifications.js';
-import { readUpState } from '../up/state.js';
+import { readUpState } from '../live/upState.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { ok, orOk, problem, repairOf, warning, type Finding } from './finding.js';
+import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
 const LOW_DISK_BYTES = 256 * 1024 * 1024;
@@ -30,14 +28,7 @@ export async function checkSchedule(
   if (schedules.length === 0) return [ok('none')];
   await checkNoRunHangs(storage, clock);
   const lastRunMs = await lastRunStartMs(storage);
-  const recorded = await readRecordedProblems(storage, 'schedule');
-  return [
-    ...schedules.map((schedule) => scheduleFinding(schedule, lastRunMs, clock.wallMs())),
-    ...backgroundFindings(
-      recorded.filter(({ goneMs }) => goneMs === undefined),
-      'at its last run: ',
-    ),
-  ];
+  return schedules.map((schedule) => scheduleFinding(schedule, lastRunMs, clock.wallMs()));
 }
 
 function scheduleFinding(
@@ -71,17 +62,7 @@ function scheduleFinding(
 
 export async function checkService({ replica }: Repository): Promise<readonly Finding[]> {
   const state = await readUpState(replica);
-  if (state === null) return [ok('wn up is off')];
-  if (!state.running)
-    return [problem('this workspace should sync in the background, but doesn’t', 'wn up')];
-  return orOk(backgroundFindings(state.problems), 'wn up runs');
-}
-
-/** Leaves out the problems with remotes, which have their own check. */
-function backgroundFindings(problems: readonly LiveProblem[], lead = ''): readonly Finding[] {
-  return problems
-    .filter(({ kind }) => kind !== 'remote')
-    .map((each) => problem(lead + each.message, repairOf(each, 'follow the hint of wn status')));
+  return [ok(state === null ? 'wn up is off' : 'wn up runs')];
 }
 
 export function checkDisk(

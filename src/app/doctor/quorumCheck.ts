@@ -10,7 +10,6 @@ import {
 } from '../anchors/groupStatus.js';
 import { anchorLagText } from '../anchors/holdings.js';
 import { ConsensusClient } from '../group/client.js';
-import { countPendingRequests } from '../group/summary.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
@@ -32,13 +31,7 @@ export async function checkQuorum(
 ): Promise<readonly Finding[]> {
   const deciding = decidingRemoteOf(here);
   const storage = probes.find(({ name }) => name === deciding?.name);
-  const findings = storage
-    ? [storageFinding(storage)]
-    : await checkVoters(context, here, timeoutMs);
-  const pending = await countPendingRequests(here.replica);
-  if (pending === 0) return findings;
-  const message = `${countWithNoun(pending, 'strong request')} without an answer`;
-  return [...findings, warning(message, 'wn commit --resume')];
+  return storage ? [storageFinding(storage)] : checkVoters(context, here, timeoutMs);
 }
 
 function storageFinding({ name, error }: RemoteProbe): Finding {
@@ -108,7 +101,8 @@ function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonl
   const { device, address, state, hint, rightless, lacks } = member;
   const name = nameOf(member);
   const remove = `wn anchors remove ${device}`;
-  if (rightless) return [problem(`${name} is still a voter, though its right has ended`, remove)];
+  if (rightless)
+    return [problem(`${name} is still a voter, though its right has ended`, remove, device)];
   if (hint !== undefined)
     return [problem(`${name} answers, but can’t vote: ${whyVoteless(member)}`, hint)];
   if (lacks !== undefined) {

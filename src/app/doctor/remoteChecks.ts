@@ -4,15 +4,16 @@ import { showDevice } from '../../core/model/ids.js';
 import { VERSION } from '../../core/version.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { coveringRemote } from '../remotes/failover.js';
-import { MISSING_KEY_HINT } from '../remotes/lag.js';
-import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
+import { repairOf } from '../findings/finding.js';
+import { CORRECT_CLOCK } from '../findings/historyFindings.js';
+import { nameList } from '../findings/mergeEqual.js';
+import { remoteStatuses } from '../remotes/remotes.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
-import { clockSkewText, commitsWaitingForTime } from '../results/clocks.js';
-import { countWithNoun } from '../results/counted.js';
+import { clockSkewText } from '../results/clocks.js';
 import { listDevicesByTicket } from '../rights/devices.js';
-import { readUpState } from '../up/state.js';
+import { readUpState } from '../live/upState.js';
 import type { Repository } from '../workspace/repository.js';
-import { ok, orOk, problem, repairOf, warning, type Finding } from './finding.js';
+import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
 export async function checkRemotes(
@@ -33,7 +34,7 @@ export async function checkRemotes(
   return probes.map((probe) => {
     const { name } = probe;
     const status = statuses.get(name);
-    const finding = remoteFinding(probe, status ?? {});
+    const finding = remoteFinding(probe);
     const others = working.filter((other) => other !== name);
     const wasEverReached = status?.lastOkAt != null;
     const isCovered =
@@ -42,43 +43,26 @@ export async function checkRemotes(
   });
 }
 
-function remoteFinding(
-  { name, error }: RemoteProbe,
-  { failure, lockedAt, ahead = 0 }: Partial<RemoteStatus>,
-): Finding {
-  const sync = `wn sync ${name}`;
-  if (error !== null) {
-    // A device behind a relay is often off, and gets the commits as mail.
-    const finding = isDeviceUnavailableError(error) ? warning : problem;
-    const repair = repairOf(error, 'check its machine, and its address: wn remote list');
-    const forget =
-      error.code === 'unreachable' ? `; if it is gone for good: wn remote remove ${name}` : '';
-    return finding(`${name}: ${error.message}`, (repair + forget).replace('?;', '?'));
-  }
-  if (lockedAt !== undefined)
-    return problem(`this device can’t read part of ${name}`, MISSING_KEY_HINT);
-  // A probe writes nothing, so only a sync can show that the cause is gone.
-  if (failure !== undefined)
-    return problem(`${name} answers, but the last sync failed: ${failure.message}`, sync);
-  return ok(`${name} answers${ahead === 0 ? '' : `; ${countWithNoun(ahead, 'commit')} to send`}`);
+/** A probe writes nothing, so a remote that answers keeps the findings of its last sync. */
+function remoteFinding({ name, error }: RemoteProbe): Finding {
+  if (error === null) return { ...ok(`${name} answers`), subject: name };
+  // A device behind a relay is often off, and gets the commits as mail.
+  const finding = isDeviceUnavailableError(error) ? warning : problem;
+  const repair = repairOf(error, 'check its machine, and its address: wn remote list');
+  const forget =
+    error.code === 'unreachable' ? `; if it is gone for good: wn remote remove ${name}` : '';
+  return finding(`${name}: ${error.message}`, (repair + forget).replace('?;', '?'), name);
 }
 
-export function checkClocks(
-  { replica }: Repository,
-  probes: readonly RemoteProbe[],
-): readonly Finding[] {
-  const repair =
-    'correct the wrong clock (on Linux: timedatectl set-ntp true), then run in each copy on that machine: wn commit && wn sync';
+export function checkClocks(probes: readonly RemoteProbe[]): readonly Finding[] {
   const skewed = probes.flatMap(({ name, aheadMs = 0 }) =>
-    Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS ? clockSkewText(name, aheadMs) : [],
-  );
-  const early = commitsWaitingForTime(replica).early.map(
-    ({ name, commits }) =>
-      `${name} made ${countWithNoun(commits, 'commit')} with a time that is still in the future here`,
+    Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS
+      ? problem(clockSkewText(name, aheadMs), CORRECT_CLOCK, name)
+      : [],
   );
   const compared = probes.flatMap(({ name, aheadMs }) => (aheadMs === undefined ? [] : name));
   return orOk(
-    [...skewed, ...early].map((message) => problem(message, repair)),
+    skewed,
     compared.length > 0
       ? `this clock agrees with ${compared.join(', ')}`
       : 'no commit is from the future',
@@ -111,17 +95,9 @@ export function checkVersions(
       isNewer
         ? 'update wn on this machine (see wn help update)'
         : `update wn at ${name} (see wn help update), restart it if it is a server, and sync with it`,
+      name,
     );
   });
-  const { held } = replica.view.waiting();
-  if (held > 0) {
-    findings.push(
-      problem(
-        `wn ${VERSION} can’t read ${countWithNoun(held, 'commit')}`,
-        'update wn on this machine (see wn help update)',
-      ),
-    );
-  }
-  const names = [...peers.values()].map(({ name }) => name).join(', ');
+  const names = nameList([...peers.values()].map(({ name }) => name));
   return orOk(findings, `wn ${VERSION} here${names && ` and at ${names}`}`);
 }

@@ -6,6 +6,7 @@ import { groupBy } from '../../core/collections.js';
 import { showId } from '../../core/model/ids.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
+import { THIS_DEVICE } from '../findings/historyFindings.js';
 import { shortTime } from '../results/authorship.js';
 import { rightResult, whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from '../rights/chains.js';
@@ -19,14 +20,7 @@ const WARNING_DAYS = 14;
 const PROBLEM_DAYS = 3;
 
 export function checkRights({ replica }: Repository): readonly Finding[] {
-  if (replica.author.held.length === 0) {
-    return [
-      problem(
-        'the right of this device has ended',
-        'ask a member for a ticket (wn invite), then run here: wn join TICKET, then wn sync',
-      ),
-    ];
-  }
+  if (replica.author.held.length === 0) return [];
   const nowMs = replica.ports.clock.wallMs();
   const endsWithin = (days: number, { cap }: SignedCap): boolean =>
     (cap.exp ?? Infinity) < nowMs + days * DAY_MS;
@@ -56,6 +50,7 @@ export function checkRights({ replica }: Repository): readonly Finding[] {
       return urgent(
         `the right of this device ${ends}`,
         `${invite}; here: wn join TICKET, then wn sync`,
+        THIS_DEVICE,
       );
     if (runnerTickets.has(id)) {
       return urgent(
@@ -67,6 +62,7 @@ export function checkRights({ replica }: Repository): readonly Finding[] {
     return warning(
       `the right of ${name} ${ends}`,
       `${invite}; at ${name}: wn join TICKET, then wn sync; for an anchor instead: wn anchor allow TICKET --root DIR`,
+      name,
     );
   });
   return orOk(findings, `no right ends within ${WARNING_DAYS} days`);

@@ -41,3 +41,12 @@ export function deviceNameOrShortKey(device: string, name: string | null): strin
 export function shortTime(isoTime: string): string {
   return isoTime.replace(/^(\d{4}-\d\d-\d\d)T(\d\d:\d\d):.*Z$/, '$1 $2Z');
 }
+
+/** The time of each device's newest commit. */
+export function lastWrites({ history }: Replica): ReadonlyMap<DeviceId, bigint> {
+  const times = new Map<DeviceId, bigint>();
+  for (const { dev, stored } of history.allLogs()) {
+    if (stored.lastTime > (times.get(dev) ?? 0n)) times.set(dev, stored.lastTime);
+  }
+  return times;
+}

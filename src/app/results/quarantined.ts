@@ -1,4 +1,5 @@
 /** Reports changes in quarantine: a revocation made them void, and nobody has adopted them. */
+import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { Replica } from '../../repo/replica.js';
 import { countWithNoun } from './counted.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
@@ -10,6 +11,33 @@ import { quarantineOf } from '../../tree/history/adoptions.js';
 export function quarantineCountIfGrown(replica: Replica, before: number): number {
   if (replica.history.voided === before) return 0;
   return quarantineOf(replica).waiting.length;
+}
+
+/** Nothing but an adoption ends a quarantine, so a thief's changes would be reported for ever. */
+const RECENT_MS = 14 * 86_400_000;
+
+/**
+ * Counts all changes in quarantine, for two weeks after the revocation or the change. That reads the
+ * whole history, so this first looks at the only places where a log's void commits begin and end.
+ */
+export function countRecentQuarantine(replica: Replica): number {
+  const { history, authority, ports } = replica;
+  const revocations = authority.revocations.all;
+  if (revocations.length === 0) return 0;
+  const isRecent = (time: Hlc): boolean => hlcMs(time) > ports.clock.wallMs() - RECENT_MS;
+  const recent = revocations.filter(({ at }) => isRecent(history.lastTimeOf(at)));
+  const hasVoidCommits = history.allLogs().some((record) => {
+    const log = history.logIdOf(record);
+    const isVoid = (seq: number): boolean => history.record({ log, seq })?.state === 'dead';
+    const firstUnknown = recent.map(({ at, cut }) =>
+      cut === null
+        ? history.knows(at, log) + 1
+        : (cut.find((each) => each.log === log)?.seq ?? -1) + 1,
+    );
+    const isTailRecent = recent.length > 0 || isRecent(record.stored.lastTime);
+    return firstUnknown.some(isVoid) || (isTailRecent && isVoid(record.folded));
+  });
+  return hasVoidCommits ? quarantineOf(replica).waiting.length : 0;
 }
 
 export function quarantineText(count: number): string {

@@ -1,4 +1,5 @@
 /** Lists the devices of a workspace, and renames this one. */
+import { lastWrites } from '../results/authorship.js';
 import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
 import { groupBy } from '../../core/collections.js';
 import { showTime } from '../../core/model/hlc.js';
@@ -96,14 +97,6 @@ function keyOf({ self, name, device }: DeviceResult): SortKey {
 function* named({ tables }: Replica): Iterable<DeviceId> {
   const table = key.table('device');
   for (const [at] of tables.prefix(table)) yield at.slice(table.length);
-}
-
-export function lastWrites({ history }: Replica): ReadonlyMap<DeviceId, bigint> {
-  const times = new Map<DeviceId, bigint>();
-  for (const { dev, stored } of history.allLogs()) {
-    if (stored.lastTime > (times.get(dev) ?? 0n)) times.set(dev, stored.lastTime);
-  }
-  return times;
 }
 
 function deviceResult(

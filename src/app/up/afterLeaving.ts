@@ -2,7 +2,7 @@
 import { sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { backgroundStatus, type DeviceStatus } from './backgroundStatus.js';
+import { backgroundStatus, type DeviceStatus } from '../findings/backgroundStatus.js';
 import { takeDown } from './start.js';
 
 const TELL_DEVICES_MS = 3_000;

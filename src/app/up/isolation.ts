@@ -6,7 +6,7 @@ import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import type { LiveProblem } from '../live/problems.js';
 import { countMissingCommits } from '../remotes/remotes.js';
-import type { PeerState } from './state.js';
+import type { PeerState } from '../live/upState.js';
 
 /** Other devices are often off for a night. */
 const UNSEEN_MS = 24 * 3_600_000;

@@ -3,7 +3,7 @@ import type { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { FollowSession } from '../live/followSessions.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
-import type { PeerState } from './state.js';
+import type { PeerState } from '../live/upState.js';
 
 type PeerMemory = Pick<PeerState, 'way' | 'lastSeenMs' | 'have' | 'error'>;
 

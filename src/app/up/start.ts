@@ -27,7 +27,7 @@ import {
   storeLoginVariables,
   type InstalledService,
 } from './service.js';
-import { forgetUpState } from './state.js';
+import { forgetUpState } from '../live/upState.js';
 import { previewFolder } from './allFiles.js';
 
 const LOOK_MS = 50;

@@ -27,7 +27,7 @@ import { isolationProblem } from './isolation.js';
 import { leaveStartingPoints } from './leaveStartingPoints.js';
 import { PeerLinks } from './links.js';
 import { PeerTable } from './peers.js';
-import { UP_STATE_PATH, type UpState } from './state.js';
+import { UP_STATE_PATH, type UpState } from '../live/upState.js';
 import type { Ways } from './ways/way.js';
 import { openWays } from './ways/ways.js';
 import { allowAllFiles } from './allFiles.js';

@@ -10,7 +10,7 @@ import {
   showTimeOrNull,
   whyNotInForce,
 } from '../../app/results/capabilities.js';
-import { backgroundStatus } from '../../app/up/backgroundStatus.js';
+import { backgroundStatus } from '../../app/findings/backgroundStatus.js';
 import { remoteStatusText } from '../../app/remotes/lag.js';
 import { remoteStatuses } from '../../app/remotes/remotes.js';
 import { allCaps, capByPrefix } from '../../app/rights/chains.js';

@@ -1,6 +1,6 @@
 /** What the board shows above all views: open conflicts, and what doesn't sync. */
 import { countWithNoun } from '../../app/results/counted.js';
-import { backgroundStatus } from '../../app/up/backgroundStatus.js';
+import { backgroundStatus } from '../../app/findings/backgroundStatus.js';
 import { showId } from '../../core/model/ids.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';

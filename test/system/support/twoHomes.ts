@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PeerState } from '../../../src/app/up/state.js';
+import type { PeerState } from '../../../src/app/live/upState.js';
 import { discard, scratch, type Device } from '../../support/device.js';
 import { Lab, type LabHost, type RouterKind } from './lab.js';
 import { deviceAt, startPrivateDht, startServer, type RunningServer } from './privateDht.js';

@@ -6,8 +6,8 @@ import type { DeviceId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 import type { AdvertisedLogHead } from '../../repo/history/transfer.js';
 import { readJsonCache } from '../../sync/remoteFiles.js';
-import type { WayName } from '../live/followSessions.js';
-import type { LiveProblem } from '../live/problems.js';
+import type { WayName } from './followSessions.js';
+import type { LiveProblem } from './problems.js';
 import { isUpRunning } from '../remotes/connect/upLinks.js';
 
 export const UP_STATE_PATH = 'up.json';

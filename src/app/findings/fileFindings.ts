@@ -1,0 +1,132 @@
+/** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
+import { ITEMS_PER_STEP } from '../../core/progress.js';
+import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
+import { discardHint } from '../../tree/commit/forbidden.js';
+import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
+import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
+import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
+import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
+import { lacksChunks, pathsInUse, unwrittenPaths } from '../../tree/write/upToDate.js';
+import { countWithNoun } from '../results/counted.js';
+import { readHeldBackCommit } from '../workspace/heldBack.js';
+import type { Repository } from '../workspace/repository.js';
+import { finding, findingFromText, type CopyFinding, type FindingKind } from './finding.js';
+
+export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
+  readonly clean: boolean;
+  /** Paths with received changes that aren't written to disk yet. */
+  readonly waiting: readonly string[];
+  /** The part of `waiting` whose content hasn't arrived completely. */
+  readonly incomplete: readonly string[];
+  /** The part of `waiting` that a program is using. Absent if there is none. */
+  readonly inUse?: readonly SkippedPath[];
+  /** Why wn doesn't commit the changes by itself. Absent unless it has held a commit back. */
+  readonly heldBack?: string;
+  /** Changes that an ordinary commit leaves out. Absent if there are none. */
+  readonly needStrong?: readonly SkippedPath[];
+}
+
+/** Scans the paths `under`, or all. */
+export async function readFilesStatus(
+  { replica, work }: Repository,
+  under?: readonly string[],
+): Promise<FilesStatus> {
+  const state = await work.treeStateForScan(under);
+  const { files: _files, bytes: _bytes, ...tree } = await work.status(under, state);
+  const findUnwritten = (): readonly string[] => unwrittenPaths(replica, state, work.dir);
+  // After a rebuild of the index, every file must be compared.
+  const isLong = replica.dirtyNodes().length > ITEMS_PER_STEP;
+  const unwritten = isLong ? await replica.progress.interruptible(findUnwritten) : findUnwritten();
+  const waiting = unwritten.filter((path) => matchesPathFilter(path, under));
+  const inUse = pathsInUse(replica, state, work.dir, waiting);
+  const clean = tree.changes.length === 0;
+  const heldBack = clean ? null : readHeldBackCommit(replica);
+  const needStrong = clean ? [] : changesNeedingStrong(work, state, tree.changes);
+  return {
+    clean,
+    ...tree,
+    waiting,
+    incomplete: waiting.filter((path) => lacksChunks(replica, path)),
+    ...(inUse.length > 0 && { inUse }),
+    ...(heldBack !== null && { heldBack }),
+    ...(needStrong.length > 0 && { needStrong }),
+  };
+}
+
+export function fileFindings({ replica }: Repository, files: FilesStatus): readonly CopyFinding[] {
+  const { changes, denied, refused, needStrong = [], ambiguous, invalid, skippedPatterns } = files;
+  // Without any right, one finding about the right explains all changes.
+  const hasRight = replica.author.held.length > 0;
+  return [
+    ...(changes.length > 0 ? changeFindings(files) : []),
+    ...(hasRight ? denied : []).map(({ path, why }) =>
+      findingFromText('denied', `${path} can’t be committed: ${why}`, 'wn request', path),
+    ),
+    ...refused.map((each) => pathFinding('left_out', each, LEFT_OUT_REPAIR)),
+    ...needStrong.map((each) => pathFinding('needs_strong', each, 'wn commit --strong')),
+    ...ambiguous.map((path) => pathFinding('ambiguous_move', { path, why: AMBIGUOUS }, 'wn mv')),
+    ...invalid.map(invalidFinding),
+    ...skippedPatterns.map(({ folder, first, count }) => {
+      const which = count === 1 ? first : `${first} and ${count - 1} more`;
+      const message = `${folder}/: ignore patterns not applied, too slow or too many: ${which}`;
+      const repair = 'use fewer or simpler patterns there';
+      return finding('skipped_patterns', { subject: folder, message, repair, line: message });
+    }),
+    ...(files.waiting.length > 0 ? unwrittenFindings(files, replica.author.mayChange) : []),
+  ];
+}
+
+const LEFT_OUT_REPAIR = 'remove that cause and run wn commit, or name the path in .wnignore';
+const AMBIGUOUS =
+  'could be any of several moved files, so wn takes it as new; wn mv moves a file for certain';
+
+function pathFinding(kind: FindingKind, { path, why }: SkippedPath, repair: string): CopyFinding {
+  return findingFromText(kind, `${path}: ${why}`, repair, path);
+}
+
+export function invalidFinding({ path, code, why }: FileWithInvalidFields): CopyFinding {
+  const repair = 'correct the file, then run: wn commit';
+  return pathFinding('invalid', { path, why: `${code}: ${why}` }, repair);
+}
+
+function changeFindings({ changes, heldBack }: FilesStatus): readonly CopyFinding[] {
+  const uncommitted = finding('uncommitted', {
+    message: `${countWithNoun(changes.length, 'change')} not committed`,
+    repair: 'to see the changes: wn status; to commit and send them: wn sync --commit',
+    line: null,
+  });
+  if (heldBack === undefined) return [uncommitted];
+  const message = `wn doesn’t commit this by itself: ${heldBack}`;
+  const repair = `if you meant it, run: ${CONFIRM_MASS_CHANGE}`;
+  return [uncommitted, finding('held_back', { message, repair })];
+}
+
+function unwrittenFindings(
+  { waiting, incomplete, inUse = [], denied }: FilesStatus,
+  mayCommit: boolean,
+): readonly CopyFinding[] {
+  const [all, lacking] = [new Set(waiting), new Set(incomplete)];
+  const explained = new Set([...denied, ...inUse].map(({ path }) => path));
+  const unwritten = (path: string): CopyFinding => {
+    if (lacking.has(path)) {
+      const message = `${path}: its newest content is not here yet`;
+      const repair = 'run wn sync with a copy that has it';
+      return finding('missing_content', { subject: path, message, repair });
+    }
+    const message = `${path}: received changes are not in the file yet`;
+    const repair = mayCommit ? 'wn commit tries again' : discardHint(path, false);
+    return finding('unwritten', { subject: path, message, repair });
+  };
+  return [
+    ...inUse.map(({ path, why }) =>
+      pathFinding(
+        'in_use',
+        { path, why: `received changes wait, because ${why}` },
+        'close the file in that program, then run: wn sync',
+      ),
+    ),
+    ...waiting
+      .filter((path) => !isBelowAnyFolder(path, all) && !explained.has(path))
+      .map(unwritten),
+  ];
+}

@@ -1,0 +1,99 @@
+/** A finding: one thing that keeps work from being committed, sent, accepted or written. */
+
+/** The checks of `wn doctor` that a finding can appear under. */
+export type FindingCheck =
+  'remotes' | 'quorum' | 'clocks' | 'versions' | 'rights' | 'service' | 'files' | 'commits';
+
+interface KindRules {
+  readonly check: FindingCheck;
+  /** A problem lasts until somebody acts. A warning can wait, or ends with the next commit or sync. */
+  readonly level: 'warning' | 'problem';
+  /** True if some work hasn't reached its place, so that `wn status --check` fails. */
+  readonly holdsWork: boolean;
+}
+
+/** The names are in JSON output and in metrics, so they can't change. */
+const KINDS = {
+  uncommitted: { check: 'files', level: 'warning', holdsWork: true },
+  held_back: { check: 'files', level: 'problem', holdsWork: true },
+  denied: { check: 'files', level: 'problem', holdsWork: true },
+  left_out: { check: 'files', level: 'problem', holdsWork: true },
+  needs_strong: { check: 'files', level: 'problem', holdsWork: true },
+  commit_failed: { check: 'files', level: 'problem', holdsWork: true },
+  ambiguous_move: { check: 'files', level: 'warning', holdsWork: false },
+  invalid: { check: 'files', level: 'warning', holdsWork: false },
+  skipped_patterns: { check: 'files', level: 'warning', holdsWork: false },
+  in_use: { check: 'files', level: 'warning', holdsWork: true },
+  unwritten: { check: 'files', level: 'problem', holdsWork: true },
+  missing_content: { check: 'files', level: 'problem', holdsWork: true },
+  conflicts: { check: 'files', level: 'warning', holdsWork: true },
+  typed_over: { check: 'files', level: 'warning', holdsWork: false },
+  stale_save: { check: 'files', level: 'warning', holdsWork: false },
+
+  no_history: { check: 'commits', level: 'problem', holdsWork: true },
+  incomplete_commits: { check: 'commits', level: 'problem', holdsWork: true },
+  pending: { check: 'commits', level: 'problem', holdsWork: true },
+  quarantined: { check: 'commits', level: 'warning', holdsWork: false },
+  future_commits: { check: 'clocks', level: 'problem', holdsWork: true },
+  clock_behind: { check: 'clocks', level: 'problem', holdsWork: true },
+  needs_newer_wn: { check: 'versions', level: 'problem', holdsWork: true },
+  right_ended: { check: 'rights', level: 'problem', holdsWork: true },
+  right_ends: { check: 'rights', level: 'problem', holdsWork: false },
+  rightless_voter: { check: 'quorum', level: 'problem', holdsWork: false },
+  unsettled: { check: 'quorum', level: 'warning', holdsWork: true },
+
+  refused_device: { check: 'remotes', level: 'problem', holdsWork: true },
+  missing_key: { check: 'remotes', level: 'problem', holdsWork: true },
+  sync_failed: { check: 'remotes', level: 'problem', holdsWork: true },
+  unsynced: { check: 'remotes', level: 'warning', holdsWork: true },
+
+  background_failed: { check: 'service', level: 'problem', holdsWork: true },
+  no_way: { check: 'service', level: 'problem', holdsWork: false },
+  up_stopped: { check: 'service', level: 'problem', holdsWork: false },
+} as const satisfies Record<string, KindRules>;
+
+export type FindingKind = keyof typeof KINDS;
+
+export interface CopyFinding extends KindRules {
+  readonly kind: FindingKind;
+  /** The path, remote or device that it concerns. Empty if it concerns the whole copy. */
+  readonly subject: string;
+  /** Findings whose messages differ only in the subject share a line. */
+  readonly message: string;
+  /** What to do or to type. */
+  readonly repair: string;
+  /** What `wn status` and the board say. Null if their other output shows it. */
+  readonly line: string | null;
+}
+
+type Wording = Pick<CopyFinding, 'message' | 'repair'> &
+  Partial<Pick<CopyFinding, 'subject' | 'line'>>;
+
+export function finding(kind: FindingKind, wording: Wording): CopyFinding {
+  const { subject = '', message, repair, line = `${message}; ${repair}` } = wording;
+  return { kind, ...KINDS[kind], subject, message, repair, line };
+}
+
+/**
+ * A finding from a text of the form `what is wrong; what to do`. `otherwise` is the repair if the
+ * text names none.
+ */
+export function findingFromText(
+  kind: FindingKind,
+  text: string,
+  otherwise: string,
+  subject = '',
+): CopyFinding {
+  // A path may contain a semicolon.
+  const at = text.indexOf('; ', subject === '' ? 0 : text.indexOf(subject) + subject.length);
+  const [message, repair] = at < 0 ? [text, otherwise] : [text.slice(0, at), text.slice(at + 2)];
+  return finding(kind, { subject, message, repair, line: text });
+}
+
+/** An error's hint without its first part, which says what the failed command has left safe. */
+export function repairOf(
+  { hint }: { readonly hint?: string | undefined },
+  otherwise: string,
+): string {
+  return hint?.replace(/^(nothing (was|is) \w+|wn keeps what has arrived)(; |$)/, '') || otherwise;
+}

@@ -1,0 +1,178 @@
+/**
+ * What a copy's logs show: rights that end, commits that don't count, and requests without an
+ * answer. Needs no files, so an anchor has these findings, too.
+ */
+import type { SignedCap } from '../../caps/cap.js';
+import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
+import { hlcFromMs, hlcMs, showTime } from '../../core/model/hlc.js';
+import { capAllowsFileChanges } from '../../repo/author.js';
+import type { Replica } from '../../repo/replica.js';
+import { countPendingRequests, localGroupSummary, type GroupSummary } from '../group/summary.js';
+import { shortTime } from '../results/authorship.js';
+import { showTimeOrNull } from '../results/capabilities.js';
+import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
+import { countWithNoun } from '../results/counted.js';
+import { entryWaitWarnings } from '../results/entryWait.js';
+import { countRecentQuarantine, quarantineText } from '../results/quarantined.js';
+import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
+import { waitingMoveWarnings } from '../results/waitingMoves.js';
+import { finding, findingFromText, type CopyFinding } from './finding.js';
+
+/** The subject of findings about this device's own right. */
+export const THIS_DEVICE = 'this device';
+export const CORRECT_CLOCK =
+  'correct the wrong clock (on Linux: timedatectl set-ntp true), then run in each copy on that machine: wn commit && wn sync';
+const RIGHT_WARNING_MS = 2 * 86_400_000;
+
+export interface HistoryStatus {
+  /** False if no right of this device lets it change anything. */
+  readonly mayCommit: boolean;
+  /** When this device's right to commit expires. Null if it never does, or the device has none. */
+  readonly mayCommitUntil: string | null;
+  /** False without any right. Other members then refuse this device. */
+  readonly mayRead: boolean;
+  readonly mayReadUntil: string | null;
+  /** Commits that are stored without their content. Absent if there are none. */
+  readonly incompleteCommits?: readonly string[];
+  /** The number of commits that don't apply yet: dated in the future, or missing earlier commits. */
+  readonly pending: number;
+  /** Warnings of commits that are ahead of this clock, or of a decision that their author had seen. */
+  readonly early?: readonly string[];
+  /** Commits that need a newer wn. */
+  readonly held: number;
+  /** The consensus group, according to local data. Null until any history has arrived. */
+  readonly group: GroupSummary | null;
+  /** The number of strong requests without an answer. They may still be accepted. */
+  readonly unsettled: number;
+}
+
+export async function readHistoryStatus(replica: Replica): Promise<HistoryStatus> {
+  const { mayChange, held } = replica.author;
+  const incompleteCommits = incompleteCommitIds(replica);
+  return {
+    mayCommit: mayChange,
+    mayCommitUntil: lastEnd(held.filter(capAllowsFileChanges)),
+    mayRead: held.length > 0,
+    mayReadUntil: lastEnd(held),
+    ...(incompleteCommits.length > 0 && { incompleteCommits }),
+    ...waitingIn(replica),
+    group: await localGroupSummary(replica),
+    unsettled: await countPendingRequests(replica),
+  };
+}
+
+function waitingIn(replica: Replica): Pick<HistoryStatus, 'pending' | 'held' | 'early'> {
+  const { pending, held } = replica.view.waiting();
+  if (pending === 0) return { pending, held };
+  const { early, remade } = commitsWaitingForTime(replica);
+  const warnings = [...futureCommitWarnings(replica, early), ...otherWaitWarnings(replica)];
+  return { pending: pending - remade, held, ...(warnings.length > 0 && { early: warnings }) };
+}
+
+function otherWaitWarnings(replica: Replica): readonly string[] {
+  return [...entryWaitWarnings(replica), ...waitingMoveWarnings(replica)];
+}
+
+/** The latest expiry of these capabilities. Null if one never expires, or the list is empty. */
+function lastEnd(rights: readonly SignedCap[]): string | null {
+  const ends = rights.map(({ cap }) => cap.exp ?? Infinity);
+  return ends.length === 0 ? null : showTimeOrNull(Math.max(...ends));
+}
+
+/** `showTimeAs` formats the times that people read. */
+export function historyFindings(
+  replica: Replica,
+  status: HistoryStatus,
+  showTimeAs: (iso: string) => string = shortTime,
+): readonly CopyFinding[] {
+  const { incompleteCommits, group, held, unsettled } = status;
+  const found = [...rightFindings(replica, status, showTimeAs)];
+  if (group === null) {
+    const message = 'the history of the workspace hasn’t arrived yet';
+    found.push(finding('no_history', { message, repair: 'to fetch it: wn sync' }));
+  }
+  const lacking = incompleteCommitsText(incompleteCommits);
+  if (lacking !== null) found.push(findingFromText('incomplete_commits', lacking, 'wn sync'));
+  for (const subject of group?.rightless ?? []) {
+    const message = `${subject} is still a voter on strong commits, though its right has ended`;
+    const repair = `wn anchors remove ${subject}`;
+    found.push(
+      finding('rightless_voter', { subject, message, repair, line: `${message}: ${repair}` }),
+    );
+  }
+  found.push(...pendingFindings(replica, status), ...clockFindings(replica, showTimeAs));
+  if (held > 0) {
+    const message = `${countWithNoun(held, 'commit')} can’t be read by this version of wn`;
+    found.push(finding('needs_newer_wn', { message, repair: 'update it (see wn help update)' }));
+  }
+  if (unsettled > 0) {
+    const message = `${countWithNoun(unsettled, 'strong request')} without an answer`;
+    const repair = 'wn commit --resume';
+    const line = `${message}; to find the outcome: ${repair}`;
+    found.push(finding('unsettled', { message, repair, line }));
+  }
+  const quarantined = countRecentQuarantine(replica);
+  if (quarantined > 0)
+    found.push(findingFromText('quarantined', quarantineText(quarantined), 'wn quarantine list'));
+  return found;
+}
+
+function rightFindings(
+  { ports }: Replica,
+  { mayCommit, mayCommitUntil, mayRead, mayReadUntil }: HistoryStatus,
+  showTimeAs: (iso: string) => string,
+): readonly CopyFinding[] {
+  const subject = THIS_DEVICE;
+  if (!mayRead) {
+    return [
+      finding('right_ended', {
+        subject,
+        message: 'the right of this device has ended',
+        repair:
+          'ask a member for a ticket (wn invite), then run here: wn join TICKET, then wn sync',
+        line: 'this device can’t commit here any more, because its right has ended; ask for a new one: wn request',
+      }),
+    ];
+  }
+  const [what, until] = mayCommit ? ['commit', mayCommitUntil] : ['read', mayReadUntil];
+  if (until === null || Date.parse(until) >= ports.clock.wallMs() + RIGHT_WARNING_MS) return [];
+  const message = `this device may ${what} here until ${showTimeAs(until)}`;
+  const repair = 'to go on, ask for a new right in time: wn request';
+  return [finding('right_ends', { subject, message, repair })];
+}
+
+function pendingFindings(
+  replica: Replica,
+  { pending, early }: HistoryStatus,
+): readonly CopyFinding[] {
+  if (early === undefined) {
+    if (pending <= 0) return [];
+    const message = `${countWithNoun(pending, 'commit')} waiting for earlier commits, or for their time to come`;
+    const repair = 'run wn sync on the other devices, then here';
+    return [finding('pending', { message, repair, line: message })];
+  }
+  const devices = commitsWaitingForTime(replica).early;
+  return [
+    ...futureCommitWarnings(replica, devices).map((line, index) => {
+      const { name, commits } = devices[index]!;
+      const message = `${name} made ${countWithNoun(commits, 'commit')} with a time that is still in the future here`;
+      return finding('future_commits', { subject: name, message, repair: CORRECT_CLOCK, line });
+    }),
+    ...otherWaitWarnings(replica).map((text) => findingFromText('pending', text, 'wn sync')),
+  ];
+}
+
+/** No commit can follow one of this copy's own that is dated in the future. */
+function clockFindings(
+  { author, history, ports }: Replica,
+  showTimeAs: (iso: string) => string,
+): readonly CopyFinding[] {
+  const own = author.log === null ? null : history.log(author.log);
+  const nowMs = ports.clock.wallMs();
+  if (own === null || own.folded < own.stored.seq) return [];
+  if (hlcMs(own.stored.lastTime) <= nowMs + CLOCK_AHEAD_MAX_MS) return [];
+  const newest = showTimeAs(showTime(own.stored.lastTime));
+  const message = `this copy’s newest commit is from ${newest}, but this clock says ${showTimeAs(showTime(hlcFromMs(nowMs)))}`;
+  const repair = 'correct this clock; if it is right, run: wn commit --trust-clock && wn sync';
+  return [finding('clock_behind', { message, repair })];
+}

@@ -1,0 +1,93 @@
+/**
+ * The one list of findings, for `wn status`, `wn doctor`, scheduled runs and the board. It comes
+ * from this copy alone, and takes no lock. Anything new that can hold work up belongs in it: give
+ * it a kind in `finding.ts`, and find it in the file for its source.
+ */
+import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import type { LiveProblem } from '../live/problems.js';
+import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
+import { countWithNoun } from '../results/counted.js';
+import type { Repository } from '../workspace/repository.js';
+import { backgroundFindings, problemFinding } from './backgroundFindings.js';
+import { backgroundStatus, type BackgroundStatus } from './backgroundStatus.js';
+import { fileFindings, readFilesStatus, type FilesStatus } from './fileFindings.js';
+import { finding, type CopyFinding } from './finding.js';
+import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
+import { remoteFindings } from './remoteFindings.js';
+
+/** All that is known of a copy without a scan of its folder. */
+export interface StoredStatus extends HistoryStatus, BackgroundStatus {
+  readonly conflicts: number;
+  readonly remotes: readonly RemoteStatus[];
+}
+
+export interface FindingOptions {
+  /** A remote is up to date if the last sync with it was this recent. */
+  readonly maxLagMs?: number | undefined;
+  /** Formats the times that people read. */
+  readonly showTimeAs?: (iso: string) => string;
+  /** The problems of the caller's own live workspace. */
+  readonly problems?: readonly LiveProblem[];
+}
+
+export async function listFindings(repository: Repository): Promise<readonly CopyFinding[]> {
+  const files = await readFilesStatus(repository);
+  return findingsIn(repository, files, await readStoredStatus(repository));
+}
+
+export async function readStoredStatus(repository: Repository): Promise<StoredStatus> {
+  const { replica } = repository;
+  return {
+    ...(await readHistoryStatus(replica)),
+    conflicts: countConflicts(replica),
+    remotes: await remoteStatuses(replica),
+    ...(await backgroundStatus(repository)),
+  };
+}
+
+/** Without `files`, the problems that live workspaces have recorded stand in for a scan. */
+export function findingsIn(
+  repository: Repository,
+  files: FilesStatus | null,
+  stored: StoredStatus,
+  { maxLagMs, showTimeAs, problems = [] }: FindingOptions = {},
+): readonly CopyFinding[] {
+  const { replica } = repository;
+  const { conflicts, remotes } = stored;
+  const recorded = [...problems, ...stored.problems]
+    .filter(({ kind }) => files === null || (kind !== 'held_back' && kind !== 'left_out'))
+    .map(problemFinding);
+  return [
+    ...(files === null ? [] : fileFindings(repository, files)),
+    ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
+    ...historyFindings(replica, stored, showTimeAs),
+    ...withRecorded(
+      remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), maxLagMs),
+      recorded,
+    ),
+    ...backgroundFindings(stored, remotes.length > 0),
+  ];
+}
+
+function conflictsFinding(count: number): CopyFinding {
+  const message = `${countWithNoun(count, 'conflict')} open`;
+  return finding('conflicts', { message, repair: 'see both versions: wn conflicts' });
+}
+
+/**
+ * A failed sync in the background is recorded twice. The record of the process has the hint, and
+ * that of the remote decides whether the failure holds work up.
+ */
+function withRecorded(
+  ofRemotes: readonly CopyFinding[],
+  recorded: readonly CopyFinding[],
+): readonly CopyFinding[] {
+  const twinIn = (all: readonly CopyFinding[], { kind, subject }: CopyFinding) =>
+    all.find((other) => kind === 'sync_failed' && other.kind === kind && other.subject === subject);
+  return [
+    ...ofRemotes.map((each) => ({ ...each, line: twinIn(recorded, each)?.line ?? each.line })),
+    ...recorded
+      .filter((each) => twinIn(ofRemotes, each) === undefined)
+      .map((each) => (each.kind === 'sync_failed' ? { ...each, holdsWork: false } : each)),
+  ];
+}

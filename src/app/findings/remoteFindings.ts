@@ -1,0 +1,79 @@
+/** What the last sync with each remote has left undone. Calls no remote. */
+import type { Config } from '../../repo/config/configFiles.js';
+import { coveringRemote } from '../remotes/failover.js';
+import {
+  distanceText,
+  isMissingKeyTolerated,
+  MISSING_KEY_HINT,
+  msSinceLastExchange,
+} from '../remotes/lag.js';
+import type { RemoteStatus } from '../remotes/remotes.js';
+import { timeAgoText } from '../results/counted.js';
+import { finding, type CopyFinding } from './finding.js';
+
+/**
+ * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
+ * learned remote that is up to date makes up for those that lag or fail.
+ */
+export function remoteFindings(
+  config: Pick<Config, 'remotes' | 'knownAnchors'>,
+  remotes: readonly RemoteStatus[],
+  nowMs: number,
+  maxLagMs?: number,
+): readonly CopyFinding[] {
+  const all = remotes.map((remote) => ({ remote, found: findingsOf(remote, nowMs, maxLagMs) }));
+  const working = all
+    .filter(({ found }) => !found.some(({ holdsWork }) => holdsWork))
+    .map(({ remote }) => remote.name);
+  return all.flatMap(({ remote: { name, lastOkAt, behind }, found }) => {
+    const remote = { name, wasEverReached: lastOkAt !== null };
+    if (behind > 0 || coveringRemote(config, remote, working) === undefined) return found;
+    return found
+      .filter(({ kind }) => kind !== 'unsynced')
+      .map((each): CopyFinding => ({ ...each, level: 'warning', holdsWork: false }));
+  });
+}
+
+/** `wn status` has a line with the state of each remote, so most findings need none of their own. */
+function findingsOf(
+  remote: RemoteStatus,
+  nowMs: number,
+  maxLagMs: number | undefined,
+): readonly CopyFinding[] {
+  const { name: subject, refusedAt, lockedAt, failure } = remote;
+  const sync = `wn sync ${subject}`;
+  if (refusedAt !== undefined) {
+    const message = `${subject} refuses this device`;
+    const repair = `ask for a new right: wn request; once you have it: ${sync}`;
+    return [finding('refused_device', { subject, message, repair, line: null })];
+  }
+  const found: CopyFinding[] = [];
+  if (lockedAt !== undefined) {
+    const message = `this device can’t read part of ${subject}`;
+    found.push({
+      ...finding('missing_key', { subject, message, repair: MISSING_KEY_HINT, line: null }),
+      holdsWork: !isMissingKeyTolerated(lockedAt, nowMs, maxLagMs ?? 0),
+    });
+  }
+  if (failure !== undefined) {
+    const message = `the last sync with ${subject} failed: ${failure.message}`;
+    const when = timeAgoText(nowMs - Date.parse(failure.at));
+    const line = `${subject}: the last sync failed ${when}: ${failure.message}; for the repair: wn doctor`;
+    found.push({
+      ...finding('sync_failed', { subject, message, repair: sync, line }),
+      holdsWork: maxLagMs === undefined,
+    });
+  }
+  const lag = found.some(({ holdsWork }) => holdsWork) ? null : lagText(remote, nowMs, maxLagMs);
+  if (lag !== null)
+    found.push(finding('unsynced', { subject, message: lag, repair: sync, line: null }));
+  return found;
+}
+
+function lagText(remote: RemoteStatus, nowMs: number, maxLagMs: number | undefined): string | null {
+  const { name, ahead, behind, lastOkAt } = remote;
+  if (lastOkAt === null) return `${name} was never reached`;
+  if (maxLagMs === undefined) return ahead + behind > 0 ? distanceText(remote) : null;
+  const sinceMs = msSinceLastExchange(remote, nowMs);
+  return sinceMs > maxLagMs ? `${name} was last synced ${timeAgoText(sinceMs)}` : null;
+}
