@@ -16,7 +16,9 @@ import { rightText } from '../app/results/capabilities.js';
 import { cloneForAgent } from '../app/copies/agent.js';
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
-import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
+import { endingOfCopy } from '../app/copies/copyEnding.js';
+import { GAPS_SHAPE } from '../app/remotes/gaps.js';
+import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
 import { withoutFlag } from '../cli/options/withoutFlag.js';
 
@@ -80,8 +82,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   static override readonly reports = true;
   static override readonly result =
     '{workspace, path, commits, remote?: {name, url}, granted?: {cap, device, deviceName, act, path, expires}, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
-    REFUSED_COMMITS_SHAPE +
-    '}';
+    `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<Cloned | ResultWithExitCode<Cloned>> {
     const { context } = this;
@@ -126,7 +127,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   private async finish(copy: Cloned): Promise<Cloned | ResultWithExitCode<Cloned>> {
     for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
       await this.notice(text);
-    return partlyIfRefused(copy);
+    return endingOfCopy(copy);
   }
 
   protected render(result: Cloned, out: TextOutput): void {

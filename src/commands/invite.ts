@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { defaultFetchAddresses, resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
-import { pushStorageKeysForTicket } from '../app/remotes/exchangeAll.js';
+import { pushCommitsForTicket } from '../app/remotes/pushForNewDevice.js';
 import {
   issueTicket,
   revokeTicketIfPrintFails,
@@ -73,7 +73,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     if (file === null) this.context.stdout.check?.();
     const issued = await issueTicket(repository, options, file);
     if (file === null) revokeTicketIfPrintFails(this.context, repository.location, issued.cap);
-    const unreached = await pushStorageKeysForTicket(this.context, repository, issued.addresses);
+    const unreached = await pushCommitsForTicket(this.context, repository, issued.addresses);
     const warnings = [...issued.warnings, ...unreached];
     for (const warning of warnings) await this.notice(warning);
     return {

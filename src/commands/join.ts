@@ -22,7 +22,9 @@ import type { PairingWords } from '../sync/pairing/words.js';
 import type { JoinResult, MembershipRenewalResult, RightSummary } from '../app/copies/renewal.js';
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
-import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
+import { endingOfCopy } from '../app/copies/copyEnding.js';
+import { GAPS_SHAPE } from '../app/remotes/gaps.js';
+import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
 import { withoutFlag } from '../cli/options/withoutFlag.js';
 
@@ -94,8 +96,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   static override readonly reports = true;
   static override readonly result =
     '{workspace, path, commits, files?, inviter?: {device, name}, way?, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
-    REFUSED_COMMITS_SHAPE +
-    '}';
+    `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
     // An open batch could hold the workspace's lock.
@@ -125,7 +126,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   private async finish(copy: JoinResult): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
     for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
       await this.notice(text);
-    return partlyIfRefused(copy);
+    return endingOfCopy(copy);
   }
 
   private async pair(words: PairingWords, dir: string | undefined): Promise<JoinedByWords> {

@@ -10,6 +10,7 @@ import { stayInSync } from '../app/sync/stayInSync.js';
 import { synchronise } from '../app/sync/synchronise.js';
 import type { SyncResult } from '../app/sync/types.js';
 import { renderFollowReport, renderSync } from '../cli/render/sync.js';
+import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 
 export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowReport> {
@@ -48,7 +49,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
   static override readonly result =
     '{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?}], applied, conflicts, refused, unwritten: [{path, why}], unsynced?, ' +
     'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint}], overridden?: [{path, kind, wanted, by, byName, hint}], ' +
-    `${REFUSED_COMMITS_SHAPE}}; ` +
+    `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ` +
     'with --follow a line each time: {remote, error, sent, received, applied, conflicts, unwritten?, unsynced?, overridden?}';
 
   protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult> | void> {

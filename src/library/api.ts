@@ -115,7 +115,14 @@ export interface SyncAnswer {
     readonly why: string;
     readonly hint: string;
   }[];
-  /** Warnings, such as that this copy lacks the content of a commit. */
+  /** Present if this copy isn't whole, or the others don't accept its work. */
+  readonly gaps?: readonly {
+    readonly kind: string;
+    /** What happened, and what to do. */
+    readonly message: string;
+    readonly remote?: string;
+  }[];
+  /** Warnings, such as that files of a storage have disappeared. */
   readonly note?: string;
 }
 

@@ -43,7 +43,9 @@ describe('wn quarantine', function () {
     const ticket = join(desk.root, 'again');
     await desk.ok('invite', '--act', 'write', '--via', desk.folder, '--out', ticket);
     await lap.ok('join', ticket, lap.folder);
-    await lap.ok('sync');
+    const { exit, failure } = await lap.run('sync');
+    assert.equal(exit, 3);
+    assert.match(failure?.message ?? '', /no copy accepts .* wn quarantine list/);
   }
 
   async function waiting(on = desk): Promise<readonly Json[]> {

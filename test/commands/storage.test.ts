@@ -31,6 +31,13 @@ describe('a folder as storage', () => {
   /** Commits and syncs. */
   const sync = (device: Machine): Promise<{ note?: string }> => device.ok('sync', '-m', 'x');
 
+  /** Commits and syncs with exit 3, and returns the reason. */
+  async function syncPartly(device: Machine): Promise<string> {
+    const { exit, failure } = await device.run('sync', '-m', 'x');
+    assert.equal(exit, 3);
+    return failure?.message ?? '';
+  }
+
   const files = (): string[] =>
     (fs.readdirSync(drive, { recursive: true }) as string[])
       .map((path) => path.replaceAll('\\', '/'))
@@ -72,10 +79,11 @@ describe('a folder as storage', () => {
     for (const path of fresh.reverse()) {
       const [from, to] = [join(drive, path), join(far, path)];
       fs.writeFileSync(to, fs.readFileSync(from).subarray(0, 200));
-      assert.match((await sync(lap)).note ?? '', /can.t be opened/);
+      assert.match(await syncPartly(lap), /can.t be opened/);
       assert(!lap.has('a.md'));
       fs.copyFileSync(from, to);
-      await sync(lap);
+      if (path === fresh.at(-1)) await sync(lap);
+      else assert.match(await syncPartly(lap), /files are missing/);
     }
     assert.equal(lap.read('a.md'), 'three\n');
     assert.equal((await sync(lap)).note, undefined);
@@ -123,8 +131,8 @@ describe('a folder as storage', () => {
     await desk.ok('device', 'revoke', 'eve');
     desk.write('news.md', 'news\n');
     await sync(desk);
-    assert.match((await sync(eve)).note ?? '', /1 file there is sealed.*may have been revoked/);
-    await eve.ok('push');
+    assert.match(await syncPartly(eve), /without a newer key.*may have been revoked/);
+    assert.equal((await eve.run('push')).exit, 3);
     fs.renameSync(drive, `${drive}-away`);
     fs.writeFileSync(drive, '');
     assert.notEqual((await eve.run('sync')).exit, 0);
@@ -134,9 +142,9 @@ describe('a folder as storage', () => {
     assert.equal((await eve.run('status', '--check')).exit, 4);
     await eve.ok('status', '--check', '--max-lag', '1d');
     await eve.ok('schedule', 'run', '--tolerate', '1d');
-    const { exit, text } = await eve.run('schedule', 'run', '--quiet');
+    const { exit, failure } = await eve.run('schedule', 'run', '--quiet');
     assert.equal(exit, 3);
-    assert.match(text, /may have been revoked/);
+    assert.match(failure?.message ?? '', /may have been revoked/);
     assert.match(await eve.text('status'), /may have been revoked.*wn request/);
     await desk.ok('cap', 'grant', (await eve.ok('request')).request);
     await sync(desk);
@@ -158,7 +166,7 @@ describe('a folder as storage', () => {
       .filter((path) => path.endsWith('keys') && !before.includes(path))
       .map((path) => [join(drive, path), fs.readFileSync(join(drive, path))] as const);
     for (const [path] of fresh) fs.rmSync(path);
-    await sync(lap);
+    await syncPartly(lap);
     assert.match(await lap.text('status'), /can’t read part.*wn sync on another device, then here/);
     for (const [path, bytes] of fresh) fs.writeFileSync(path, bytes);
     await sync(desk);
@@ -219,7 +227,7 @@ describe('a folder as storage', () => {
       good.fill(7, 200, 201),
     ]) {
       fs.writeFileSync(added, bad);
-      assert.match((await sync(lap)).note ?? '', /1 file there can.t be opened/);
+      assert.match(await syncPartly(lap), /1 file there can.t be opened/);
       assert.equal(lap.read('a.md'), 'three\n');
     }
   });

@@ -31,8 +31,11 @@ describe('a workspace that was made while the clock was ahead', function () {
       await sharedClock(desk).whileAhead(3 * HOUR_MS, () => desk.ok(...invite));
       const lap = new Machine(desk.root, 'lap');
       const told = /but the workspace was made at .*wait until .*run wn init there/;
-      assert.match(await lap.text('join', ticket, lap.folder), told);
-      assert.match(await lap.text('sync'), told);
+      for (const line of [['join', ticket, lap.folder], ['sync']]) {
+        const { exit, failure } = await lap.run(...line);
+        assert.equal(exit, 3);
+        assert.match(failure?.message ?? '', told);
+      }
       assert.match(await lap.text('status'), told);
       for (const machine of [desk, lap]) {
         machine.write(`${machine.name}.md`, 'new\n');
@@ -222,7 +225,8 @@ describe('what was committed while a clock was ahead', function () {
       const { exit, failure, text } = await sharedClock(desk).whileAhead(-HOUR_MS, () =>
         lap.run('sync', '-m', 'behind'),
       );
-      assert.deepEqual([exit, failure?.message], [3, 'the commit waits; the rest is done']);
+      assert.equal(exit, 3);
+      assert.match(failure?.message ?? '', /isn’t whole yet.*this clock says/);
       assert.match(text, /the commit waits until \d{4}-.*: this clock says .*, but /);
       assert.deepEqual([lap.read('a.md'), lap.read('b.md')], ['one\n', 'b\n']);
       await lap.ok('sync', '-m', 'right');

@@ -39,7 +39,6 @@ import type { OpenedConnection } from '../remotes/exchangeContext.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
-import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import { findWorkspaceInStorage, type WorkspaceInStorage } from './stored.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
@@ -57,7 +56,14 @@ import {
   withRepositoryAt,
   type Repository,
 } from '../workspace/repository.js';
-import { checkSomethingArrived, missingContentNotes } from '../results/refusedCommits.js';
+import {
+  gapsOfCopy,
+  gapsOfInvitation,
+  gapsOfRefusal,
+  gapsOfRight,
+  withGaps,
+  type Gap,
+} from '../remotes/gaps.js';
 import { oldVersionsNotes } from '../results/oldVersions.js';
 import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
@@ -144,12 +150,13 @@ function resumeJoin(
     const { replica } = repository;
     for (const { remote, memory } of sources)
       if (memory !== undefined) await saveStorageState(replica.ports.storage, remote.name, memory);
-    const pulled = await pullFromAnySource(context, repository, sources).catch((error: unknown) => {
-      throw withResumeHint(error, copy.root);
-    });
-    checkSomethingArrived(replica, pulled.refusedCommits);
+    const pulled = await pullFromAnySource(context, repository, sources, ticket).catch(
+      (error: unknown) => {
+        throw withResumeHint(error, copy.root);
+      },
+    );
     const device = replica.author.joining?.deviceName ?? '';
-    return finishCopy(context, repository, pulled, { ticket, device });
+    return finishCopy(context, repository, pulled, { ticket, invitation: ticket, device });
   });
 }
 
@@ -378,16 +385,19 @@ export async function createCopyFrom(
     const replica = await createEmptyReplica(ports, withOrigin, joining);
     const repository = repositoryFromReplica(context, location, replica);
     try {
+      // `confirm` commits the ticket's capability only after the pull.
+      const invitation = confirm === undefined ? ticket : undefined;
       const pulled = await pullFromAnySource(
         context,
         repository,
         sources ?? [{ remote: origin, opened: openedFor('pull') }],
+        invitation,
       );
-      checkSomethingArrived(replica, pulled.refusedCommits);
       await confirm?.();
       arrived = true;
       return await finishCopy(context, repository, pulled, {
         ticket,
+        invitation,
         device: joining.deviceName,
         openedFor,
       });
@@ -410,33 +420,43 @@ export async function createCopyFrom(
 async function finishCopy(
   context: Context,
   repository: Repository,
-  { remote, received, takenIn, unwritten, incomplete, refusedCommits }: FirstPull,
+  pulled: FirstPull,
   {
     ticket,
+    invitation,
     device,
     openedFor,
   }: {
     readonly ticket: Ticket | undefined;
+    /** The ticket, if a whole copy has its capability. */
+    readonly invitation: Ticket | undefined;
     readonly device: string;
     readonly openedFor?: (mode: 'sync') => OpenedConnection | null;
   },
 ): Promise<JoinResult> {
   const { replica, location } = repository;
   const unread = await followMoves(context, repository, ticket);
-  // Introduces the new device to the other members. If this fails, the next sync does it.
-  if (needsIntroductionCommit(replica) && !isSilentRunner(replica))
-    await exchangeWithRemotes(context, repository, [remote], 'sync', {
-      opened: openedFor?.('sync') ?? null,
-    });
+  const { remote, received, takenIn, unwritten, refusedCommits } = pulled;
+  const uninvited = invitation === undefined ? [] : gapsOfInvitation(replica, invitation);
+  // The device's first commit would hide from a repeated join that the inviter's commits are missing.
+  const refusal =
+    uninvited.length > 0 ? [] : await introduceDevice(context, repository, remote, openedFor);
+  // The later exchanges may have closed the gaps in the copy, so this looks at it again.
+  const found = [
+    ...(refusal.length > 0 ? refusal : gapsOfRight(replica)),
+    ...(pulled.gaps ?? []).filter((gap) => gap.remote !== undefined),
+  ];
+  const gaps =
+    [found, gapsOfCopy(replica, pulled.incomplete), uninvited].find(({ length }) => length > 0) ??
+    [];
   await currentRemotes(replica);
-  await noteJoinFinished(replica.ports.storage);
+  // Until the copy is whole, the same join fetches again, and doesn't only renew the right.
+  if (gaps.length === 0) await noteJoinFinished(replica.ports.storage);
   const { workspace, name } = replica.config;
   const notes = [
     ...(isOpenToAll(location.data) ? [NO_PERMISSIONS_WARNING] : []),
     ...unread,
-    ...missingContentNotes(replica, incomplete),
     ...(await oldVersionsNotes(replica, remote.name)),
-    ...futureCommitWarnings(replica, commitsWaitingForTime(replica).early),
   ];
   return {
     workspace: showId(workspace),
@@ -447,8 +467,23 @@ async function finishCopy(
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(unwritten.length > 0 && { unwritten }),
     ...(refusedCommits && { refusedCommits }),
+    ...withGaps(gaps),
     ...(notes.length > 0 && { note: notes.join('; ') }),
   };
+}
+
+/** Tells the other members of the new device. If the remote is away, the next sync does that. Returns its refusal. */
+async function introduceDevice(
+  context: Context,
+  repository: Repository,
+  remote: Remote,
+  openedFor?: (mode: 'sync') => OpenedConnection | null,
+): Promise<readonly Gap[]> {
+  const { replica } = repository;
+  if (!needsIntroductionCommit(replica) || isSilentRunner(replica)) return [];
+  const settings = { opened: openedFor?.('sync') ?? null };
+  const { ends } = await exchangeWithRemotes(context, repository, [remote], 'sync', settings);
+  return ends.flatMap(({ name, error }) => gapsOfRefusal(name, error));
 }
 
 /** Keeps partly received data, since a large workspace takes long to fetch. */

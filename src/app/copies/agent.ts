@@ -5,7 +5,7 @@ import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Config } from '../../repo/config/configFiles.js';
 import { endpointOf } from '../remotes/endpoint.js';
-import { pushStorageKeysForTicket } from '../remotes/exchangeAll.js';
+import { pushStorageKeysForTicket } from '../remotes/pushForNewDevice.js';
 import { createCopyFrom, originRemote, targetFolder } from './adopt.js';
 import type { JoinResult } from './renewal.js';
 import type { Context } from '../workspace/context.js';

@@ -8,6 +8,10 @@ import type { OpenedStorage } from '../remotes/connect/openStorage.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { exchangeWithRemotes, type ExchangeResult } from '../remotes/exchangeAll.js';
 import type { OpenedConnection } from '../remotes/exchangeContext.js';
+import { gapsOfInvitation, withGaps, type Gap } from '../remotes/gaps.js';
+import { hasLeftGroup, isDeviceRefused } from '../remotes/refusals.js';
+import { checkSomethingArrived } from '../results/refusedCommits.js';
+import type { Ticket } from '../../caps/ticket.js';
 import { beginAtStartingPoint } from '../remotes/startingPoints.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
@@ -27,45 +31,79 @@ export interface CopySource {
 }
 
 export interface FirstPull extends ExchangeResult {
-  /** The source that completed the copy. */
+  /** The last source that answered. */
   readonly remote: Remote;
   readonly received: number;
 }
 
-/** If a transfer breaks off, the next source sends the rest. Throws if all sources fail. */
+/**
+ * If a source is away, breaks off or lacks something, the next one sends the rest. If none completes
+ * the copy, the result has gaps. Throws if all sources fail, or if a host refuses this device.
+ * `ticket` is set if its capability is committed, so that a whole copy has it.
+ */
 export async function pullFromAnySource(
   context: Context,
   repository: Repository,
   sources: readonly CopySource[],
+  ticket?: Ticket,
 ): Promise<FirstPull> {
+  const { replica, location } = repository;
   const failures = new Map<Remote, WnError>();
-  const { history } = repository.replica;
+  const checksRights = (remote: Remote): boolean => endpointOf(remote, location.root).checksRights;
+  let left = sources;
+  let best = null as FirstPull | null;
   let received = 0;
-  while (failures.size < sources.length) {
-    const left = sources.filter(({ remote }) => !failures.has(remote));
-    const next = await nextSources(context, repository, left);
-    for (const source of next) {
-      const held = history.commitCount();
-      const rest = await afterStartingPoint(context, repository, source);
-      received += history.commitCount() - held;
-      const { remote, error, opened = null, openedStorage } = rest;
-      if (error !== undefined) {
-        failures.set(remote, error);
+  while (left.length > 0) {
+    for (const source of await nextSources(context, repository, left)) {
+      const { remote } = source;
+      left = left.filter((each) => each.remote !== remote);
+      const pulled = await pullFrom(context, repository, source, (count) => (received += count));
+      if (pulled instanceof WnError) {
+        failures.set(remote, pulled);
+        // A storage would let in whom the host has refused. Another host decides for itself.
+        if (isDeviceRefused(pulled)) left = left.filter((each) => checksRights(each.remote));
         continue;
       }
-      const settings = { opened, openedStorage };
-      const result = await exchangeWithRemotes(context, repository, [remote], 'pull', settings);
-      const [end] = result.ends;
-      assert(end !== undefined, `the exchange with ${remote.name} returned no result`);
-      received += end.received;
-      const isEmpty = repository.replica.genesis === null && left.length > 1;
-      if (end.error === null && !isEmpty) return { ...result, remote, received };
-      if (end.error?.code === 'interrupted') throw end.error;
-      failures.set(remote, end.error ?? new WnError('unreachable', 'it has no commits yet'));
+      // A missing key may mean a revocation, which another storage hasn't heard of.
+      const earlier: readonly Gap[] = checksRights(remote) ? [] : (best?.gaps ?? []);
+      const own = pulled.gaps ?? [];
+      const lacking = own.length === 0 && ticket ? gapsOfInvitation(replica, ticket) : own;
+      const gaps = [...earlier.filter(({ kind }) => kind === 'key'), ...lacking];
+      const takenIn: FirstPull['takenIn'] = pulled.takenIn ?? best?.takenIn;
+      best = { ...pulled, ...(takenIn && { takenIn }), ...withGaps(gaps), remote, received };
+      if (gaps.length === 0) left = [];
     }
-    if (context.interruption.signal.aborted) throw interruptedError();
+    if (context.interruption.signal.aborted && left.length > 0) throw interruptedError();
   }
-  throw noSourceError([...failures.values()]);
+  const refusal = [...failures].find(
+    ([remote, error]) => isDeviceRefused(error) && !hasLeftGroup(repository, remote),
+  );
+  if (refusal !== undefined) throw refusal[1];
+  if (best === null) throw noSourceError([...failures.values()]);
+  checkSomethingArrived(replica, best.refusedCommits);
+  return { ...best, received };
+}
+
+/** Returns the error of a source that fails. Throws `interrupted`. */
+async function pullFrom(
+  context: Context,
+  repository: Repository,
+  source: CopySource,
+  onReceived: (count: number) => void,
+): Promise<ExchangeResult | WnError> {
+  const { history } = repository.replica;
+  const held = history.commitCount();
+  const rest = await afterStartingPoint(context, repository, source);
+  onReceived(history.commitCount() - held);
+  const { remote, error, opened = null, openedStorage } = rest;
+  if (error !== undefined) return error;
+  const settings = { opened, openedStorage };
+  const result = await exchangeWithRemotes(context, repository, [remote], 'pull', settings);
+  const [end] = result.ends;
+  assert(end !== undefined, `the exchange with ${remote.name} returned no result`);
+  onReceived(end.received);
+  if (end.error?.code === 'interrupted') throw end.error;
+  return end.error ?? result;
 }
 
 /**

@@ -32,6 +32,7 @@ import {
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { WithRefusedCommits } from '../results/refusedCommits.js';
+import { gapsOfRight, withGaps, type WithGaps } from '../remotes/gaps.js';
 import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
 
 export interface RightSummary {
@@ -45,7 +46,7 @@ export interface RightSummary {
 }
 
 /** The result of `wn join` and `wn clone`. */
-export interface JoinResult extends WithRefusedCommits {
+export interface JoinResult extends WithRefusedCommits, WithGaps {
   readonly workspace: string;
   readonly name: string;
   readonly path: string;
@@ -134,6 +135,7 @@ export async function renewMembership(
       renewed: own.id === given.id,
       ...showRight(replica, own),
       besides: besides.map((one) => showRight(replica, one)),
+      ...withGaps(gapsOfRight(replica)),
     };
   });
 }

@@ -16,6 +16,7 @@ import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat } from '../../repo/seat.js';
 import { saveStorageState } from '../../sync/storage/memory.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { gapsOfKind, gapsOfRefusal, withGaps, withoutGapNotes } from '../remotes/gaps.js';
 import { withRemote } from '../remotes/remotes.js';
 import { showDevice } from '../../core/model/ids.js';
 import type { Context } from '../workspace/context.js';
@@ -69,20 +70,27 @@ export function syncWithSources(
   context: Context,
   copy: RepositoryLocation,
   sources: readonly CopySource[],
-): Promise<Pick<JoinResult, 'commits' | 'refusedCommits'> & { readonly notes: readonly string[] }> {
+): Promise<
+  Pick<JoinResult, 'commits' | 'refusedCommits' | 'gaps'> & { readonly notes: readonly string[] }
+> {
   return withRepositoryAt(context, copy, async (repository) => {
     const remotes = await addSources(repository.replica, sources);
-    const { ends, notes, refusedCommits } = await exchangeWithRemotes(
-      context,
-      repository,
-      remotes,
-      'sync',
-    );
+    const {
+      ends,
+      notes,
+      refusedCommits,
+      gaps = [],
+    } = await exchangeWithRemotes(context, repository, remotes, 'sync');
     const failures = ends.flatMap(({ name, error }) => (error ? `${name}: ${error.message}` : []));
-    const isUnsynced = failures.length === ends.length;
+    const unsynced =
+      failures.length < ends.length
+        ? []
+        : [[...failures, 'nothing was fetched yet: wn sync'].join('; ')];
+    const refusals = ends.flatMap(({ name, error }) => gapsOfRefusal(name, error));
     return {
       commits: ends.reduce((sum, { received }) => sum + received, 0),
-      notes: isUnsynced ? [...notes, ...failures, 'nothing was fetched yet: wn sync'] : notes,
+      notes: withoutGapNotes(notes, gaps),
+      ...withGaps([...gaps, ...(refusals.length > 0 ? refusals : gapsOfKind('commits', unsynced))]),
       ...(refusedCommits && { refusedCommits }),
     };
   });

@@ -21,7 +21,7 @@ import { drawPairingWords, meetingPlaceOf } from '../../sync/pairing/words.js';
 import { withoutLocalDetails } from '../../sync/session/refusal.js';
 import { showRelayLocation } from '../remotes/connect/address.js';
 import { NO_INTERNET_HINT } from '../remotes/connect/discovery.js';
-import { pushStorageKeysForTicket } from '../remotes/exchangeAll.js';
+import { pushStorageKeysForTicket } from '../remotes/pushForNewDevice.js';
 import type { DelegationOptions } from '../rights/delegation.js';
 import { grantToDevice, signGrant, type DeviceGrant } from '../rights/grant.js';
 import { WorkingCopyHost } from '../servers/copyHost.js';

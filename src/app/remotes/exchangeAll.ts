@@ -31,8 +31,6 @@ import {
 import { exchangeOne } from './exchangeOne.js';
 import { seedNewRemotes } from './seeding.js';
 import { confirmOfferedEntries } from './confirmEntries.js';
-import { decidingRemoteOf } from './decidingStorage.js';
-import { storageRemotesOf } from './endpoint.js';
 import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
 import { entryWaitWarnings } from '../results/entryWait.js';
@@ -44,7 +42,17 @@ import {
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
 import { currentRemotes, formerAnchorRemotes, remotesNotIn } from './learnedRemotes.js';
-import { coveringRemote } from './failover.js';
+import { coveringRemote, isRefusal } from './failover.js';
+import {
+  gapsOfCopy,
+  gapsOfRight,
+  gapsOfUnsentCommits,
+  gapsOfVoidChanges,
+  withGaps,
+  type Gap,
+  type WithGaps,
+} from './gaps.js';
+import { hasLeftGroup } from './refusals.js';
 import { SharedReplica } from '../../sync/shared.js';
 
 /**
@@ -52,7 +60,7 @@ import { SharedReplica } from '../../sync/shared.js';
  */
 const SLOW_REMOTE_MS = 2_000;
 
-export interface ExchangeResult extends FileUpdateTotals, WithRefusedCommits {
+export interface ExchangeResult extends FileUpdateTotals, WithRefusedCommits, WithGaps {
   /** In the order of the remotes. */
   readonly ends: readonly RemoteOutcome[];
   readonly conflicts: number;
@@ -125,7 +133,7 @@ export async function exchangeWithRemotes(
   await state.takeOpened()?.channel.close();
   await confirmOfferedEntries(state, remotes);
   const all = [...named.remotes, ...(nearby?.remotes ?? [])];
-  const first = [...named.ends, ...(nearby?.ends ?? [])];
+  const first = await rereadStorages(state, all, [...named.ends, ...(nearby?.ends ?? [])], mode);
   const seeded =
     mode === 'pull' ? first : mergeExchangeRounds(first, await seedNewRemotes(state, first));
   const forwarded =
@@ -137,9 +145,14 @@ export async function exchangeWithRemotes(
   const allSucceeded = ends.every(
     ({ error, coveredBy }) => error === null || coveredBy !== undefined,
   );
-  const takenIn = allSucceeded ? await endReconcilingFiles(here.replica.ports.storage) : null;
+  const gapsOfRemotes = ends.flatMap(({ name }) => state.gaps.get(name) ?? []);
+  const isAllRead = allSucceeded && gapsOfRemotes.every(({ kind }) => kind !== 'files');
+  const takenIn = isAllRead ? await endReconcilingFiles(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);
   const lost = quarantineCountIfGrown(here.replica, voided);
+  const gaps = ends.some(({ error }) => error === null)
+    ? gapsAfterExchange(here, mode, gapsOfRemotes, files, lost > 0)
+    : [];
   const hasMore = here.replica.view.waiting().pending > pending;
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = here.replica.authority.genesis() === null;
@@ -150,7 +163,10 @@ export async function exchangeWithRemotes(
   const refused = ends.flatMap((end) => refusedInExchange(here.replica, end.name, end));
   const notes = [
     ...state.lan.notes,
-    ...new Set(state.warnings),
+    ...new Set([
+      ...state.warnings,
+      ...[...state.gaps.values()].flat().map(({ message }) => message),
+    ]),
     ...early,
     ...entryWaitWarnings(here.replica),
     ...missingContentNotes(here.replica, files.incomplete),
@@ -162,8 +178,42 @@ export async function exchangeWithRemotes(
     conflicts,
     notes,
     ...withRefusedCommits(refused),
+    ...withGaps(gaps),
     ...(takenIn && { takenIn }),
   };
+}
+
+/** A push promises only that the work was accepted, and not that this copy is whole. */
+function gapsAfterExchange(
+  { replica }: Repository,
+  mode: SyncMode,
+  ofRemotes: readonly Gap[],
+  { incomplete }: FileUpdateTotals,
+  hasVoided: boolean,
+): readonly Gap[] {
+  const ofCopy = mode === 'push' ? gapsOfUnsentCommits(replica) : gapsOfCopy(replica, incomplete);
+  return [
+    ...gapsOfRight(replica),
+    ...(hasVoided ? gapsOfVoidChanges(replica) : []),
+    ...ofRemotes,
+    ...ofCopy,
+  ];
+}
+
+/** Files of a storage that needed missing commits may be usable since another remote has sent those. */
+async function rereadStorages(
+  state: ExchangeContext,
+  remotes: readonly Remote[],
+  ends: readonly RemoteOutcome[],
+  mode: SyncMode,
+): Promise<readonly RemoteOutcome[]> {
+  const waiting = remotes.filter(
+    ({ name }) =>
+      state.gaps.get(name)?.some(({ kind }) => kind === 'files') === true &&
+      ends.some((end) => end.name !== name && end.received > 0),
+  );
+  const again = await Promise.all(waiting.map((remote) => exchangeOne(state, remote, mode)));
+  return mergeExchangeRounds(ends, again);
 }
 
 /**
@@ -186,20 +236,25 @@ async function exchangeAndLearn(
   return { remotes: [...byName.values()], ends };
 }
 
-/** Wrong data needs the user's attention, whichever other remote has answered. */
-const NEVER_COVERED: ReadonlySet<WnError['code']> = new Set(['invalid', 'damage']);
-
 async function markCovered(
-  { replica: { config, ports } }: Repository,
+  here: Repository,
   remotes: readonly Remote[],
   ends: readonly RemoteOutcome[],
 ): Promise<readonly RemoteOutcome[]> {
+  const { config, ports } = here.replica;
   const working = ends.filter(({ error }) => error === null).map(({ name }) => name);
   const marked = ends.map(async (end) => {
     const { name, error } = end;
-    if (error === null || NEVER_COVERED.has(error.code)) return end;
+    if (error === null) return end;
     const wasEverReached = (await loadRemoteState(ports.storage, name)) !== null;
-    const coveredBy = coveringRemote({ ...config, remotes }, { name, wasEverReached }, working);
+    const remote = remotes.find((each) => each.name === name);
+    const isExcused = error.code === 'denied' && remote !== undefined && hasLeftGroup(here, remote);
+    const failed = {
+      name,
+      wasEverReached,
+      isRefusal: !isExcused && isRefusal(error, wasEverReached),
+    };
+    const coveredBy = coveringRemote({ ...config, remotes }, failed, working);
     return coveredBy === undefined ? end : { ...end, coveredBy };
   });
   return Promise.all(marked);
@@ -266,24 +321,4 @@ export function mergeExchangeRounds(
     return next === undefined ? end : sumRemoteOutcomes(end, next);
   });
   return [...merged, ...again.filter(({ name }) => ends.every((end) => end.name !== name))];
-}
-
-/**
- * Gives a new ticket the keys to the storages among its `addresses` and to the one that decides, by
- * pushing there. Returns a message for each storage that couldn't be reached.
- */
-export async function pushStorageKeysForTicket(
-  context: Context,
-  repository: Repository,
-  addresses: readonly string[],
-): Promise<readonly string[]> {
-  const needed = [...addresses, decidingRemoteOf(repository)?.url];
-  const storages = storageRemotesOf(repository).filter(({ url }) => needed.includes(url));
-  if (storages.length === 0) return [];
-  const { ends } = await exchangeWithRemotes(context, repository, storages, 'push');
-  return ends.flatMap(({ name, error }) =>
-    error === null
-      ? []
-      : [`run wn sync before the ticket is used, because ${name} wasn’t reached: ${error.message}`],
-  );
 }

@@ -11,6 +11,7 @@ import type { Repository } from '../workspace/repository.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { LoginQueue } from './connect/logins.js';
 import type { OpenedStorage } from './connect/openStorage.js';
+import type { Gap } from './gaps.js';
 import { Failover } from './failover.js';
 import type { FileUpdater } from '../workspace/fileUpdater.js';
 
@@ -79,6 +80,8 @@ export class ExchangeContext {
   readonly failover: Failover;
   /** Messages about remotes that look suspicious but didn't fail. */
   readonly warnings: string[] = [];
+  /** By remote: what its last exchange has left undone, although it didn't fail. */
+  readonly gaps = new Map<string, readonly Gap[]>();
   readonly dialOptions: DialOptions;
   private opened: OpenedConnection | null;
 

@@ -47,7 +47,12 @@ export async function exchangeOne(
   mode: SyncMode,
 ): Promise<RemoteOutcome> {
   const outcome = await exchangeWithRetries(exchange, remote, mode);
-  await saveSyncFailure(exchange.here.replica, remote.name, outcome.error);
+  // `wn status` knows of a missing key in another way.
+  const gap = exchange.gaps.get(remote.name)?.find(({ kind }) => kind === 'files');
+  const failure =
+    outcome.error ??
+    (gap ? new WnError('partly', gap.message.replace(`${remote.name}: `, '')) : null);
+  await saveSyncFailure(exchange.here.replica, remote.name, failure);
   return outcome;
 }
 

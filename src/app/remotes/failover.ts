@@ -1,29 +1,58 @@
-/** Learned remotes are ways to one service: if one of them answers, the others may fail. */
+/** Learned remotes are ways to one service: if one of them answers, the others may be away. */
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Config, Remote } from '../../repo/config/configFiles.js';
 import { onFirstFrame, overrideChannel } from '../../core/channels.js';
 import { givenUpError } from '../../core/firstConnection.js';
+import type { WnError } from '../../core/errors.js';
+import { isRefusedLogin } from './connect/logins.js';
+import { isDeviceRefused, REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 import type { Clock } from '../../core/ports.js';
 
 /** After an exchange with one learned remote, the others have this long to answer. */
 const GRACE_MS = 800;
 
+interface FailedRemote {
+  readonly name: string;
+  readonly wasEverReached: boolean;
+  /** See `isRefusal`. */
+  readonly isRefusal?: boolean;
+}
+
+/**
+ * True if a remote has answered with a refusal or with wrong data. The user has to know, whichever
+ * other remote works. A login that never worked doesn't count: a ticket may name a storage whose
+ * password this device isn't meant to have.
+ */
+export function isRefusal(error: WnError, wasEverReached: boolean): boolean {
+  const { code, details, message } = error;
+  if (code === 'invalid' || code === 'damage' || isDeviceRefused(error)) return true;
+  if (details['refusal'] === 'version') return true;
+  const isLogin =
+    isRefusedLogin(error) || (code === 'denied' && message !== REMOTE_LACKS_RIGHT_TEXT);
+  return isLogin && wasEverReached;
+}
+
 /**
  * The remote among `working` that makes up for the failure of the remote `name`, if there is one.
- * Any remote does so for an anchor that this copy has never reached, as behind a firewall.
+ * Any remote does so for an anchor that this copy has never reached, as behind a firewall, and in a
+ * copy whose user has chosen none of the learned remotes.
  */
 export function coveringRemote(
   { remotes, knownAnchors = [] }: Pick<Config, 'remotes' | 'knownAnchors'>,
-  { name, wasEverReached }: { readonly name: string; readonly wasEverReached: boolean },
+  { name, wasEverReached, isRefusal = false }: FailedRemote,
   working: readonly string[],
 ): string | undefined {
-  if (remotes.find((remote) => remote.name === name)?.learned !== true) return undefined;
+  if (isRefusal || remotes.find((remote) => remote.name === name)?.learned !== true)
+    return undefined;
   const equal = remotes.find(
     (other) =>
       working.includes(other.name) && (other.learned === true || knownAnchors.includes(other.url)),
   );
-  return equal?.name ?? (wasEverReached ? undefined : working[0]);
+  const isChosen = remotes.some(
+    (remote) => remote.learned === true && (remote.addedHere === true || remote.name === 'origin'),
+  );
+  return equal?.name ?? (wasEverReached && isChosen ? undefined : working[0]);
 }
 
 /** Keeps a silent anchor from holding up a command that another one has served. */

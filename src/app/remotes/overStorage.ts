@@ -27,6 +27,7 @@ import { openLedger } from '../workspace/ledger.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { openStorage } from './connect/openStorage.js';
 import { leadsToStorage, slotLogError, type StorageRemote } from './decidingStorage.js';
+import { gapsOfStorage } from './gaps.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { saveMissingKeyState } from './remotes.js';
 import { stateForTurn, takeStorageTurn, type StorageTurn } from './storageTurn.js';
@@ -78,7 +79,7 @@ interface StorageInTurn {
 }
 
 async function exchangeInTurn(
-  { context, here, shared, warnings, settings }: ExchangeContext,
+  { context, here, shared, warnings, gaps, settings }: ExchangeContext,
   { remote, address, opened, turn, isPartial }: StorageInTurn,
   mode: SyncMode,
 ): Promise<SyncReport> {
@@ -126,8 +127,14 @@ async function exchangeInTurn(
         mode === 'follow' ? 'sync' : mode,
       ),
     );
-    for (const warning of warningsAbout(outcome.troubles))
-      warnings.push(`${remote.name}: ${warning}`);
+    // A push needs no file from there. But a missing key may mean that this device was revoked.
+    const unread = outcome.unread.filter(({ why }) => mode !== 'push' || why === 'locked');
+    const found = gapsOfStorage(remote.name, unread);
+    if (outcome.error === null && (mode !== 'push' || !gaps.has(remote.name)))
+      gaps.set(remote.name, found);
+    const others = { ...outcome.troubles };
+    for (const { why } of unread) others[why === 'missing' ? 'late' : why] = 0;
+    warnings.push(...warningsAbout(others).map((warning) => `${remote.name}: ${warning}`));
     if (slots !== undefined) slots.outcome = outcome.slots;
     if (outcome.slots?.state === 'lost' || outcome.slots?.state === 'absent') {
       const { message, hint } = slotLogError(remote.name, outcome.slots.state);

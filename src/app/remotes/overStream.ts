@@ -23,7 +23,7 @@ export async function exchangeOverStream(
   { connect, mayPrompt = false }: StreamDialer,
   mode: SyncMode,
 ): Promise<SyncReport> {
-  const { context, here, shared, logins, warnings } = exchange;
+  const { context, here, shared, logins, warnings, gaps } = exchange;
   const { idleMs, sharesUploads = false, urgency } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
   const checkpoints = new CheckpointStore(storage, () =>
@@ -57,8 +57,13 @@ export async function exchangeOverStream(
       return { connection, report };
     },
   );
-  if (report.heldBack > 0 && report.rejectedByPeer.length === 0)
-    warnings.push(heldBackWarning(remote.name, report.heldBack, clock.wallMs()));
+  if (report.heldBack > 0 && report.rejectedByPeer.length === 0) {
+    const message = heldBackWarning(remote.name, report.heldBack, clock.wallMs());
+    warnings.push(message);
+    // If a storage decides, commits usually wait there until the remote has fetched its entries.
+    if (here.replica.strong.storage === null)
+      gaps.set(remote.name, [{ kind: 'clock', remote: remote.name, message }]);
+  }
   await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) {

@@ -6,6 +6,7 @@ import type { Remote } from '../../repo/config/configFiles.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
 import { widestCapOf } from '../results/capabilities.js';
+import { parseAddressOfKind } from './connect/address.js';
 import { newAnchorHintSuffix } from './advice.js';
 
 /** True if the remote refused this device. Only that kind of `denied` comes with a hint. */
@@ -14,6 +15,11 @@ export function isRefusedByRemote(error: WnError | null): boolean {
 }
 
 export const REMOTE_LACKS_RIGHT_TEXT = 'its device has no valid right to this workspace';
+
+/** True if a host has answered, and doesn't admit this device. A storage only checks logins. */
+export function isDeviceRefused(error: WnError): boolean {
+  return error.details['refusal'] === 'denied' && error.message !== REMOTE_LACKS_RIGHT_TEXT;
+}
 
 /**
  * Adds a hint to a `denied` error. If this copy refused the remote, the session's error is vague on
@@ -56,6 +62,12 @@ export function remoteLacksRightError(
     details: cause?.details ?? {},
     cause,
   });
+}
+
+/** An anchor that has left the group may no longer host the workspace, and then refuses everybody. */
+export function hasLeftGroup({ replica, location }: Repository, { url }: Remote): boolean {
+  const address = parseAddressOfKind('wn', url, location.root);
+  return address !== null && wasDeviceRevoked(replica, address.device);
 }
 
 /** True if the device's right was revoked. False if it is valid, has expired or never existed. */

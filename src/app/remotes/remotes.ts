@@ -20,6 +20,7 @@ import {
   REMOTE_STATE_EXTENSIONS,
   remoteDownloadsPath,
 } from '../../sync/remoteFiles.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import { countCommitsBeyond, includes } from '../../repo/history/frontier.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { ReplicaStatePorts } from '../../repo/replicaState.js';
@@ -127,6 +128,17 @@ export async function loadMissingKeySince(storage: Storage, name: string): Promi
     'utf8',
   );
   return Number.isNaN(Date.parse(time)) ? null : time;
+}
+
+const GAPS_SINCE_PATH = 'remotes/gaps-since';
+
+/** Stores whether a sync has left gaps. Returns the time since which every sync has, or null. */
+export async function noteGapsSince(ports: Ports, hasGaps: boolean): Promise<number | null> {
+  const { storage } = ports;
+  const noting = hasGaps ? noteFirstTime(ports, GAPS_SINCE_PATH) : storage.remove(GAPS_SINCE_PATH);
+  // A copy on a full disk can still send.
+  if ((await noting.catch(rethrowIfBug)) instanceof WnError || !hasGaps) return null;
+  return Date.parse(Buffer.from((await storage.read(GAPS_SINCE_PATH)) ?? []).toString('utf8'));
 }
 
 async function noteFirstTime({ storage, clock }: Ports, file: Path): Promise<void> {

@@ -8,6 +8,7 @@ import {
   mergeExchangeRounds,
   type ExchangeResult,
 } from '../remotes/exchangeAll.js';
+import { withGaps } from '../remotes/gaps.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import { type Repository } from '../workspace/repository.js';
@@ -87,8 +88,10 @@ async function exchangeAgain(
   // The first exchange may have changed the anchors.
   const current = repository.replica.config.remotes.filter((remote) => isWanted(remote, names));
   const remotes = await throughUpLinks(repository, current, withFailover);
-  const { ends } = await exchangeWithRemotes(context, repository, remotes, mode, { withFailover });
-  return { ...first, ends: mergeExchangeRounds(first.ends, ends) };
+  const again = await exchangeWithRemotes(context, repository, remotes, mode, { withFailover });
+  const gaps = [...(first.gaps ?? []), ...(again.gaps ?? [])];
+  const distinct = [...new Map(gaps.map((gap) => [gap.message, gap])).values()];
+  return { ...first, ends: mergeExchangeRounds(first.ends, again.ends), ...withGaps(distinct) };
 }
 
 function succeeded({ replica }: Repository, ends: readonly RemoteOutcome[]): readonly Remote[] {

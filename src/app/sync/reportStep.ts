@@ -11,7 +11,15 @@ import { countWithNoun } from '../results/counted.js';
 import { takeSeedingProblem } from '../remotes/seedingState.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
-import { loadRemoteState } from '../remotes/remotes.js';
+import {
+  exitCodeOfGaps,
+  gapsOfRefusal,
+  gapsText,
+  mayCloseByItself,
+  withoutGapNotes,
+  type Gap,
+} from '../remotes/gaps.js';
+import { loadRemoteState, noteGapsSince } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
@@ -38,7 +46,14 @@ export async function reportSync(
   const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
   const blocked = await blockedAmong(repository, rest.waiting);
-  const notes = [waits, ...exchangeNotes].filter((note) => note !== null);
+  const { gaps = [] } = rest;
+  const isTolerated = await areGapsTolerated(repository, options, exchange);
+  const all = [waits, ...exchangeNotes].filter((note) => note !== null);
+  // A gap is said once: as a note while it is tolerated, and then as the failure.
+  const notes = [
+    ...withoutGapNotes(all, gaps),
+    ...(isTolerated ? gaps.map(({ message }) => message) : []),
+  ];
   const allNotes = remotes.length === 0 && lan === null ? [...notes, NO_REMOTE] : notes;
   const result = {
     remotes: results,
@@ -53,7 +68,21 @@ export async function reportSync(
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
-  return judgeResult(repository, result, options, exchange, notes);
+  return judgeResult(repository, result, options, exchange, notes, isTolerated ? [] : gaps);
+}
+
+/** True while all gaps may close by themselves, and have lasted for less than `tolerateMs`. */
+async function areGapsTolerated(
+  { replica: { ports } }: Repository,
+  { mode, tolerateMs = 0 }: SynchroniseOptions,
+  { exchanged: { gaps = [], ends } }: SyncExchange,
+): Promise<boolean> {
+  // Only a sync that has looked everywhere can tell that the gaps have closed.
+  const isSure = mode !== 'push' && ends.every(({ error, coveredBy }) => !error || coveredBy);
+  if (gaps.length === 0 && !isSure) return false;
+  const sinceMs = await noteGapsSince(ports, gaps.length > 0);
+  const isRecent = sinceMs !== null && Math.abs(ports.clock.wallMs() - sinceMs) < tolerateMs;
+  return isRecent && gaps.every(mayCloseByItself);
 }
 
 /** The error of a sync whose commit was held back. It carries the outcome of the exchange. */
@@ -74,12 +103,14 @@ async function judgeResult(
   options: SynchroniseOptions,
   { remotes, committed: { waits }, exchanged: { ends } }: SyncExchange,
   notes: readonly string[],
+  gaps: readonly Gap[],
 ): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
   const { remotes: results, refused, overridden = [], claimed = [] } = result;
   const failed = failuresAmong(repository, results);
   const sentTo = options.mode === 'pull' ? [] : ends.map(({ name }) => name);
   const refusal =
     refusedCommitsText(result.refusedCommits) ??
+    gapsText(gaps) ??
     (await takeSeedingProblem(repository.replica, sentTo));
   const partly =
     refusal ??
@@ -96,9 +127,14 @@ async function judgeResult(
     );
   }
   if (failed.length > 0) {
-    const message = [refusal ?? [], describeFailures(failed, results)].flat().join('; ');
-    return new ResultWithExitCode(result, EXIT.partly, message);
+    const denials = ends.flatMap(({ name, error, coveredBy }) =>
+      coveredBy ? [] : gapsOfRefusal(name, error),
+    );
+    const summary = [refusal ?? [], describeFailures(failed, results), gapsText(denials) ?? []];
+    return new ResultWithExitCode(result, EXIT.partly, summary.flat().join('; '));
   }
+  if (exitCodeOfGaps(gaps) === EXIT.denied)
+    return new ResultWithExitCode(result, EXIT.denied, partly ?? undefined);
   return withExitCode(result, partly, options);
 }
 

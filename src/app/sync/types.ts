@@ -4,6 +4,7 @@ import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import { type OverriddenChangeResult } from '../results/overridden.js';
 import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
+import type { WithGaps } from '../remotes/gaps.js';
 import { type SkippedPath } from '../../tree/paths/names.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { type WithRefusedCommits } from '../results/refusedCommits.js';
@@ -27,7 +28,7 @@ export interface SynchroniseOptions {
   readonly retryMs?: number;
   /**
    * Tolerate an unreachable remote if the last successful exchange was within this time, in
-   * milliseconds. By default, tolerate none.
+   * milliseconds, and for as long a gap that may close by itself. By default, tolerate none.
    */
   readonly tolerateMs?: number;
   /**
@@ -55,7 +56,7 @@ export interface RemoteResult extends Pick<
   readonly toleratedMs?: number;
 }
 
-export interface SyncResult extends FileUpdateTotals, WithRefusedCommits {
+export interface SyncResult extends FileUpdateTotals, WithRefusedCommits, WithGaps {
   readonly remotes: readonly RemoteResult[];
   readonly conflicts: number;
   /** Paths that the commit before the exchange left out, so that other members don't get them. */

@@ -7,6 +7,7 @@ import { tokenFlag } from './groupFlags.js';
 import { synchronise } from '../../app/sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../../app/sync/types.js';
 import { renderSync } from '../render/sync.js';
+import { GAPS_SHAPE } from '../../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../../app/results/refusedCommits.js';
 
 export const exchangeArgs = {
@@ -77,7 +78,7 @@ export abstract class ExchangeCommand extends WnCommand<
   static override readonly result =
     '{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?}], applied, conflicts, refused, unwritten: [{path, why}], unsynced?, ' +
     'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint}], overridden?: [{path, kind, wanted, by, byName, hint}], ' +
-    `${REFUSED_COMMITS_SHAPE}}`;
+    `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected abstract readonly mode: SyncMode;
 

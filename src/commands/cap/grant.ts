@@ -1,5 +1,5 @@
 /** Answers a device's request with a capability. */
-import { pushStorageKeysForTicket } from '../../app/remotes/exchangeAll.js';
+import { pushCommitsForTicket } from '../../app/remotes/pushForNewDevice.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { readTextArgument } from '../../app/workspace/input.js';
 import { resolveFetchAddresses } from '../../app/rights/fetchAddresses.js';
@@ -57,7 +57,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
       expiresMs: expires === 0 ? null : expires,
       via: resolveFetchAddresses(via, repository.replica, this.context.cwd),
     });
-    const unreached = await pushStorageKeysForTicket(this.context, repository, granted.addresses);
+    const unreached = await pushCommitsForTicket(this.context, repository, granted.addresses);
     const warnings = [...granted.warnings, ...unreached];
     for (const warning of warnings) await this.notice(warning);
     return { ...granted, warnings };

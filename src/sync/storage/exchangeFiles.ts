@@ -4,6 +4,7 @@
  * can't be read now is tried again at the next exchange.
  */
 import { toHex } from '../../core/bytes.js';
+import { groupBy } from '../../core/collections.js';
 import type { WnError } from '../../core/errors.js';
 import { STORAGE_LISTINGS_MAX, STORED_SMALL_SEGMENT_BYTES } from '../../core/limits.js';
 import type { StoredFile } from '../../core/ports.js';
@@ -54,6 +55,12 @@ export interface UnusableFileCounts {
   readonly locked: number;
 }
 
+/** A file that may have commits which this copy lacks. `missing` includes a file that needs missing ones. */
+export interface UnreadFile {
+  readonly name: string;
+  readonly why: SegmentFailure;
+}
+
 export interface StorageSyncOutcome extends Pick<
   FrameImporter,
   'added' | 'pending' | 'forks' | 'chunks' | 'rejected'
@@ -62,6 +69,7 @@ export interface StorageSyncOutcome extends Pick<
   readonly error: WnError | null;
   readonly sent: number;
   readonly troubles: UnusableFileCounts;
+  readonly unread: readonly UnreadFile[];
   /** The commits that the storage holds. */
   readonly have: readonly AdvertisedLogHead[];
   /** Null unless this storage decides. */
@@ -82,6 +90,8 @@ export async function syncWithStorage(
 class Exchange {
   private readonly intake: FrameImporter;
   private readonly troubles = { gone: 0, damaged: 0, late: 0, locked: 0 };
+  /** The segments of the last listing that couldn't be opened. */
+  private unopened: (readonly [ListedSegment, SegmentFailure])[] = [];
   private readonly slots: SlotLog;
   private slotOutcome: SlotOutcome | null = null;
   private sent = 0;
@@ -104,7 +114,25 @@ class Exchange {
     const have = vectorHeldByStorage(session.memory.segments, session.given.store);
     const { added, pending, forks, chunks, rejected } = this.intake;
     const taken = { added, pending, forks, chunks, rejected };
-    return { ...taken, error, sent: this.sent, troubles, have, slots: this.slotOutcome };
+    const { sent, slotOutcome: slots } = this;
+    return { ...taken, error, sent, troubles, unread: this.unreadFiles(), have, slots };
+  }
+
+  /**
+   * Leaves out a file that this copy has read before, or whose writer has a later one that could be
+   * used. A writer that notices the damage stores the same commits again.
+   */
+  private unreadFiles(): readonly UnreadFile[] {
+    const { session } = this;
+    const { segments } = session.memory;
+    const byWriter = groupBy(segments, ({ writer }) => writer);
+    const isPassed = ({ writer, last }: ListedSegment): boolean =>
+      byWriter.get(writer)?.some((each) => each.last >= last && !each.tried) === true;
+    const waiting = segments.filter(({ tried, goneMs }) => Boolean(tried) && goneMs === undefined);
+    return [
+      ...this.unopened.filter(([part]) => !isPassed(part)),
+      ...waiting.map((part) => [part, 'missing'] as const),
+    ].map(([part, why]) => ({ name: session.nameOf(part), why }));
   }
 
   private async exchange(mode: StorageSyncMode): Promise<void> {
@@ -180,10 +208,11 @@ class Exchange {
   private async readNew(listed: readonly ListedSegment[], isTaking: boolean): Promise<void> {
     const { session, troubles, slots } = this;
     const { store, clock } = session.given;
-    const good = listed.filter(
-      (part) => slots.isInUse(part) || !session.isHopeless(session.nameOf(part), part.tag),
-    );
-    troubles.damaged = listed.length - good.length;
+    const isHopeless = (part: ListedSegment): boolean =>
+      !slots.isInUse(part) && session.isHopeless(session.nameOf(part), part.tag);
+    const good = listed.filter((part) => !isHopeless(part));
+    this.unopened = listed.filter(isHopeless).map((part) => [part, 'damaged']);
+    troubles.damaged = this.unopened.length;
     this.forgetMovedCommits();
     // An earlier version may have stored a segment's commits without their content.
     const known = session.memory.segments.map((each) =>
@@ -327,8 +356,10 @@ class Exchange {
     let { segments } = session.memory;
     const absent = new Set(session.memory.absent);
     for (const [part, result] of read) {
-      if (typeof result === 'string') this.noteFailure(part, result);
-      else {
+      if (typeof result === 'string') {
+        this.noteFailure(part, result);
+        this.unopened.push([part, result]);
+      } else {
         for (const chunk of result.absent) absent.add(chunk);
         const { spans: commits, strong, replaces, chunks } = result;
         const tried = triedWith(result);

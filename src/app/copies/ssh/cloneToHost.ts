@@ -14,15 +14,13 @@ import { isWnUrl, parseAddressOfKind, type SshAddress } from '../../remotes/conn
 import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
 import { decidingRemoteOf } from '../../remotes/decidingStorage.js';
 import { endpointOf } from '../../remotes/endpoint.js';
-import {
-  exchangeWithRemotes,
-  pushStorageKeysForTicket,
-  type ExchangeResult,
-} from '../../remotes/exchangeAll.js';
+import { exchangeWithRemotes, type ExchangeResult } from '../../remotes/exchangeAll.js';
 import { deleteRemoteState, putRemote } from '../../remotes/remotes.js';
 import { partlyIfUnseeded } from '../../remotes/seedingState.js';
 import { countWithNoun } from '../../results/counted.js';
-import { partlyIfRefused } from '../../results/refusedCommits.js';
+import { withGaps, withoutGapNotes } from '../../remotes/gaps.js';
+import { pushStorageKeysForTicket } from '../../remotes/pushForNewDevice.js';
+import { endingOfCopy } from '../copyEnding.js';
 import { rightsForOwnDevice, type DelegationOptions } from '../../rights/delegation.js';
 import { grantToDevice, signGrant, type DeviceGrant } from '../../rights/grant.js';
 import type { Context } from '../../workspace/context.js';
@@ -179,10 +177,10 @@ async function fillCopy(
     '--finish',
   );
   // Fetches the commit with the host's name.
-  const { refusedCommits, notes: syncNotes } = await sync();
+  const { refusedCommits, gaps = [], notes: syncNotes } = await sync();
   const { length: uncommitted } = (await work.status()).changes;
   const notes = [
-    ...syncNotes,
+    ...withoutGapNotes(syncNotes, gaps),
     ...(await admitToDecidingStorage(context, repository)),
     ...(uncommitted > 0
       ? [`that copy lacks ${countWithNoun(uncommitted, 'uncommitted change')}`]
@@ -196,9 +194,11 @@ async function fillCopy(
     ...member,
     ...files,
     ...(refusedCommits && { refusedCommits }),
+    ...withGaps(gaps),
     ...(notes.length > 0 && { note: notes.join('; ') }),
   };
-  return refusedCommits ? partlyIfRefused(result) : partlyIfUnseeded(replica, remote.name, result);
+  const ending = endingOfCopy(result);
+  return ending === result ? partlyIfUnseeded(replica, remote.name, result) : ending;
 }
 
 /** Decisions come only from the storage, so the host needs its keys. Returns the next step. */

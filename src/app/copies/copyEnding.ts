@@ -1,0 +1,18 @@
+/** Chooses the exit code of `wn join` and `wn clone`. */
+import { gapsText, exitCodeOfGaps } from '../remotes/gaps.js';
+import { skippedPathsMessage } from '../results/committed.js';
+import { refusedCommitsText } from '../results/refusedCommits.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
+import type { JoinResult } from './renewal.js';
+
+type CopyResult = Pick<JoinResult, 'refusedCommits' | 'gaps' | 'unwritten'>;
+
+/** The exit code is 0 only if the copy is whole, and all its files are on disk. */
+export function endingOfCopy<Result extends CopyResult>(
+  copy: Result,
+): Result | ResultWithExitCode<Result> {
+  const { refusedCommits, gaps, unwritten = [] } = copy;
+  const text =
+    refusedCommitsText(refusedCommits) ?? gapsText(gaps) ?? skippedPathsMessage([], unwritten);
+  return text === null ? copy : new ResultWithExitCode(copy, exitCodeOfGaps(gaps), text);
+}

@@ -1,0 +1,211 @@
+/**
+ * Finds what an exchange has left undone although no connection failed: what this copy lacks, and
+ * which of its work the others don't accept. `join`, `clone`, `sync`, `push` and `pull` exit with 0
+ * only without such a gap.
+ */
+import { DENY_MESSAGES } from '../../caps/reasons.js';
+import { leafOf } from '../../caps/attenuate.js';
+import type { Ticket } from '../../caps/ticket.js';
+import { EXIT, type ExitCode, type WnError } from '../../core/errors.js';
+import type { Replica } from '../../repo/replica.js';
+import type { UnreadFile } from '../../sync/storage/exchangeFiles.js';
+import { quarantineOf } from '../../tree/history/adoptions.js';
+import { capsEverGranted, whyNotInForce } from '../results/capabilities.js';
+import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
+import { countWithNoun } from '../results/counted.js';
+import { entryWaitWarnings } from '../results/entryWait.js';
+import { missingContentNotes } from '../results/refusedCommits.js';
+import { waitingMoveWarnings } from '../results/waitingMoves.js';
+import { MISSING_KEY_HINT } from './lag.js';
+import { isDeviceRefused, wasDeviceRevoked } from './refusals.js';
+
+export type GapKind =
+  /** Files of a storage are damaged, or need others that are missing. */
+  | 'files'
+  /** Files of a storage are sealed with a key that this device lacks. */
+  | 'key'
+  /** Commits of others haven't arrived, or have arrived and don't show yet. */
+  | 'commits'
+  /** The content of commits or files hasn't arrived. */
+  | 'content'
+  /** Commits wait for their time, here or at a remote. */
+  | 'clock'
+  /** Commits need a newer wn. */
+  | 'version'
+  /** A revocation has made changes of this device void. */
+  | 'void'
+  /** This device's right has ended, or a host has refused it. */
+  | 'right';
+
+export interface Gap {
+  readonly kind: GapKind;
+  /** Says what happened and what to type. */
+  readonly message: string;
+  /** Present if the gap concerns one remote. */
+  readonly remote?: string;
+}
+
+export interface WithGaps {
+  /** Present if the copy isn't whole, or its work wasn't accepted. */
+  readonly gaps?: readonly Gap[];
+}
+
+export const GAPS_SHAPE = 'gaps?: [{kind, message, remote?}]';
+
+export function withGaps(gaps: readonly Gap[]): WithGaps {
+  return gaps.length === 0 ? {} : { gaps };
+}
+
+/** One line for people. Null without gaps. */
+export function gapsText(gaps: readonly Gap[] = []): string | null {
+  if (gaps.length === 0) return null;
+  const safe = gaps.some(concernsOwnWork)
+    ? 'your work is safe in this copy'
+    : 'this copy isn’t whole yet; what has arrived is kept';
+  return [safe, ...gaps.map(({ message }) => message)].join('; ');
+}
+
+/** The notes that no gap repeats. */
+export function withoutGapNotes(
+  notes: readonly string[],
+  gaps: readonly Gap[] = [],
+): readonly string[] {
+  return notes.filter((note) => !gaps.some(({ message }) => message === note));
+}
+
+/** An ended right has the exit code of a host's refusal, whichever kind of remote brought the news. */
+export function exitCodeOfGaps(gaps: readonly Gap[] = []): ExitCode {
+  return gaps.some(({ kind }) => kind === 'right') ? EXIT.denied : EXIT.partly;
+}
+
+/** True if a later sync may close the gap although nobody does anything on this device. */
+export function mayCloseByItself(gap: Gap): boolean {
+  return !concernsOwnWork(gap) && gap.kind !== 'version';
+}
+
+function concernsOwnWork({ kind }: Gap): boolean {
+  return kind === 'right' || kind === 'void';
+}
+
+const SYNC_ELSEWHERE = 'run wn sync on the other devices, then here';
+
+const NO_HISTORY =
+  'none of the workspace’s history has arrived; run wn sync on a device that has it, then here';
+
+const STORAGE_GAP_HINT =
+  'if another program carries its files, wait for that; otherwise run wn sync on the other ' +
+  'devices, and again after an hour, when they store lost files once more; then here';
+
+/** The gaps that the unread files of a storage leave. */
+export function gapsOfStorage(remote: string, unread: readonly UnreadFile[]): readonly Gap[] {
+  const gapOf = (why: UnreadFile['why'], kind: GapKind, text: (first: string) => string): Gap[] => {
+    const files = unread.filter((file) => file.why === why);
+    const count = countWithNoun(files.length, 'file');
+    return files.slice(0, 1).map(({ name }) => {
+      return { kind, remote, message: `${remote}: ${count} there ${text(name)}` };
+    });
+  };
+  return [
+    ...gapOf('locked', 'key', () => `can’t be read without a newer key; ${MISSING_KEY_HINT}`),
+    ...gapOf(
+      'damaged',
+      'files',
+      (first) =>
+        `can’t be opened: not whole yet, damaged or swapped; if that lasts, delete ${first} there, and ${SYNC_ELSEWHERE}`,
+    ),
+    ...gapOf(
+      'missing',
+      'files',
+      () => `can’t be used, because files are missing; ${STORAGE_GAP_HINT}`,
+    ),
+  ];
+}
+
+/** What this copy stores but can't show. `incomplete` has the paths whose content is missing. */
+export function gapsOfCopy(replica: Replica, incomplete?: readonly string[]): readonly Gap[] {
+  const { pending, held } = replica.view.waiting();
+  const tooNew = `this wn can’t read ${countWithNoun(held, 'commit')}; update wn on this machine (see wn help update)`;
+  const isEmpty = replica.genesis === null && pending === 0;
+  return [
+    ...gapsOfKind('commits', isEmpty ? [NO_HISTORY] : []),
+    ...(pending > 0 ? gapsOfPendingCommits(replica) : []),
+    ...gapsOfKind('version', held > 0 ? [tooNew] : []),
+    ...gapsOfKind('content', missingContentNotes(replica, incomplete)),
+  ];
+}
+
+/** This device's commits that no exchange sends, because their time hasn't come. */
+export function gapsOfUnsentCommits(replica: Replica): readonly Gap[] {
+  const own = commitsWaitingForTime(replica).early.filter(
+    ({ device }) => device === replica.device,
+  );
+  return gapsOfKind('clock', futureCommitWarnings(replica, own));
+}
+
+/** Leaves out the commits of revoked devices, so that a device that is gone can't fail every sync. */
+function gapsOfPendingCommits(replica: Replica): readonly Gap[] {
+  const { history } = replica;
+  const counts = ({ dev }: { readonly dev: string }): boolean => !wasDeviceRevoked(replica, dev);
+  const logs = [...history.allLogs()].filter((log) => log.folded < log.stored.seq && counts(log));
+  const pending = logs.reduce((sum, { stored, folded }) => sum + stored.seq - folded, 0);
+  const { early: all, remade } = commitsWaitingForTime(replica);
+  const early = all.filter(({ device }) => counts({ dev: device }));
+  if (early.length === 0 && pending <= remade) return [];
+  const explained = [
+    ...gapsOfKind('clock', futureCommitWarnings(replica, early)),
+    ...gapsOfKind('commits', [...entryWaitWarnings(replica), ...waitingMoveWarnings(replica)]),
+  ];
+  const unexplained = `${countWithNoun(pending - remade, 'commit')} can’t show, because earlier commits or decisions are missing; ${SYNC_ELSEWHERE}`;
+  return explained.length > 0 ? explained : gapsOfKind('commits', [unexplained]);
+}
+
+/** Call this before the new device's first commit, which carries the ticket's capability too. */
+export function gapsOfInvitation({ authority }: Replica, ticket: Ticket): readonly Gap[] {
+  if (authority.signedCap(leafOf(ticket.caps).id) !== null) return [];
+  return gapsOfKind('commits', [
+    'commits from before the ticket was made haven’t arrived; run wn sync on the device that made it, then here',
+  ]);
+}
+
+/**
+ * A storage or mailbox takes the commits of any device, so this copy checks its own right. A device
+ * that has revoked itself still has to send that news.
+ */
+export function gapsOfRight(replica: Replica): readonly Gap[] {
+  const { authority, author, device, history, ports } = replica;
+  if (authority.genesis() === null) return [];
+  if (authority.actingCap(device, ports.clock.wallMs()) !== null) return [];
+  const caps = [...capsEverGranted(replica, device), ...(author.joining?.caps.slice(-1) ?? [])];
+  const reasons = caps.map((cap) => whyNotInForce(replica, cap));
+  const isRevoked = reasons.includes(DENY_MESSAGES.revoked);
+  if (reasons.includes(null) || !(isRevoked || reasons.includes(DENY_MESSAGES.expired))) return [];
+  const hasLeft = caps.some(({ id }) => {
+    const chain = authority.chainOf(id);
+    const revocation = chain && authority.revocations.of(chain, null);
+    return revocation !== null && history.log(revocation.at.log)?.dev === device;
+  });
+  const message =
+    `this device’s right ${isRevoked ? 'was revoked' : 'has expired'}, so the others accept no new work from it; ` +
+    'ask a member for a new ticket (wn invite), and run here: wn join TICKET';
+  return hasLeft ? [] : gapsOfKind('right', [message]);
+}
+
+/** For a caller that goes on after a remote's failure. Empty unless that host has refused this device. */
+export function gapsOfRefusal(remote: string, error: WnError | null): readonly Gap[] {
+  if (error === null || !isDeviceRefused(error)) return [];
+  const message = [`${remote} refuses this device`, error.hint ?? []].flat().join('; ');
+  return [{ kind: 'right', remote, message }];
+}
+
+/** This copy's changes that a revocation has made void, and that no member has adopted. */
+export function gapsOfVoidChanges(replica: Replica): readonly Gap[] {
+  const { length } = quarantineOf(replica).waiting.filter(({ log }) => log === replica.author.log);
+  const message =
+    `no copy accepts ${countWithNoun(length, 'change')} made here with a revoked right; ` +
+    'a member can adopt such work; see: wn quarantine list';
+  return gapsOfKind('void', length > 0 ? [message] : []);
+}
+
+export function gapsOfKind(kind: GapKind, messages: readonly string[]): readonly Gap[] {
+  return messages.map((message) => ({ kind, message }));
+}
