@@ -234,6 +234,19 @@ export interface OuterIgnoreFile {
    */
   readonly place: Path;
   readonly text: string;
+  /** The absolute path. Absent for a rule of wn's own. */
+  readonly file?: string;
+}
+
+/** The Git work tree that the working directory may be in. */
+export interface GitCheckout {
+  /** Changes when Git switches branches, pulls or resets. '' outside a work tree. */
+  position(): string;
+  /**
+   * The version of a file that Git has checked out since that position; without `text` if that commit
+   * lacks the file. Null if Git has checked out nothing. `on disk` if Git may have written any text.
+   */
+  versionPutSince(position: string, file: string): { readonly text?: string } | 'on disk' | null;
 }
 
 /**
@@ -241,7 +254,7 @@ export interface OuterIgnoreFile {
  *
  * - Methods are synchronous, because the number of calls bounds a scan of 100,000 files.
  * - Paths are relative to the root with `/` between parts; '' is the root itself.
- * - No method follows symlinks. A path through one throws `unreadable`.
+ * - Only `readBehindLink` follows symlinks. A path through one throws `unreadable`.
  * - `list`, `stat`, `read` and `readLink` may use folder information from earlier in the same turn
  *   of the event loop. Changes always check again.
  * - Changes are durable on return. After `disk_full`, `read_only` or `unreadable` everything is as
@@ -254,6 +267,7 @@ export interface WorkDir {
   outerRules(): readonly OuterIgnoreFile[];
   /** Whether ignore rules match names in any letter case. */
   rulesIgnoreCase(): boolean;
+  readonly checkout?: GitCheckout;
   /**
    * Entries of a folder in no particular order, without our own temporary files. Null if it isn't a
    * folder. A name that isn't UTF-8 appears escaped (`caf\xe9`) with the kind `other`.
@@ -271,6 +285,8 @@ export interface WorkDir {
    */
   readPieces(path: Path): Iterable<Uint8Array>;
   readLink(path: Path): string | null;
+  /** The content of the regular file to which a link leads, anywhere. Null if it can't be read. */
+  readBehindLink?(path: Path): Uint8Array | null;
   /**
    * Why a database or an office document must not be replaced now; null if it may. Writes, renames
    * and a `remove` with `over` check this themselves, and fail for that path.

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
 import type { WorkDir } from '../../src/core/ports.js';
 import { IgnoreRules } from '../../src/tree/scan/ignore.js';
-import { rulesInFolder } from '../../src/tree/scan/scan.js';
+import { rulesInFolder } from '../../src/tree/scan/ruleFiles.js';
 import { readStignore } from '../../src/tree/scan/stignore.js';
 
 const INCLUDED = { 'more.txt': 'inner\n#include .stignore\n#include missing' };
@@ -57,7 +57,15 @@ describe('the files and rules of other sync programs', () => {
         return path === '.stignore' ? Buffer.from('#include ../outside\n#include more.txt') : null;
       };
       const message = `no permission for ${unreadable}`;
-      assert.throws(() => rulesInFolder({ read } as WorkDir, '', IgnoreRules.root()), { message });
+      assert.throws(
+        () =>
+          rulesInFolder(
+            { read, readLink: () => null } as unknown as WorkDir,
+            '',
+            IgnoreRules.root(),
+          ),
+        { message },
+      );
     });
   }
 

@@ -4,7 +4,7 @@ import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { baseName, isGitOrWnName, joinPath, splitPath } from '../../tree/paths/names.js';
 import { IgnoreRules } from '../../tree/scan/ignore.js';
-import { IGNORE_FILES, isIgnored, rulesInFolder } from '../../tree/scan/scan.js';
+import { IGNORE_FILES, isIgnored, rulesInFolder } from '../../tree/scan/ruleFiles.js';
 import { isSideFile, isVimProbe } from '../../tree/scan/temporaryNames.js';
 import type { TreeEntries } from '../../tree/snapshot/entries.js';
 import type { ChangeKind } from './saveQueue.js';

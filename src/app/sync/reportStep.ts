@@ -3,6 +3,7 @@ import { EXIT, WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
+import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { takeUnreportedOverrides } from '../results/overridden.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
@@ -42,6 +43,7 @@ export async function reportSync(
   const { refused, late, waits } = committed;
   const { tolerateMs = 0 } = options;
   const overridden = await takeUnreportedOverrides(context, repository);
+  const keptBack = await takeUntoldKeptBack(repository.replica.ports.storage);
   // The exchange may have brought claims that this copy didn't know when it committed.
   const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
@@ -63,6 +65,7 @@ export async function reportSync(
     ...(options.namesFiles === true && { changed: receivedFiles(repository.replica, received) }),
     ...(late.length > 0 && { late }),
     ...(blocked.length > 0 && { blocked }),
+    ...(keptBack.length > 0 && { keptBack }),
     ...(overridden.length > 0 && { overridden }),
     ...(claimed.length > 0 && { claimed }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
@@ -119,7 +122,8 @@ async function judgeResult(
   const [only] = ends;
   if (only?.error && isTotalFailure(remotes, failed, results)) {
     // The error must include local results, such as paths that weren't committed.
-    const hasLocalResults = partly !== null || overridden.length + claimed.length > 0;
+    const hasLocalResults =
+      partly !== null || overridden.length + claimed.length > 0 || result.keptBack !== undefined;
     throw withNotes(
       only.error,
       refusal === null ? notes : [refusal, ...notes],

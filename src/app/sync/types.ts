@@ -61,6 +61,8 @@ export interface SyncResult extends FileUpdateTotals, WithRefusedCommits, WithGa
   readonly conflicts: number;
   /** Paths that the commit before the exchange left out, so that other members don't get them. */
   readonly refused: readonly SkippedPath[];
+  /** Paths that stay on this device although their ignore rule is gone. Each is reported once. */
+  readonly keptBack?: readonly SkippedPath[];
   /**
    * Files that an editor saved over changes that had arrived meanwhile. The commit kept those
    * changes.

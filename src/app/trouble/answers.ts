@@ -1,7 +1,6 @@
 /** Carries out the answer to one of `questions.ts`. No answer lifts a guard for other paths. */
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { decodeSettingsFile } from '../../core/text/textForm.js';
 import {
   bytesAsSaved,
   dismissStaleSaveNote,
@@ -10,7 +9,7 @@ import {
 } from '../../tree/text/staleSaveNotes.js';
 import { discardEdits } from '../../tree/history/restore.js';
 import { patternOfPath } from '../../tree/scan/ignore.js';
-import { WN_IGNORE } from '../../tree/scan/unsynced.js';
+import { readRuleFile, WN_IGNORE } from '../../tree/scan/ruleFiles.js';
 import { compareWithDisk } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { holdOf, type ChangeHold, type FileHold } from '../workspace/heldBack.js';
@@ -70,7 +69,7 @@ async function decideFile(
 ): Promise<void> {
   const { dir } = repository.own;
   if (answer === 'keep') {
-    const rules = decodeSettingsFile(dir.read(WN_IGNORE) ?? new Uint8Array());
+    const rules = readRuleFile(dir, WN_IGNORE).text ?? '';
     const eol = rules.includes('\r\n') ? '\r\n' : '\n';
     const gap = rules === '' || rules.endsWith('\n') ? '' : eol;
     dir.write(WN_IGNORE, utf8(rules + gap + patternOfPath(path) + eol));

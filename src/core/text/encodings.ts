@@ -1,8 +1,9 @@
 /**
  * Reads and writes texts in UTF-16 and in the code pages of older programs. Files in these encodings
- * are stored as bytes, so only a merge needs this.
+ * are stored as bytes, so only a merge and the ignore rules need this.
  */
 import { TEXT_BYTES_MAX } from '../limits.js';
+import { decodeSettingsFile } from './textForm.js';
 
 /** A code page is `legacy`, because a file doesn't say which one it uses. `ascii` fits them all. */
 export type Encoding = 'ascii' | 'utf-8' | 'utf-16le' | 'utf-16be' | 'legacy';
@@ -59,6 +60,22 @@ export function decodeWith(label: string, bytes: Uint8Array): string | null {
   } catch {
     return null;
   }
+}
+
+/**
+ * Like `decodeSettingsFile`, but a misread rule would let private files out. So a line that isn't
+ * UTF-8 is read as Windows-1252, and the NULs of UTF-16 without a byte order mark are dropped, as
+ * PowerShell's `>>` appends it. Several NULs in a row stay, since they show a damaged file.
+ */
+export function decodeIgnoreFile(bytes: Uint8Array): string {
+  const text = decodeSettingsFile(bytes);
+  if (!/[\0\ufffd]/.test(text) || encodingOf(bytes)?.startsWith('utf-16') === true) return text;
+  const narrow = decodeWith(BYTES_AS_CHARACTERS, bytes)!.replace(/(?<!\0)\0(?!\0)/g, '');
+  const lines = narrow.split(/\n|\r(?!\n)/).map((line) => {
+    const own = Buffer.from(line.replace(/^(?:\xef\xbb\xbf|\xff\xfe)/, ''), 'latin1');
+    return decodeWith('utf-8', own) ?? decodeWith('windows-1252', own);
+  });
+  return lines.join('\n');
 }
 
 /** Null if the code page lacks one of the characters, or needs several bytes for it. */

@@ -10,7 +10,7 @@ import type { WorkDir } from '../../core/ports.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import type { Replica } from '../../repo/replica.js';
 import { joinPath, parentPath, whyUnsafePath } from '../../tree/paths/names.js';
-import { isIgnored } from '../../tree/scan/scan.js';
+import { isIgnored } from '../../tree/scan/ruleFiles.js';
 import { describeLikelySecret } from '../../tree/scan/secrets.js';
 import { hashOfFile, readFileBytes } from '../../tree/text/fileBytes.js';
 import { renderNode } from '../../tree/text/renderFile.js';

@@ -8,7 +8,7 @@ import {
   whyBadPath,
   type SkippedPath,
 } from '../../tree/paths/names.js';
-import { isIgnored } from '../../tree/scan/scan.js';
+import { isIgnored } from '../../tree/scan/ruleFiles.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { renderNode } from '../../tree/text/renderFile.js';

@@ -20,6 +20,16 @@ export function readText(file: string): string | null {
   }
 }
 
+/** Follows links. Null if the file can't be read, is larger, or is something like a pipe. */
+export function readRegularFile(file: string, bytesMax: number): Uint8Array | null {
+  try {
+    const stat = fs.statSync(file);
+    return stat.isFile() && stat.size <= bytesMax ? fs.readFileSync(file) : null;
+  } catch {
+    return null;
+  }
+}
+
 export type Allocate = (length: number) => ArrayBufferLike;
 
 /** The memory isn't filled with zeros first, which takes a third as long as the reading. */

@@ -5,7 +5,9 @@
  */
 import { lstatSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
+import { WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type { OuterIgnoreFile } from '../../core/ports.js';
+import { decodeIgnoreFile } from '../../core/text/encodings.js';
 import {
   gitOutputOrNull,
   gitFolder,
@@ -13,7 +15,7 @@ import {
   sharedGitFolder,
   type Environment,
 } from './gitCheckout.js';
-import { readText } from '../disk/readFile.js';
+import { readRegularFile, readText } from '../disk/readFile.js';
 
 /** The weakest rules come first, as in Git. Empty if `root` is in no checkout. */
 export function outerGitIgnoreRules(root: string, env: Environment): readonly OuterIgnoreFile[] {
@@ -27,9 +29,10 @@ export function outerGitIgnoreRules(root: string, env: Environment): readonly Ou
     ...foldersBetween(top, folder).map((above) => [above, ownIgnoreFile(above)] as const),
   ] as const;
   return files.flatMap(([from, file]) => {
-    const text = file === null ? null : readText(file);
-    if (file === null || text === null) return [];
-    return [{ folder: dirname(file), place: relative(from, folder).split(sep).join('/'), text }];
+    const bytes = file === null ? null : readRegularFile(file, WORKDIR_READ_BYTES_MAX);
+    if (file === null || bytes === null) return [];
+    const place = relative(from, folder).split(sep).join('/');
+    return [{ folder: dirname(file), place, text: decodeIgnoreFile(bytes), file }];
   });
 }
 

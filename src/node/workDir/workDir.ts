@@ -13,6 +13,7 @@ import type {
   FileRemoval,
   FileStat,
   FileWrite,
+  GitCheckout,
   ParallelStatCheck,
   OuterIgnoreFile,
   PackedFileStats,
@@ -28,11 +29,12 @@ import { errnoOf, isMissingFileError, toFileError } from '../disk/faults.js';
 import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { lookAhead, prepareStatThreads } from './lookAhead.js';
 import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '../disk/paths.js';
-import { readBytes, readInPieces } from '../disk/readFile.js';
+import { readBytes, readInPieces, readRegularFile } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits } from '../disk/probes.js';
 import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
 import { removeStaleSideFiles } from './databaseState.js';
 import { whyInconsistent, whyInUse } from './filesInUse.js';
+import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
 import { finishSwap, removeUnlessSaved, swapInto, undoSwapIfSaved } from './lateSaves.js';
 import { writeFilesInBatches, type PlacedFile, type StagedWrite } from './writeFiles.js';
@@ -72,6 +74,7 @@ class DiskWorkDir implements WorkDir {
   readonly #savedRoot: string | null;
   readonly outerRules: () => readonly OuterIgnoreFile[];
   readonly rulesIgnoreCase: () => boolean;
+  readonly checkout: GitCheckout;
   readonly #wasExecutable: ((path: Path) => boolean) | null;
   readonly #checked = new Set<Path>();
   #traits: Traits | null = null;
@@ -80,6 +83,7 @@ class DiskWorkDir implements WorkDir {
   constructor(root: string, options: WorkDirOptions) {
     const { savedRoot, outerRules, rulesIgnoreCase = (onDisk) => onDisk, wasExecutable } = options;
     this.#root = root;
+    this.checkout = gitCheckoutAt(root);
     this.#savedRoot = savedRoot ?? null;
     this.outerRules = outerRules ?? (() => []);
     this.rulesIgnoreCase = () => rulesIgnoreCase(this.traits.caseInsensitive);
@@ -166,6 +170,10 @@ class DiskWorkDir implements WorkDir {
       if (Buffer.from(text, 'utf8').equals(target)) return text;
       throw new WnError('unreadable', `the target of the symlink '${path}' isn’t UTF-8`);
     });
+  }
+
+  readBehindLink(path: Path): Uint8Array | null {
+    return this.#inspect(path, (absolute) => readRegularFile(absolute, WORKDIR_READ_BYTES_MAX));
   }
 
   whyInUse(path: Path): string | null {

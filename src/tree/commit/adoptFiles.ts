@@ -11,7 +11,9 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { whyFieldsInvalid } from '../text/invalid.js';
-import { IGNORE_FILES, isIgnored } from '../scan/scan.js';
+import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
+import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
+import { keepingPrivate } from '../private/review.js';
 import { describeLikelySecret } from '../scan/secrets.js';
 import { savedCopyPath, type MaterialiseInput } from '../write/materialise.js';
 import { whyUnsafePath, baseName, joinPath, parentPath } from '../paths/names.js';
@@ -83,10 +85,13 @@ function readMarker(storage: Storage): AdoptionMarker | null {
  * lock. If the process is killed, the next call continues where this one stopped.
  */
 export async function reconcileExistingFiles(input: MaterialiseInput): Promise<void> {
+  const noted = readMarker(input.replica.ports.storage);
+  if (noted !== null) await keepingPrivate(input, () => reconcile(input, noted));
+}
+
+async function reconcile(input: MaterialiseInput, noted: AdoptionMarker): Promise<void> {
   const { replica, state } = input;
   const { storage } = replica.ports;
-  const noted = readMarker(storage);
-  if (noted === null) return;
   const seen = {
     equal: noted.equal,
     newThere: 0,
@@ -147,7 +152,9 @@ function compareWithLocal(input: MaterialiseInput, entry: ViewEntry, name: strin
   // An ignore file has to stay in place, or its rules would stop.
   const isPrivate = (): boolean =>
     !IGNORE_FILES.includes(baseName(path)) &&
-    (isIgnored(dir, path, stat.kind === 'folder') || (local !== null && isSecret()));
+    (isIgnored(dir, path, stat.kind === 'folder') ||
+      keptNewPathTest(readPrivateRecord(replica.ports.storage).kept)(path) ||
+      (local !== null && isSecret()));
   if (shown.type === 'file' && local !== null) {
     const isEqual = local.hash === shown.hash;
     const united = isEqual ? local : mergeCopiesWithoutBase(input, entry, shown, local);

@@ -10,10 +10,12 @@ import { readForDecoding } from '../text/fileBytes.js';
 import { withoutCaseCollisions } from '../write/caseCollisions.js';
 import { withoutLargeOrSecret } from '../scan/accidents.js';
 import { withoutNewColons } from '../scan/colons.js';
-import { withoutLeftOutDeletes, type Findings } from '../scan/leftOut.js';
+import { markReportedRenames, withoutLeftOutDeletes, type Findings } from '../scan/leftOut.js';
 import { findMoves, type DetectedMoves } from '../scan/moves.js';
-import { scan, type ScanResult } from '../scan/scan.js';
-import { withoutUnsynced } from '../scan/unsynced.js';
+import { scanWithoutPrivate } from '../private/privateScan.js';
+import type { PrivateRecord } from '../private/record.js';
+import type { ScanResult } from '../scan/scan.js';
+import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
 
@@ -21,22 +23,24 @@ interface Places {
   readonly replica: Replica;
   readonly dir: WorkDir;
   readonly state: TreeState;
+  readonly commitsEachSave?: boolean;
 }
 
 export function findChanges(
   places: Places,
   selection: ChangeSelection,
   leavesNewUnread = false,
-): Findings & { readonly unsynced: readonly string[] } {
+): Findings & { readonly unsynced: readonly string[]; readonly privateRecord: PrivateRecord } {
   const { replica, dir, state } = places;
   const { under, force = false, allowed } = selection;
-  const scanned = scan(dir, state, {
+  const { found: scanned, record } = scanWithoutPrivate(places, selection, {
     nowMs: replica.ports.clock.wallMs(),
     ...(under && { under }),
     leavesNewUnread,
     progress: (files) => replica.progress.show('looking', files),
   });
-  const isNamed = namedPathTest(selection);
+  const isUnsynced = unsyncedTest(dir);
+  const isNamed = namedPathTest(selection, (path) => isUnsynced({ path, type: 'folder' }));
   const isMeant = (path: string): boolean => allowed?.has(path) === true || isNamed(path);
   const own = withoutVersionCopies(replica, withoutCaseCollisions(places, scanned));
   const all = withoutUnsynced(dir, state, withoutOmitted(replica, own), isMeant);
@@ -44,7 +48,13 @@ export function findChanges(
   const { found, moves } = force ? paired : withoutNewColons(all, paired.moves, allowed);
   const taken = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
   const findings = withoutLeftOutDeletes(places, taken, (rest) => movesIn(places, rest));
-  return { ...findings, unsynced: all.unsynced };
+  const { refused, renamed } = markReportedRenames(findings.found.refused, record.renamed, under);
+  return {
+    found: { ...findings.found, refused },
+    moves: findings.moves,
+    unsynced: all.unsynced,
+    privateRecord: { ...record, renamed },
+  };
 }
 
 function movesIn({ replica, dir, state }: Places, found: ScanResult): DetectedMoves {

@@ -3,6 +3,7 @@ import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Path } from '../../core/ports.js';
 import type { AcceptedOrder } from '../../repo/history/purgeOrders.js';
 import { baseName, parentPath } from '../paths/names.js';
+import { keepingPrivate } from '../private/review.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { forgetStrongSentFiles } from '../text/strongSentFiles.js';
@@ -32,7 +33,14 @@ export function ownOrderPath(salt: string): Path {
  * Removes or releases the purged files. Call it under the lock, before the view is written. `tell`
  * runs before anything changes, so that a kill can't lose the message.
  */
-export async function releasePurgedFiles(
+export function releasePurgedFiles(
+  input: WritePlanInput,
+  tell: (files: PurgedFiles) => Promise<void>,
+): Promise<void> {
+  return keepingPrivate(input, () => releaseFiles(input, tell));
+}
+
+async function releaseFiles(
   input: WritePlanInput,
   tell: (files: PurgedFiles) => Promise<void>,
 ): Promise<void> {

@@ -17,7 +17,7 @@ import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { equalValues, toFieldValue, type FieldOrUnset } from '../fields/field.js';
 import { readWithHandles } from '../fields/handles.js';
 import { baseName } from '../paths/names.js';
-import { IGNORE_FILES } from '../scan/scan.js';
+import { IGNORE_FILES } from '../scan/ruleFiles.js';
 import { fileHashOfBodyValue } from '../write/upToDate.js';
 import { whyFieldsInvalid } from '../text/invalid.js';
 import type { WritePlanInput } from '../write/plan.js';

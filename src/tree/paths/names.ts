@@ -177,4 +177,8 @@ export interface SkippedPath {
   readonly outdated?: true;
   /** Present if the path is new, and the user can let it in. */
   readonly guard?: NewFileGuard;
+  /** Present if the path now has this name, which wn ignores. */
+  readonly renamedTo?: string;
+  /** Present if an earlier commit has reported that rename. It then changes no exit code. */
+  readonly reported?: true;
 }

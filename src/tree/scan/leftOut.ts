@@ -12,6 +12,7 @@ import {
   isBelowAnyFolder,
   joinPath,
   linkDestination,
+  matchesPathFilter,
   parentPath,
   type SkippedPath,
 } from '../paths/names.js';
@@ -226,7 +227,27 @@ function withRenamesExplained(
     const path = pathAfterMoves(entry.path);
     if (path === now || isWithin(now, explained)) return [];
     const next = `rename it, or delete it there with: wn rm ${pathAsShellArgument(path)}`;
-    return [{ path, why: `is now ${now}, which wn ignores, so other devices keep it; ${next}` }];
+    const why = `is now ${now}, which wn ignores, so other devices keep it; ${next}`;
+    return [{ path, why, renamedTo: now }];
   });
   return [...refused, ...more];
+}
+
+/**
+ * Such a rename can be meant to last, so it must not fail each later commit of other files. `known`
+ * has the paths that commits have reported, and `renamed` replaces it.
+ */
+export function markReportedRenames(
+  all: readonly SkippedPath[],
+  known: readonly string[],
+  under?: readonly string[],
+): { readonly refused: readonly SkippedPath[]; readonly renamed: readonly string[] } {
+  const reported = new Set(known.filter((path) => under?.includes(path) !== true));
+  const now = all.flatMap(({ path, renamedTo }) => (renamedTo === undefined ? [] : path));
+  return {
+    refused: all.map((each) =>
+      each.renamedTo !== undefined && reported.has(each.path) ? { ...each, reported: true } : each,
+    ),
+    renamed: [...known.filter((path) => !matchesPathFilter(path, under)), ...now],
+  };
 }

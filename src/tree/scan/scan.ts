@@ -13,9 +13,8 @@ import {
   WORKDIR_FILE_BYTES_MAX,
   WORKNODES_MAX,
 } from '../../core/limits.js';
-import type { DirEntry, FileStat, WorkDir } from '../../core/ports.js';
+import type { DirEntry, FileStat, OuterIgnoreFile, WorkDir } from '../../core/ports.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
-import { decodeSettingsFile } from '../../core/text/textForm.js';
 import { IgnoreRules } from './ignore.js';
 import type { ListedFolder } from './listedFolders.js';
 import {
@@ -33,7 +32,7 @@ import { isOnlyInICloud, nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeho
 import { isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
-import { readStignore, ST_IGNORE } from './stignore.js';
+import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
 
 /** Something on disk that is new, or differs from its entry. */
 export interface ScannedItem {
@@ -66,6 +65,8 @@ export interface ScanResult {
   readonly skippedPatterns: readonly SkippedIgnorePatterns[];
   /** Folders that need no listing any more once their new names are tracked. */
   readonly listed: readonly ListedFolder[];
+  readonly rules: RulesSeen;
+  readonly outerRules: readonly OuterIgnoreFile[];
 }
 
 export interface ScanOptions {
@@ -76,9 +77,9 @@ export interface ScanOptions {
   readonly progress?: (files: number) => void;
   /** For a commit, which reads the new files anyway. See `isLeftToCommit`. */
   readonly leavesNewUnread?: boolean;
+  /** Selects new paths that count as ignored without a rule. */
+  readonly isKept?: (path: string) => boolean;
 }
-
-export const IGNORE_FILES: readonly string[] = ['.gitignore', '.wnignore', ST_IGNORE];
 
 /** For more paths than this, a listing of their folders is faster than a look at each. */
 const LOOKED_UP_PATHS_MAX = 64;
@@ -103,6 +104,8 @@ function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
     ignored: [] as string[],
     skippedPatterns: new Map<string, SkippedIgnorePatterns>(),
     listed: [] as ListedFolder[],
+    rules: new RulesSeen(dir),
+    outerRules: dir.outerRules(),
     /** Names of untracked files that are only in iCloud. They may be tracked ones that moved. */
     inICloud: new Set<string>(),
     files: 0,
@@ -117,7 +120,7 @@ export function scan(dir: WorkDir, state: TrackedPaths, options: ScanOptions): S
   } finally {
     walk.ahead?.stop();
   }
-  const { added, modified, restamped, refused, ignored, listed } = walk;
+  const { added, modified, restamped, refused, ignored, listed, rules, outerRules } = walk;
   const skippedPatterns = [...walk.skippedPatterns.values()];
   return {
     added,
@@ -128,46 +131,9 @@ export function scan(dir: WorkDir, state: TrackedPaths, options: ScanOptions): S
     ignored,
     skippedPatterns,
     listed,
+    rules,
+    outerRules,
   };
-}
-
-/**
- * Whether the ignore rules would leave out something new at this path. `whereNow` finds the ignore
- * files that are about to move.
- */
-export function isIgnored(
-  dir: WorkDir,
-  path: string,
-  isFolder: boolean,
-  whereNow?: (path: string) => string,
-): boolean {
-  let rules = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, dir.outerRules());
-  let above = '';
-  for (const name of splitPath(path)) {
-    rules = rulesInFolder(dir, above, rules, whereNow);
-    above = joinPath(above, name);
-    if (rules.ignores(above, above !== path || isFolder)) return true;
-  }
-  return false;
-}
-
-/** The rules `above` a folder, with those of its own ignore files. */
-export function rulesInFolder(
-  dir: WorkDir,
-  folder: string,
-  above: IgnoreRules,
-  whereNow = (path: string): string => path,
-  holds: (name: string) => boolean = () => true,
-): IgnoreRules {
-  const read = (file: string) => readText(dir, whereNow(joinPath(folder, file)));
-  const [gitignore, wnignore] = ['.gitignore', '.wnignore'].map((file) =>
-    holds(file) ? read(file) : undefined,
-  );
-  // An included path may lead out of the workspace. Other files must be readable, or all would sync.
-  const readRules = (file: string) =>
-    file.split('/').every((name) => whyUnsafeName(name) === null) ? read(file) : '';
-  const stignore = holds(ST_IGNORE) ? readStignore(readRules) : [];
-  return above.enter(folder, gitignore, wnignore, stignore);
 }
 
 function vanished({ dir, state, options, seen, inICloud }: Walk): readonly TreeEntry[] {
@@ -195,12 +161,12 @@ function namedFiles(
   return numbers.sort((a, b) => a - b);
 }
 
-function ignoreRules({ dir, skippedPatterns }: Walk): IgnoreRules {
+function ignoreRules({ dir, skippedPatterns, outerRules }: Walk): IgnoreRules {
   const onSkipped = (folder: string, pattern: string): void => {
     const { first, count } = skippedPatterns.get(folder) ?? { first: pattern, count: 0 };
     skippedPatterns.set(folder, { folder, first, count: count + 1 });
   };
-  return IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase(), onSkipped }, dir.outerRules());
+  return IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase(), onSkipped }, outerRules);
 }
 
 /** Whether `under` has a path in this folder, so that the scan must go through it. */
@@ -287,7 +253,7 @@ function rulesIn(
   holds: (name: string) => boolean,
 ): IgnoreRules {
   walk.skippedPatterns.delete(folder); // a second visit reports it again
-  return rulesInFolder(walk.dir, folder, above, undefined, holds);
+  return walk.rules.enter(folder, above, holds);
 }
 
 /** Checks only tracked names if there can't be others; false if the folder must be listed. */
@@ -325,7 +291,7 @@ interface FolderScan {
 /**
  * What a scan found for a name. `open`: neither tracked nor permanently ignored, so the next scan
  * must check it again. `idle`: a folder with only ignored content, such as the remains of a moved
- * folder, or an ignored ignore file. It isn't new, but is checked again, too.
+ * folder, an ignored ignore file, or a kept path. It isn't new, but is checked again, too.
  */
 type NameState = 'tracked' | 'ignored' | 'new' | 'open' | 'idle';
 
@@ -342,13 +308,15 @@ function visitName(
   if (!inside && !leadsTo(path, walk.options.under)) return 'open';
   // Temporary files of programs aren't new files, unless the user names them.
   const isNamed = known < 0 && walk.options.under?.includes(path) === true;
-  if (known < 0 && rules.ignores(path, kind === 'folder', isNamed)) {
-    return visitIgnored(walk, path, name, inside);
+  if (known < 0) {
+    if (rules.ignores(path, kind === 'folder', isNamed))
+      return visitIgnored(walk, path, name, inside);
+    if (walk.options.isKept?.(path) === true) return (walk.ignored.push(path), 'idle');
+    const original = kind === 'file' ? nameBehindPlaceholder(name) : null;
+    if (original !== null) return visitPlaceholder(walk, joinPath(folder, original), rules);
+    if (!isNamed && isVimProbe(walk.dir, path, name)) return 'open';
+    if (!acceptable(walk, path, name, depth, taken)) return 'open';
   }
-  const original = known < 0 && kind === 'file' ? nameBehindPlaceholder(name) : null;
-  if (original !== null) return visitPlaceholder(walk, joinPath(folder, original), rules);
-  if (known < 0 && !isNamed && isVimProbe(walk.dir, path, name)) return 'open';
-  if (known < 0 && !acceptable(walk, path, name, depth, taken)) return 'open';
   if (kind === 'folder') {
     if (inside) visitFolder(walk, path, known);
     const before = walk.added.length;
@@ -403,11 +371,6 @@ function keepKnown({ state: { entries }, seen }: Walk, folder: string): void {
 /** Another spelling of `.git` or `.wn`. Those two themselves are left out silently. */
 function isOddSpelling(name: string): boolean {
   return name !== '.git' && name !== '.wn' && isGitOrWnName(name);
-}
-
-function readText(dir: WorkDir, path: string): string | undefined {
-  const bytes = dir.read(path);
-  return bytes === null ? undefined : decodeSettingsFile(bytes);
 }
 
 /** Whether something new may have this name in this place. */

@@ -9,8 +9,15 @@ export interface ChangeSelection extends NewFileConsent {
   readonly named?: boolean;
 }
 
-/** The root doesn't count as named: `wn commit .` there says no more than `wn commit`. */
-export function namedPathTest({ under, named }: ChangeSelection): (path: string) => boolean {
+/**
+ * The root doesn't count as named. Another folder names the files in it only if `isIgnored` accepts
+ * it: who commits `config` doesn't mean the `config/local.ini` that each device keeps for itself.
+ */
+export function namedPathTest(
+  { under, named }: ChangeSelection,
+  isIgnored: (folder: string) => boolean = () => true,
+): (path: string) => boolean {
   const paths = new Set(named === true ? under : []);
-  return (path) => paths.has(path) || isBelowAnyFolder(path, paths);
+  const folders = new Set([...paths].filter((path) => path !== '' && isIgnored(path)));
+  return (path) => paths.has(path) || isBelowAnyFolder(path, folders);
 }

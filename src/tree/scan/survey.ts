@@ -4,7 +4,7 @@ import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
 import { isGitOrWnName, joinPath } from '../paths/names.js';
 import { IgnoreRules } from './ignore.js';
-import { rulesInFolder } from './scan.js';
+import { rulesInFolder } from './ruleFiles.js';
 import { isTemporaryName } from './temporaryNames.js';
 
 export interface FolderSurvey {

@@ -25,6 +25,8 @@ export interface WorkDirStatus {
   readonly unsynced?: readonly string[];
   /** If paths were given: those that a rule keeps out, each with the rule. Absent if none. */
   readonly ignored?: readonly SkippedPath[];
+  /** Paths that stay on this device although their ignore rule is gone. Absent if none. */
+  readonly keptBack?: readonly SkippedPath[];
   /** The number of new files that a commit takes. */
   readonly files: number;
   readonly bytes: number;

@@ -5,20 +5,18 @@
  */
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { decodeSettingsFile } from '../../core/text/textForm.js';
 import { baseName, isBelowAnyFolder, joinPath, parentPath } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import { IgnoreRules } from './ignore.js';
+import { readRuleFile, WN_IGNORE } from './ruleFiles.js';
 import type { ScanResult } from './scan.js';
-
-export const WN_IGNORE = '.wnignore';
 
 export type UnsyncedTest = (item: { readonly path: string; readonly type: string }) => boolean;
 
-/** `read` gives the bytes of an ignore file. Each is read once, when a path first needs it. */
+/** `read` gives the text of an ignore file. Each is read once, when a path first needs it. */
 export function unsyncedTest(
   dir: WorkDir,
-  read = (path: string): Uint8Array | null => dir.read(path),
+  read = (path: string): string | undefined => readRuleFile(dir, path).text,
 ): UnsyncedTest {
   /** The rules inside each folder; null if the folder is ignored. */
   const known = new Map<string, IgnoreRules | null>();
@@ -35,11 +33,8 @@ export function unsyncedTest(
             },
           })
         : rulesIn(parentPath(folder));
-    const bytes = orNull(() => read(joinPath(folder, WN_IGNORE)));
-    return (
-      above?.enter(folder, undefined, bytes === null ? undefined : decodeSettingsFile(bytes)) ??
-      null
-    );
+    const text = orNull(() => read(joinPath(folder, WN_IGNORE))) ?? undefined;
+    return above?.enter(folder, undefined, text) ?? null;
   };
   const rulesIn = (folder: string): IgnoreRules | null => {
     if (!known.has(folder)) known.set(folder, enter(folder));

@@ -2,7 +2,6 @@
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { decodeSettingsFile } from '../../core/text/textForm.js';
 import {
   baseName,
   isGitOrWnName,
@@ -13,8 +12,9 @@ import {
   type SkippedPath,
 } from '../paths/names.js';
 import { CONFLICTS_FILE, IgnoreRules, patternOfPath } from './ignore.js';
-import { IGNORE_FILES, rulesInFolder, type TrackedPaths } from './scan.js';
-import { unsyncedTest, WN_IGNORE } from './unsynced.js';
+import { IGNORE_FILES, readRuleFile, rulesInFolder, WN_IGNORE } from './ruleFiles.js';
+import type { TrackedPaths } from './scan.js';
+import { unsyncedTest } from './unsynced.js';
 
 /** Each explanation reads the ignore files again. */
 const EXPLAINED_MAX = 100;
@@ -92,5 +92,5 @@ function sourceOf(dir: WorkDir, { folder, pattern }: { folder: string; pattern: 
 }
 
 function textOf(dir: WorkDir, file: string): string {
-  return decodeSettingsFile(dir.read(file) ?? new Uint8Array());
+  return readRuleFile(dir, file).text ?? '';
 }

@@ -9,7 +9,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { baseName, parentPath } from '../paths/names.js';
-import { WN_IGNORE } from '../scan/unsynced.js';
+import { WN_IGNORE } from '../scan/ruleFiles.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { WritePlanInput } from './plan.js';
 import { writeTargetsOf, type WriteTargets } from './targets.js';

@@ -10,7 +10,7 @@ import {
   matchesPathFilter,
   parentPath,
 } from '../paths/names.js';
-import { IGNORE_FILES, isIgnored } from '../scan/scan.js';
+import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
 import { catchPathFault, statOf } from './onDisk.js';
 import { isSameNameOnDisk, type WritePlan, type WritePlanInput } from './plan.js';
 

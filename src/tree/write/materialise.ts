@@ -34,6 +34,8 @@ import {
   type WriteStep,
 } from './plan.js';
 import { hidesWaitingFiles, moveLocalFiles, planLocalFileMoves } from './localFiles.js';
+import { mayChangeRules } from '../private/incoming.js';
+import { keepingPrivate } from '../private/review.js';
 import { removeFiles, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
@@ -195,6 +197,12 @@ async function materialiseOnce(input: MaterialiseInput): Promise<Outcome | null>
   const { replica, state } = input;
   const dirty = replica.dirtyNodes();
   if (dirty.length === 0 && state.leftovers.size === 0) return null;
+  const write = (): Promise<Outcome> => writeNodes(input, dirty);
+  return mayChangeRules(input, dirty) ? keepingPrivate(input, write) : write();
+}
+
+async function writeNodes(input: MaterialiseInput, dirty: readonly NodeId[]): Promise<Outcome> {
+  const { replica, state } = input;
   const sent = await readStrongSentFiles(replica.ports.storage);
   const outcome = emptyOutcome();
   let upToDate: NodeId[] = [];

@@ -3,6 +3,7 @@ import type { FileRemoval, WorkDir } from '../../core/ports.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { nameCollisionKey } from '../paths/names.js';
 import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
+import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { scan } from '../scan/scan.js';
 import type { MaterialiseInput } from './materialise.js';
 import type { WritePlanInput } from './plan.js';
@@ -56,7 +57,7 @@ function isSpelledElsewhere(
  * ignored files stays on disk, untracked.
  */
 export function removeFolder(
-  { dir, state, nowMs }: MaterialiseInput,
+  { replica, dir, state, nowMs }: MaterialiseInput,
   { path }: TreeEntry,
   removed: readonly string[],
   isDeleted: boolean,
@@ -65,5 +66,7 @@ export function removeFolder(
   const cleared = new Set(removed);
   const isTracked = (other: string): boolean => other.startsWith(`${path}/`) && !cleared.has(other);
   if ([...state.entries.keys()].some(isTracked)) return false;
-  return !isDeleted || scan(dir, state, { under: [path], nowMs: nowMs() }).added.length === 0;
+  if (!isDeleted) return true;
+  const isKept = keptNewPathTest(readPrivateRecord(replica.ports.storage).kept);
+  return scan(dir, state, { under: [path], nowMs: nowMs(), isKept }).added.length === 0;
 }

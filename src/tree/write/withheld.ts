@@ -2,34 +2,43 @@
  * Finds the committed files that incoming changes must leave alone, because a `.wnignore` names them
  * (`../scan/unsynced.ts`). A rule counts already in the pull that brings it.
  */
-import { utf8 } from '../../core/bytes.js';
-import { decodeSettingsFile } from '../../core/text/textForm.js';
+import { decodeIgnoreFile } from '../../core/text/encodings.js';
 import { baseName } from '../paths/names.js';
 import { isSideFile } from '../scan/temporaryNames.js';
-import { unsyncedTest, WN_IGNORE, type UnsyncedTest } from '../scan/unsynced.js';
+import { keptNodes, readPrivateRecord } from '../private/record.js';
+import { readRuleFile, WN_IGNORE } from '../scan/ruleFiles.js';
+import { unsyncedTest, type UnsyncedTest } from '../scan/unsynced.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import type { WritePlanInput } from './plan.js';
 import type { WriteTargets } from './targets.js';
 
 type Places = Omit<WritePlanInput, 'schema'>;
 
-/** Judges by the ignore files as they will be once the view is written. */
+/**
+ * Judges by the ignore files as they will be once the view is written. A file with edits that stay
+ * private counts too, or an incoming change would be merged into them.
+ */
 export function unsyncedAfterWriting({ replica, dir, state }: Places): UnsyncedTest {
-  return unsyncedTest(dir, (path) => {
-    const [bytes, known] = [dir.read(path), state.entries.get(path)];
-    const text = bytes === null ? null : decodeSettingsFile(bytes);
+  const isNamed = unsyncedTest(dir, (path) => {
+    const [{ text, linked }, known] = [readRuleFile(dir, path), state.entries.get(path)];
     const incoming = committedFile(replica, path);
-    if (incoming?.hash === known?.hash) return bytes;
+    if (incoming?.hash === known?.hash || (linked && incoming === null)) return text;
+    const bytes = dir.read(path);
     const isEdited = bytes !== null && fileHash(bytes) !== known?.hash;
-    const arrived = incoming?.read();
-    const texts = [arrived && decodeSettingsFile(arrived), isEdited ? text : null];
-    return utf8(texts.map((each) => each ?? '').join('\n'));
+    return [textOf(incoming), isEdited ? text : ''].join('\n');
   });
+  const nodes = [...keptNodes(readPrivateRecord(replica.ports.storage).kept)];
+  const kept = new Set(nodes.flatMap((node) => [state.pathOf(node), replica.view.pathOf(node)]));
+  return (item) => kept.has(item.path) || isNamed(item);
 }
 
 /** Judges by the committed ignore files alone. */
 export function unsyncedInWorkspace({ replica, dir }: Places): UnsyncedTest {
-  return unsyncedTest(dir, (path) => committedFile(replica, path)?.read() ?? null);
+  return unsyncedTest(dir, (path) => textOf(committedFile(replica, path)));
+}
+
+function textOf(file: RenderedFile | null): string {
+  return decodeIgnoreFile(file?.read() ?? new Uint8Array());
 }
 
 /** Whether an earlier wn has committed a side file of SQLite at this path. */
@@ -51,12 +60,15 @@ function committedFile(replica: Places['replica'], path: string): RenderedFile |
 
 /** If a `.wnignore` is among the targets, all files here that don't sync. Else none. */
 export function unsyncedByChangedRules(
-  { state }: Places,
+  { replica, state }: Places,
   targets: WriteTargets,
   isUnsynced: UnsyncedTest,
 ): string[] {
   const isRules = [...targets.values()].some((entry) => baseName(entry?.path ?? '') === WN_IGNORE);
   if (!isRules) return [];
-  const files = [...state.entries.values()].filter(({ type }) => type !== 'folder');
+  const kept = keptNodes(readPrivateRecord(replica.ports.storage).kept);
+  const files = [...state.entries.values()].filter(
+    ({ type, node }) => type !== 'folder' && !kept.has(node),
+  );
   return files.filter(isUnsynced).map(({ path }) => path);
 }

@@ -12,7 +12,7 @@ import { declareTypes, folderPattern } from '../../../tree/fields/declareTypes.j
 import { SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
 import { FormerPaths } from '../../../tree/history/formerPath.js';
 import { joinPath, matchesPathFilter, whyBadPath } from '../../../tree/paths/names.js';
-import { isIgnored } from '../../../tree/scan/scan.js';
+import { isIgnored } from '../../../tree/scan/ruleFiles.js';
 import { committerOf } from '../../strong/commitLevel.js';
 import type { Context } from '../../workspace/context.js';
 import { readStdin } from '../../workspace/input.js';

@@ -1,0 +1,38 @@
+/** Tells whether writing the view may take a rule away from something that the rule keeps private. */
+import { orNull } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
+import { baseName } from '../paths/names.js';
+import { IgnoreRules } from '../scan/ignore.js';
+import { IGNORE_FILES, RulesSeen } from '../scan/ruleFiles.js';
+import { unsyncedTest } from '../scan/unsynced.js';
+import { readPrivateRecord } from './record.js';
+import type { ReviewInput } from './review.js';
+
+/** A review lists all folders, so the arrival of an ordinary edit must not start one. */
+export function mayChangeRules(
+  { replica, dir, state }: ReviewInput & { readonly replica: Replica },
+  nodes: readonly NodeId[],
+): boolean {
+  if (state.leftovers.size > 0) return true;
+  if (nodes.length === 0) return false;
+  const isEmpty = state.entries.size === 0 && dir.list('')?.every(({ name }) => name === '.wn');
+  if (isEmpty === true) return false;
+  const { rules } = readPrivateRecord(replica.ports.storage);
+  // The user may have added an include or a link since the last review.
+  const top = new RulesSeen(dir);
+  orNull(() => top.enter('', IgnoreRules.root()));
+  const known = (rules?.texts ?? []).map(([path]) => path);
+  const others = new Set([...known, ...(rules?.linked ?? []), ...top.texts.keys(), ...top.linked]);
+  const holdsRules = (path: string | null): boolean =>
+    path !== null && (IGNORE_FILES.includes(baseName(path)) || others.has(path));
+  const [isUnsynced, omitted] = [unsyncedTest(dir), new OmittedFolders(replica)];
+  return nodes.some((node) => {
+    const [from, to] = [state.pathOf(node), replica.view.pathOf(node)];
+    if (holdsRules(from) || holdsRules(to)) return true;
+    const entry = from === null ? undefined : state.entries.get(from);
+    if (entry === undefined || (from === to && !omitted.hasNode(node))) return false;
+    return entry.type === 'folder' || (to !== null && isUnsynced(entry));
+  });
+}

@@ -1,0 +1,120 @@
+/** The scan of a commit or a status: it leaves out all that stays on this device without a rule. */
+import { orNull } from '../../core/errors.js';
+import type { WorkDir } from '../../core/ports.js';
+import { baseName, matchesPathFilter, parentPath, type SkippedPath } from '../paths/names.js';
+import { forceCommand } from '../scan/forceCommand.js';
+import { IGNORE_FILES, readRuleFile, WN_IGNORE } from '../scan/ruleFiles.js';
+import { scan, type ScanOptions, type ScanResult } from '../scan/scan.js';
+import type { ChangeSelection } from '../scan/selection.js';
+import { keptNewPathTest, keptNodes, readPrivateRecord } from './record.js';
+import type { KeptPath, KnownRules, PrivateRecord } from './record.js';
+import { inodeAt, isEdited, review, type ReviewInput } from './review.js';
+
+/** Under `wn up`, an ignore file that has lost its end keeps its old rules for this long. */
+export const RULES_SETTLE_MS = 3_000;
+
+export interface PrivateScan {
+  readonly found: ScanResult;
+  /** A commit must store this before anything else. */
+  readonly record: PrivateRecord;
+}
+
+export function scanWithoutPrivate(
+  input: ReviewInput & { readonly commitsEachSave?: boolean },
+  selection: ChangeSelection,
+  options: ScanOptions,
+): PrivateScan {
+  const { replica, dir, state } = input;
+  const released = selection.named === true && selection.force === true ? selection.under : [];
+  const scanWith = ({ kept }: PrivateRecord): ScanResult =>
+    scan(dir, state, { ...options, isKept: keptUnlessReleased(kept, released ?? []) });
+  const known = readPrivateRecord(replica.ports.storage);
+  let [record, found] = [known, scanWith(known)];
+  if (haveRulesChanged(dir, known.rules, found, options.under) || isStale(input, known, found)) {
+    const isJustSaved = (path: string): boolean => {
+      if (input.commitsEachSave !== true) return false;
+      const stat = orNull(() => dir.stat(path) ?? dir.stat(parentPath(path)));
+      return stat !== null && Math.abs(options.nowMs - stat.mtimeMs) < RULES_SETTLE_MS;
+    };
+    record = review(input, known, { isJustSaved });
+    if (record.kept.length + known.kept.length > 0) found = scanWith(record);
+  }
+  const kept = record.kept.filter(({ path }) => released?.includes(path) !== true);
+  const nodes = keptNodes(kept);
+  const modified = found.modified.filter(
+    ({ path }) => nodes.size === 0 || !nodes.has(state.entries.get(path)?.node ?? ''),
+  );
+  found = withoutUnknownRules({ ...found, modified }, released ?? []);
+  return { found, record: { ...record, kept } };
+}
+
+/** A path in a kept folder can be released, too. A folder above a kept path releases nothing. */
+function keptUnlessReleased(
+  kept: readonly KeptPath[],
+  released: readonly string[],
+): (path: string) => boolean {
+  const isKept = keptNewPathTest(kept);
+  const freed = released.filter(isKept);
+  return (path) =>
+    isKept(path) &&
+    !freed.some((each) => matchesPathFilter(path, [each]) || matchesPathFilter(each, [path]));
+}
+
+function haveRulesChanged(
+  dir: WorkDir,
+  known: KnownRules | null,
+  { rules: { texts, unreadable }, outerRules }: ScanResult,
+  under?: readonly string[],
+): boolean {
+  if (known === null) return texts.size + outerRules.length > 0;
+  if (JSON.stringify(outerRules) !== JSON.stringify(known.outer)) return true;
+  if (known.caseInsensitive !== dir.rulesIgnoreCase()) return true;
+  const old = new Map(known.texts);
+  if ([...texts].some(([path, text]) => old.get(path) !== text)) return true;
+  const applies = (folder: string): boolean =>
+    matchesPathFilter(folder, under) ||
+    under?.some((path) => matchesPathFilter(path, [folder])) === true;
+  return known.texts.some(([path, text]) => {
+    if (texts.has(path) || unreadable.has(path) || !applies(parentPath(path))) return false;
+    const isIncluded = !IGNORE_FILES.includes(baseName(path));
+    return !isIncluded && (orNull(() => readRuleFile(dir, path)) ?? { text }).text !== text;
+  });
+}
+
+/** Whether a kept path has come, gone, moved or been committed since the last review. */
+function isStale({ dir, state }: ReviewInput, { kept }: PrivateRecord, found: ScanResult): boolean {
+  const edited = new Set(found.modified.map(({ path }) => path));
+  return kept.some(({ path, node, inode, isPinned }) => {
+    if (isPinned === true || inodeAt(dir, path).inode !== inode) return true;
+    const entry = state.entries.get(path);
+    if (entry === undefined || inode === undefined) return node !== undefined;
+    if (entry.node !== node) return true;
+    return !edited.has(path) && !isEdited(dir, entry);
+  });
+}
+
+/** Refuses the changes that an ignore file might keep out, if its rules can't be read. */
+function withoutUnknownRules(found: ScanResult, released: readonly string[]): ScanResult {
+  const unknown = [...found.rules.unreadable].filter(([file]) =>
+    IGNORE_FILES.includes(baseName(file)),
+  );
+  if (unknown.length === 0) return found;
+  const refused = new Map<string, SkippedPath>();
+  const isTaken = (path: string, isNew: boolean): boolean => {
+    const isReleased = released.some(
+      (each) => each !== '' && (matchesPathFilter(path, [each]) || matchesPathFilter(each, [path])),
+    );
+    const cause = unknown.find(
+      ([file]) =>
+        (isNew || baseName(file) === WN_IGNORE) && path.startsWith(file.replace(/[^/]*$/, '')),
+    );
+    if (cause === undefined || isReleased || path === cause[0]) return true;
+    const why = `${cause.join(' ')}, so wn can’t tell what it ignores; repair that file, or run: ${forceCommand(path)}`;
+    refused.set(path, { path, why });
+    return false;
+  };
+  const added = found.added.filter(({ path }) => isTaken(path, true));
+  const modified = found.modified.filter(({ path }) => isTaken(path, false));
+  const topmost = [...refused.values()].filter(({ path }) => !refused.has(parentPath(path)));
+  return { ...found, added, modified, refused: [...found.refused, ...topmost] };
+}

@@ -1,0 +1,74 @@
+/**
+ * The record `tree/private`: the ignore rules as this device last saw them, and the paths that stay
+ * on this device although no rule names them any more. `review.ts` keeps it current.
+ */
+import { bufferOf, utf8 } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { OuterIgnoreFile, Storage } from '../../core/ports.js';
+import { isBelowAnyFolder } from '../paths/names.js';
+
+export interface KeptPath {
+  readonly path: string;
+  /** Set for a committed file, of which only the local edits are private. */
+  readonly node?: NodeId;
+  /** Inode and time of birth, which find the path again after a move. Absent while it is missing. */
+  readonly inode?: string;
+  /** A rule still ignores the path, but may be about to go. */
+  readonly isPinned?: true;
+}
+
+export interface KnownRules {
+  /** The text of each ignore file and included file, by path. */
+  readonly texts: readonly (readonly [path: string, text: string])[];
+  /** The targets of those that are links. */
+  readonly linked: readonly string[];
+  readonly outer: readonly OuterIgnoreFile[];
+  readonly caseInsensitive: boolean;
+  /** `GitCheckout.position` at that time. */
+  readonly checkout: string;
+}
+
+export interface PrivateRecord {
+  /** Null until a command has seen a rule. */
+  readonly rules: KnownRules | null;
+  readonly kept: readonly KeptPath[];
+  /** Committed paths that got an ignored name, as the last commit has reported them. */
+  readonly renamed: readonly string[];
+}
+
+const FILE = 'tree/private';
+const EMPTY: PrivateRecord = { rules: null, kept: [], renamed: [] };
+
+/** Throws `damage`, since an empty record in its place would let private files out. */
+export function readPrivateRecord(storage: Storage): PrivateRecord {
+  const bytes = storage.readSync(FILE);
+  if (bytes === null) return EMPTY;
+  try {
+    const { rules, kept, renamed } = JSON.parse(bufferOf(bytes).toString()) as PrivateRecord;
+    return { rules, kept: [...kept], renamed: [...renamed] };
+  } catch {
+    throw new WnError('damage', `the list of files that stay on this device is damaged`, {
+      hint: `nothing was committed; name your private files in .wnignore, then delete .wn/${FILE}`,
+      details: { file: FILE },
+    });
+  }
+}
+
+/** Durable. Call it under the lock. */
+export async function writePrivateRecord(storage: Storage, record: PrivateRecord): Promise<void> {
+  const text = JSON.stringify(record);
+  if (text !== JSON.stringify(readPrivateRecord(storage))) await storage.replace(FILE, utf8(text));
+}
+
+/** Tells whether a path that isn't committed stays on this device. */
+export function keptNewPathTest(kept: readonly KeptPath[]): (path: string) => boolean {
+  if (kept.length === 0) return () => false;
+  const paths = new Set(kept.map(({ path }) => path));
+  return (path) => paths.has(path) || isBelowAnyFolder(path, paths);
+}
+
+/** The committed files whose edits stay on this device. */
+export function keptNodes(kept: readonly KeptPath[]): ReadonlySet<NodeId> {
+  return new Set(kept.flatMap(({ node }) => node ?? []));
+}

@@ -1,0 +1,172 @@
+/**
+ * Keeps what was ignored on this device when its rule goes away, unless the user removed the rule
+ * here. A review lists the folders, and works out the record of `record.ts` again. It runs when a
+ * scan finds other rules than the known ones, and around each write by `wn` that may change them.
+ */
+import { utf8 } from '../../core/bytes.js';
+import { orNull } from '../../core/errors.js';
+import { TREE_DEPTH_MAX } from '../../core/limits.js';
+import type { DirEntry, WorkDir } from '../../core/ports.js';
+import type { Replica } from '../../repo/replica.js';
+import { baseName, isBelowAnyFolder, isGitOrWnName, joinPath } from '../paths/names.js';
+import { IGNORE_FILES } from '../scan/ruleFiles.js';
+import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import { hashOfFile } from '../text/fileBytes.js';
+import { fileHash } from '../text/renderFile.js';
+import { readPrivateRecord, writePrivateRecord } from './record.js';
+import type { KeptPath, PrivateRecord } from './record.js';
+import { RuleVersions } from './ruleVersions.js';
+
+export interface ReviewInput {
+  readonly replica: Pick<Replica, 'ports'>;
+  readonly dir: WorkDir;
+  readonly state: TreeState;
+}
+
+export interface ReviewOptions {
+  /** Also keeps the paths that a rule still ignores. */
+  readonly pins?: boolean;
+  readonly isJustSaved?: (path: string) => boolean;
+}
+
+/**
+ * Runs `write`, which may change or remove ignore files. All ignored paths are recorded durably
+ * first, so they stay private even if the process is killed. Call it under the lock.
+ */
+export async function keepingPrivate<T>(input: ReviewInput, write: () => Promise<T>): Promise<T> {
+  const { storage } = input.replica.ports;
+  await writePrivateRecord(storage, review(input, readPrivateRecord(storage), { pins: true }));
+  const result = await write();
+  await writePrivateRecord(storage, review(input, readPrivateRecord(storage)));
+  return result;
+}
+
+/** Writes nothing. */
+export function review(
+  input: ReviewInput,
+  record: PrivateRecord,
+  options: ReviewOptions = {},
+): PrivateRecord {
+  const walk = begin(input, record, options);
+  visitFolder(walk, '', false, 0);
+  if (walk.versions.isUnsettled && !walk.pins)
+    return review(input, record, { ...options, pins: true });
+  const kept = [...walk.kept, ...record.kept.flatMap((each) => ifUnseen(walk, each))];
+  return { rules: walk.versions.summary, kept, renamed: record.renamed };
+}
+
+type Walk = ReturnType<typeof begin>;
+
+function begin(
+  { dir, state }: ReviewInput,
+  { rules, kept }: PrivateRecord,
+  options: ReviewOptions,
+) {
+  const { pins = false, isJustSaved = () => false } = options;
+  const by = (key: (each: KeptPath) => string | undefined) =>
+    new Map(kept.flatMap((each) => (key(each) === undefined ? [] : [[key(each), each] as const])));
+  return {
+    dir,
+    state,
+    pins,
+    versions: new RuleVersions(dir, rules, isJustSaved),
+    byPath: by(({ path }) => path),
+    byNode: by(({ node }) => node),
+    byInode: by(({ inode }) => inode),
+    kept: [] as KeptPath[],
+    /** The entries of the old record that this review has met, and so replaces. */
+    met: new Set<KeptPath | undefined>(),
+    /** The folders that weren't entered, since they are kept or ignored as a whole. */
+    covered: new Set<string>(),
+  };
+}
+
+function visitFolder(walk: Walk, folder: string, isInKept: boolean, depth: number): void {
+  const { dir, state, versions } = walk;
+  const entries = depth > TREE_DEPTH_MAX ? [] : (orNull(() => dir.list(folder)) ?? []);
+  const names = new Set(entries.map(({ name }) => name));
+  if (folder !== '' && (names.has('.git') || names.has('.wn'))) return;
+  const unreadable = versions.enter(folder, names);
+  // Nobody knows what such a file names, and the write may replace it.
+  const keepsAll = isInKept || (walk.pins && unreadable.some((path) => state.entries.has(path)));
+  for (const { name, kind } of entries) {
+    if (isGitOrWnName(name) || kind === 'other') continue;
+    const path = joinPath(folder, name);
+    const number = state.entries.findIn(folder, name);
+    if (number < 0) {
+      if (visitNew(walk, path, kind, keepsAll)) walk.covered.add(path);
+      else if (kind === 'folder') visitFolder(walk, path, false, depth + 1);
+    } else if (kind === 'folder') {
+      // A kept folder that is committed by now gives way to the new paths in it.
+      walk.met.add(walk.byPath.get(path));
+      visitFolder(walk, path, keepsAll || walk.byPath.has(path), depth + 1);
+    } else visitCommitted(walk, state.entries.at(number));
+  }
+}
+
+/** Returns whether the path stays on this device. */
+function visitNew(walk: Walk, path: string, kind: DirEntry['kind'], isInKept: boolean): boolean {
+  const { dir, versions, byPath, byInode } = walk;
+  const { before, started, now } = versions;
+  const isFolder = kind === 'folder';
+  const old = byPath.get(path) ?? (byInode.size > 0 ? movedTo(walk, path) : undefined);
+  walk.met.add(old);
+  const isIgnored = now.ignores(path, isFolder);
+  const isKept = isIgnored
+    ? walk.pins
+    : isInKept ||
+      old !== undefined ||
+      (before.ignores(path, isFolder) && !started.ignores(path, isFolder));
+  if (isKept) walk.kept.push({ path, ...inodeAt(dir, path), ...(isIgnored && { isPinned: true }) });
+  return isIgnored || isKept;
+}
+
+/** A path that is still in its place has only got a second name, by a hard link. */
+function movedTo({ dir, byInode }: Walk, path: string): KeptPath | undefined {
+  const { inode } = inodeAt(dir, path);
+  const old = inode === undefined ? undefined : byInode.get(inode);
+  return old && inodeAt(dir, old.path).inode !== inode ? old : undefined;
+}
+
+function visitCommitted(walk: Walk, entry: TreeEntry): void {
+  const { before, started, now } = walk.versions;
+  const { path, node } = entry;
+  const old = walk.byNode.get(node) ?? walk.byPath.get(path);
+  walk.met.add(old);
+  // A join unites the two versions of an ignore file, and the result has to go on syncing.
+  const wasKept =
+    old !== undefined && (old.node === node || !IGNORE_FILES.includes(baseName(path)));
+  const isUnsynced = now.isUnsynced(entry);
+  const isKept = isUnsynced
+    ? walk.pins
+    : wasKept || (before.isUnsynced(entry) && !started.isUnsynced(entry));
+  if (!isKept || !isEdited(walk.dir, entry)) return;
+  walk.kept.push({ path, node, ...inodeAt(walk.dir, path), ...(isUnsynced && { isPinned: true }) });
+}
+
+/** A file that can't be read counts as edited. A deleted one has nothing to keep private. */
+export function isEdited(dir: WorkDir, entry: TreeEntry): boolean {
+  const stat = orNull(() => dir.stat(entry.path));
+  if (stat === null || isUntouched(entry, stat)) return false;
+  const target = orNull(() => dir.readLink(entry.path));
+  const hash = target === null ? orNull(() => hashOfFile(dir, entry.path)) : fileHash(utf8(target));
+  return hash !== entry.hash;
+}
+
+/** A missing path stays in the record: an editor, a build or `git stash pop` may bring it back. */
+function ifUnseen({ dir, met, covered }: Walk, old: KeptPath): readonly KeptPath[] {
+  const { path, node, isPinned } = old;
+  if (met.has(old) || isBelowAnyFolder(path, covered)) return [];
+  const inode = inodeAt(dir, path);
+  if (inode.inode === undefined && (isPinned === true || node !== undefined)) return [];
+  return [{ path, ...(node && { node }), ...inode }];
+}
+
+/** Inodes are reused, so the time of birth must match too, or the name where there is none. */
+export function inodeAt(dir: WorkDir, path: string): Pick<KeptPath, 'inode'> {
+  const stat = orNull(() => dir.stat(path));
+  if (stat === null) return {};
+  const hasBirth = stat.birthtimeMs > 0 && stat.ino > 0;
+  return { inode: `${stat.ino} ${hasBirth ? stat.birthtimeMs : baseName(path)}` };
+}

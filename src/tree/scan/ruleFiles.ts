@@ -1,0 +1,122 @@
+/** Reads the files that hold ignore rules, and applies them to single paths. */
+import type { WorkDir } from '../../core/ports.js';
+import { decodeIgnoreFile } from '../../core/text/encodings.js';
+import { joinPath, linkDestination, splitPath, whyUnsafePath } from '../paths/names.js';
+import { IgnoreRules } from './ignore.js';
+import { readStignore, ST_IGNORE } from './stignore.js';
+
+export const WN_IGNORE = '.wnignore';
+export const IGNORE_FILES: readonly string[] = ['.gitignore', WN_IGNORE, ST_IGNORE];
+
+const LINKS_MAX = 8;
+
+/** Gives the text of an ignore file, or of a file that one includes. Undefined if there is none. */
+export type RuleReader = (path: string) => string | undefined;
+
+/** Called for an ignore file whose rules are unknown. `why` continues a sentence about the file. */
+export type OnUnreadable = (file: string, why: string) => void;
+
+export interface RuleFile {
+  /** Undefined if there is no such file, or a link leads to none. */
+  readonly text: string | undefined;
+  /** The paths in the workspace to which the file's link leads. Absent if the file is no link. */
+  readonly linked?: readonly string[];
+}
+
+/** Follows links. Throws if the file can't be read, since all that it names would sync otherwise. */
+export function readRuleFile(dir: WorkDir, path: string): RuleFile {
+  const bytes = dir.read(path);
+  if (bytes !== null) return { text: decodeIgnoreFile(bytes) };
+  if (dir.readLink(path) === null) return { text: undefined };
+  const linked: string[] = [];
+  for (let at: string | null = path; at !== null && linked.length < LINKS_MAX;) {
+    const target: string | null = dir.readLink(at);
+    at = target === null ? null : linkDestination(at, target);
+    if (at !== null) linked.push(at);
+  }
+  const behind = dir.readBehindLink?.(path) ?? null;
+  return { text: behind === null ? undefined : decodeIgnoreFile(behind), linked };
+}
+
+export function brokenLinkReason({ text, linked }: RuleFile): string | null {
+  return text === undefined && linked !== undefined ? 'is a link to no readable file' : null;
+}
+
+/** The rules `above` a folder, with those of its own ignore files. */
+export function enterFolder(
+  read: RuleReader,
+  folder: string,
+  above: IgnoreRules,
+  holds: (name: string) => boolean = () => true,
+  onUnreadable?: OnUnreadable,
+): IgnoreRules {
+  const [gitignore, wnignore, stignore] = IGNORE_FILES.map((name) =>
+    holds(name) ? read(joinPath(folder, name)) : undefined,
+  );
+  const readIncluded = (file: string): string | undefined => {
+    if (file === ST_IGNORE) return stignore;
+    // Other members can write included files, so they must not choose a file outside the workspace.
+    const path = linkDestination(joinPath(folder, ST_IGNORE), file);
+    const isInside = path !== null && whyUnsafePath(path) === null;
+    const text = isInside ? read(path) : undefined;
+    const where = isInside ? 'missing' : 'outside the workspace';
+    if (text === undefined)
+      onUnreadable?.(joinPath(folder, ST_IGNORE), `includes ${file}, which is ${where}`);
+    return text;
+  };
+  const included = stignore === undefined ? [] : readStignore(readIncluded);
+  return above.enter(folder, gitignore, wnignore, included);
+}
+
+/** Like `enterFolder`, with the files on disk. `whereNow` finds the files that are about to move. */
+export function rulesInFolder(
+  dir: WorkDir,
+  folder: string,
+  above: IgnoreRules,
+  whereNow = (path: string): string => path,
+): IgnoreRules {
+  return enterFolder((path) => readRuleFile(dir, whereNow(path)).text, folder, above);
+}
+
+/** Whether the ignore rules would leave out something new at this path. */
+export function isIgnored(
+  dir: WorkDir,
+  path: string,
+  isFolder: boolean,
+  whereNow?: (path: string) => string,
+): boolean {
+  let rules = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, dir.outerRules());
+  let above = '';
+  for (const name of splitPath(path)) {
+    rules = rulesInFolder(dir, above, rules, whereNow);
+    above = joinPath(above, name);
+    if (rules.ignores(above, above !== path || isFolder)) return true;
+  }
+  return false;
+}
+
+/** The ignore files that one walk through the folders has read. */
+export class RulesSeen {
+  readonly texts = new Map<string, string>();
+  /** The targets of ignore files that are links. */
+  readonly linked = new Set<string>();
+  /** The ignore files whose rules are unknown, each with the reason. */
+  readonly unreadable = new Map<string, string>();
+
+  constructor(private readonly dir: WorkDir) {}
+
+  readonly read: RuleReader = (path) => {
+    const file = readRuleFile(this.dir, path);
+    const why = brokenLinkReason(file);
+    if (why !== null) this.unreadable.set(path, why);
+    if (file.text !== undefined) this.texts.set(path, file.text);
+    for (const target of file.linked ?? []) this.linked.add(target);
+    return file.text;
+  };
+
+  enter(folder: string, above: IgnoreRules, holds?: (name: string) => boolean): IgnoreRules {
+    return enterFolder(this.read, folder, above, holds, (file, why) => {
+      this.unreadable.set(file, why);
+    });
+  }
+}
