@@ -40,7 +40,7 @@ export function* liveOpLocationsOnNode(
 
 /** Reads the ops. Skips sealed and absent ones, and lists of modification times. */
 export function liveOpsOnNode(source: Source, node: NodeId, order?: Order): Iterable<NodeOp> {
-  return opsAt(source, liveOpLocationsOnNode(source, node, order));
+  return liveOpsAt(source, liveOpLocationsOnNode(source, node, order));
 }
 
 /** Like `liveOpsOnNode`, oldest first. Much faster for a text with a long history. */
@@ -50,7 +50,7 @@ export function liveOpsExceptText(source: Source, node: NodeId): Iterable<NodeOp
 }
 
 export function liveOpsAmong(source: Source, touches: readonly NodeOpRef[]): Iterable<NodeOp> {
-  return opsAt(
+  return liveOpsAt(
     source,
     touches.flatMap((touch) => liveLocation(source.history, touch)),
   );
@@ -77,7 +77,10 @@ function liveLocation(history: History, { time, log, seq }: NodeOpRef): readonly
   return [{ ref, index: Number(time - record.hlc), at: stamp(time, ref.log) }];
 }
 
-function* opsAt({ history, fold }: Source, places: Iterable<OpLocation>): Iterable<NodeOp> {
+export function* liveOpsAt(
+  { history, fold }: Source,
+  places: Iterable<OpLocation>,
+): Iterable<NodeOp> {
   for (const place of places) {
     const op = readOp(history, fold.groups, place.ref, place.index);
     if (op !== null && !isModifiedTimesOp(op)) yield { ...place, op };

@@ -8,6 +8,7 @@ import { isInUse } from '../../core/fileStat.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
+import { DecidingError } from '../../tree/commit/decidingLock.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { logDebug } from '../workspace/debugLog.js';
@@ -30,6 +31,8 @@ const SCAN_MS = { shortest: 1_000, first: 15_000, longest: 600_000 };
 const SCAN_PAUSE_FACTOR = 10;
 /** Git rewrites files before it records a switch of branches, which must not be committed. */
 const QUIET_MS_IN_GIT = 100;
+/** The time until the next try, while a strong commit keeps autosaves back. */
+const DECIDING_RETRY_MS = 200;
 
 const SAVE_PROBLEMS: ReadonlySet<LiveProblemKind> = new Set(['held_back', 'left_out', 'commit']);
 
@@ -136,6 +139,10 @@ class SaveCommitter {
       })
       .catch(rethrowIfBug);
     if (error?.code === 'no_repository') throw error;
+    if (error instanceof DecidingError) {
+      queue.note('');
+      return DECIDING_RETRY_MS;
+    }
     if (error !== undefined) this.fail(error);
     const scanWaitMs = this.nextScanMs - clock.monotonicMs();
     return queue.isEmpty ? scanWaitMs : Math.min(waitMs, SCAN_MS.shortest);
@@ -148,6 +155,7 @@ class SaveCommitter {
       message: AUTOSAVE_MESSAGE,
       unattended: true,
       automatic: true,
+      save: 'automatic' as const,
       leavesAll: true,
       allFiles: settingOf(repository.replica.config, 'up.allFiles'),
       // If one of the files is missing by now, an editor is replacing it.

@@ -52,6 +52,8 @@ export interface CommitCommandResult {
   readonly outcome?: 'accepted';
   readonly receipt?: string;
   readonly bound?: readonly BoundFile[];
+  /** Files with older autosaves, which stay ordinary commits because no path named them. */
+  readonly undecided?: readonly string[];
   /** The values that the group gave to fields changed with `++`, `--`, `+=` or `-=`. */
   readonly values?: Readonly<Record<string, unknown>>;
 }
@@ -121,6 +123,7 @@ function strongPartResult({
   term,
   receipt,
   bound,
+  undecided = [],
   values = new Map(),
 }: StrongCommitInfo): Partial<CommitCommandResult> {
   const shown = [...values].map(([name, value]) => [name, fieldValueForJson(value)] as const);
@@ -130,6 +133,7 @@ function strongPartResult({
     outcome: 'accepted',
     ...(receipt !== null && { receipt }),
     ...(bound.length > 0 && { bound }),
+    ...(undecided.length > 0 && { undecided }),
     ...(shown.length > 0 && { values: Object.fromEntries(shown) }),
   };
 }

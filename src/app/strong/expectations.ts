@@ -17,6 +17,7 @@ import { isOwned, type StrongField } from '../../repo/fold/strong.js';
 import type { Replica } from '../../repo/replica.js';
 import { parseAssignment, applyAssignments } from '../../tree/fields/assignments.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import type { TakenSaves } from './savedEdits.js';
 import { keyOfField } from '../../tree/commit/strongDraft.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
@@ -27,7 +28,11 @@ import { schemaOrEmpty } from '../results/worknode.js';
  * Parses `PATH#FIELD=VALUE` or `PATH#FIELD@INDEX`. Throws `usage`, or `conflict` if it is already
  * known to be false.
  */
-export function parseExpectation(repository: Repository, text: string): Expectation {
+export function parseExpectation(
+  repository: Repository,
+  text: string,
+  saves: Pick<TakenSaves, 'valuesBefore'>,
+): Expectation {
   const [, file, rest] = /^(.+)#([^#]+)$/.exec(text) ?? [];
   if (file === undefined || rest === undefined) throw notAnExpectation(text);
   const path = repository.path(file);
@@ -39,12 +44,12 @@ export function parseExpectation(repository: Repository, text: string): Expectat
   const { key } = assignment;
   const schema = schemaOrEmpty(repository.work);
   const value = applyAssignments([assignment], new Map(), schema, path, null).set.get(key)?.value;
-  return expectValue(repository.replica, node, [key], value ?? undefined, text);
+  return expectValue(repository.replica, node, [key], value ?? undefined, text, saves);
 }
 
 /**
  * The group can only compare fields that the strong log owns. For others, compares the value here
- * and expects that the field stays unowned.
+ * and expects that the field stays unowned. An autosave of the edit that is being committed doesn't count.
  */
 function expectValue(
   replica: Replica,
@@ -52,15 +57,32 @@ function expectValue(
   path: FieldPath,
   value: Value | undefined,
   text: string,
+  saves: Pick<TakenSaves, 'valuesBefore'>,
 ): Expectation {
   if (strongField(replica, node, path)?.released === null) {
     return { expect: 'value', node, path, value };
   }
-  const current = currentValue(replica, node, path);
-  if (sameValue(current, value)) return { expect: 'unowned', node, path };
-  throw new WnError('conflict', `${text}: it is ${currentValueText(replica, node, path)}`, {
+  const values = saves.valuesBefore(node, path) ?? [currentValue(replica, node, path)];
+  if (values.some((each) => sameValue(each, value))) return { expect: 'unowned', node, path };
+  throw falseExpectation(`${text}: it is ${valueText(values.at(-1))}`, 'value', values.at(-1));
+}
+
+/** For a commit that sends no request. The caller has brought this copy up to date. */
+export function requireExpectation(replica: Replica, one: Expectation, text: string): void {
+  if (one.expect === 'token' || expectationHolds(replica, one)) return;
+  const value = currentValue(replica, one.node, one.path);
+  if (one.expect !== 'index')
+    throw falseExpectation(`${text}: it is ${valueText(value)}`, 'value', value);
+  const field = strongField(replica, one.node, one.path);
+  const now =
+    field?.released === null ? `entry ${field.index} wrote it last` : 'the group doesn’t own it';
+  throw falseExpectation(`${text}: ${now}`, 'index', value);
+}
+
+function falseExpectation(message: string, reason: string, value: Value | undefined): WnError {
+  return new WnError('conflict', message, {
     hint: 'nothing was changed; look at it (wn show), then decide again',
-    details: { reason: 'value', value: current ?? null },
+    details: { reason, value: value ?? null },
   });
 }
 
@@ -206,6 +228,9 @@ function currentValue({ view }: Replica, node: NodeId, path: FieldPath): Value |
 }
 
 function currentValueText(replica: Replica, node: NodeId, path: FieldPath): string {
-  const value = currentValue(replica, node, path);
+  return valueText(currentValue(replica, node, path));
+}
+
+function valueText(value: Value | undefined): string {
   return value === undefined ? 'unset' : JSON.stringify(fieldValueForJson(value));
 }

@@ -21,7 +21,9 @@ import {
   type SeenCommits,
 } from '../../repo/fold/marks.js';
 import { isOwned } from '../../repo/fold/strong.js';
+import { includes } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
+import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { newestWritesTo, ordinaryWritesTo, overruledWrites } from '../../tree/fields/overruled.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 
@@ -72,7 +74,7 @@ const CHANGES_THAT_FIT = Math.floor((STRONG_ACTIONS_MAX - 1) / 4);
 export function marksFor(
   replica: Replica,
   writes: readonly StrongWrite[],
-  isRelative: (write: SetWrite) => boolean,
+  draft?: Pick<StrongDraft, 'isRelative' | 'seenBy'>,
 ): readonly StrongWrite[] {
   const marks = new Map<string, StrongWrite>();
   const put = (node: NodeId, field: FieldPath | undefined, seen: SeenCommits | null): void => {
@@ -88,7 +90,7 @@ export function marksFor(
   }
   for (const write of writes.filter((each) => each.action === 'set')) {
     if (!overrulesOrdinaryWrites(replica, write)) continue;
-    put(write.node, write.path, seenWritesTo(replica, write, isRelative(write)));
+    put(write.node, write.path, seenWritesTo(replica, write, draft));
     put(write.node, undefined, null);
   }
   for (const { node } of writes.filter((each) => each.action === 'delete')) {
@@ -110,16 +112,18 @@ function overrulesOrdinaryWrites({ view }: Replica, { node, path }: SetWrite): b
 function seenWritesTo(
   replica: Replica,
   { node, path }: SetWrite,
-  isRelative: boolean,
+  draft?: Pick<StrongDraft, 'isRelative' | 'seenBy'>,
 ): SeenCommits {
+  const [isRelative, known] = [draft?.isRelative({ node, path }), draft?.seenBy({ node, path })];
   const seen = new Map(seenCommitsIn(markOf(replica.fold, node, path)));
   const field = replica.view.record(node).strong?.fields.get(pathKey(path));
-  const open = isRelative && field?.ignored === true ? overruledWrites(replica, node, field) : [];
+  const open =
+    isRelative === true && field?.ignored === true ? overruledWrites(replica, node, field) : [];
   const openAt = new Set(open.map(({ at }) => at));
   const stopped = new Set<string>();
-  const writesTo = open.length === 0 ? newestWritesTo : ordinaryWritesTo;
+  const writesTo = open.length === 0 && known === undefined ? newestWritesTo : ordinaryWritesTo;
   for (const { at, ref } of writesTo(replica, node, path)) {
-    if (openAt.has(at)) stopped.add(ref.log);
+    if (openAt.has(at) || (known !== undefined && !includes(known, ref))) stopped.add(ref.log);
     if (!stopped.has(ref.log)) seen.set(ref.log, Math.max(ref.seq, seen.get(ref.log) ?? 0));
   }
   return seen;

@@ -43,7 +43,7 @@ export interface GuardedWrites {
  */
 export function guardWrites(
   replica: Replica,
-  draft: Pick<StrongDraft, 'isMade' | 'isRelative'>,
+  draft: Pick<StrongDraft, 'isMade' | 'isRelative' | 'seenBy'>,
   writes: readonly StrongWrite[],
   given: readonly Expectation[] = [],
 ): GuardedWrites {
@@ -56,7 +56,7 @@ export function guardWrites(
   const isRelative = (write: StrongWrite): boolean => 'path' in write && draft.isRelative(write);
   const relative = old.filter(isRelative).flatMap(expectsOf);
   const absolute = old.filter((write) => !isRelative(write)).flatMap(expectsOf);
-  const marks = marksFor(replica, marked, isRelative);
+  const marks = marksFor(replica, marked, draft);
   const actions = [...writes, ...marks];
   const expects = mergeExpectations(given, [...absolute, ...relative]);
   if (marks.length > 0)

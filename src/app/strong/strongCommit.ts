@@ -27,7 +27,11 @@ import {
   type StrongCommitInfo,
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
-import { failedExpectationText, parseExpectation } from './expectations.js';
+import { beginDeciding } from '../../tree/commit/decidingLock.js';
+import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
+import { closeSaves, lastOwnSeq, readSaveRecord } from '../../tree/commit/saveRecord.js';
+import { withChoices } from './loserChoices.js';
+import { failedExpectationText, parseExpectation, requireExpectation } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
 import { requireOwnClaimedNode } from '../claims/claims.js';
@@ -49,6 +53,15 @@ export interface StrongCommitOptions {
 
 export const NOTHING_COMMITTED = { commit: null, ops: 0, refused: [], materialised: null } as const;
 
+interface StrongPlan {
+  readonly refused: CommitOutcome['refused'];
+  /** The expectations of `--expect`. */
+  readonly given: readonly Expectation[];
+  /** Null if there is nothing to write. */
+  readonly guarded: GuardedWrites | null;
+  readonly overrules: boolean;
+}
+
 export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   constructor(
     private readonly group: ConsensusClient,
@@ -60,24 +73,60 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     return retryLostRaces(this.group.repository.replica, () => this.put(message, fill));
   }
 
-  /** Commits changes on disk. Throws the same errors. */
-  commit(options: CommitOptions): Promise<CommitOutcome> {
-    return this.put(options.message, options);
+  /**
+   * Commits changes on disk, with those that an autosave or a sync has committed for the user. Throws
+   * the same errors, or `usage` if the user must name the files.
+   */
+  async commit(options: CommitOptions): Promise<CommitOutcome> {
+    const { own, replica } = this.group.repository;
+    const draft = await this.newDraft();
+    let [saves, lastSeq] = [NO_SAVES, -1];
+    let endDeciding = null as (() => void) | null;
+    try {
+      const plan = await this.group.write(async () => {
+        const refused = await own.plan(draft, options, async () => {
+          saves = await addSavesToDraft(replica, draft, options);
+          lastSeq = lastOwnSeq(replica);
+          if (draft.size > 0) endDeciding = await beginDeciding(replica.ports.storage);
+        });
+        return { refused, ...this.guard(draft, saves) };
+      });
+      const outcome = await this.send(options.message, draft, plan).catch((error: unknown) => {
+        throw withChoices(replica, error, plan, saves);
+      });
+      if (readSaveRecord(replica) !== null)
+        await this.group.write(() =>
+          own.transact(() => closeSaves(replica, options.under, lastSeq)),
+        );
+      const { strong } = outcome;
+      return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
+    } finally {
+      endDeciding?.();
+    }
   }
 
-  private async put(
-    message: string | null,
-    change: CommitOptions | ((draft: OpSink) => void),
-  ): Promise<CommitOutcome> {
-    const { own, replica } = this.group.repository;
+  private async put(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
+    const draft = await this.newDraft();
+    const plan = await this.group.write(async () => ({
+      refused: await this.group.repository.own.plan(draft, fill),
+      ...this.guard(draft, NO_SAVES),
+    }));
+    return this.send(message, draft, plan);
+  }
+
+  private async newDraft(): Promise<StrongDraft> {
+    const { replica } = this.group.repository;
     // Expectations refer to the group's current state, which this copy may not have yet.
     if (this.options.expect.length > 0) await this.group.refresh(this.options.timeoutMs);
-    const draft = new StrongDraft(replica, newNonce(replica));
-    const { refused, guarded, overrules } = await this.group.write(async () => ({
-      refused: await own.plan(draft, change),
-      guarded: this.guard(draft),
-      overrules: draft.writes.some((write) => mayOverrule(replica, write)),
-    }));
+    return new StrongDraft(replica, newNonce(replica));
+  }
+
+  private async send(
+    message: string | null,
+    draft: StrongDraft,
+    { refused, guarded, overrules }: StrongPlan,
+  ): Promise<CommitOutcome> {
+    const { own, replica } = this.group.repository;
     if (guarded === null) {
       await this.group.write(() => commitDeferredEdits(own, draft));
       return { ...NOTHING_COMMITTED, refused };
@@ -92,6 +141,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       ...guarded,
       expects: [...(await this.claim()), ...guarded.expects],
       nonce: draft.nonce,
+      placeholders: draft.reserved,
       about: (settled: SettledEntry, signed: SignedRequest) =>
         lostName(replica, settled, signed) ??
         failedExpectationText(replica, signed, settled) ??
@@ -106,13 +156,21 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     return { commit: null, ops, refused, materialised: null, strong };
   }
 
-  /** Null if the draft writes nothing. */
-  private guard(draft: StrongDraft): GuardedWrites | null {
+  /** If the draft writes nothing, no request is sent, so the expectations are checked here. */
+  private guard(draft: StrongDraft, saves: TakenSaves): Omit<StrongPlan, 'refused'> {
     const { repository } = this.group;
+    const { replica } = repository;
     const { writes } = draft;
-    if (writes.length === 0) return null;
-    const given = this.options.expect.map((text) => parseExpectation(repository, text));
-    return guardWrites(repository.replica, draft, writes, given);
+    const given = this.options.expect.map((text) => {
+      const expectation = parseExpectation(repository, text, saves);
+      if (writes.length === 0) requireExpectation(replica, expectation, text);
+      return expectation;
+    });
+    return {
+      given,
+      guarded: writes.length === 0 ? null : guardWrites(replica, draft, writes, given),
+      overrules: writes.some((write) => mayOverrule(replica, write)),
+    };
   }
 
   private async claim(): Promise<readonly Expectation[]> {

@@ -85,5 +85,5 @@ async function commitAll(
   const unattended = !context.interactive;
   const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
   const committer = await committerOf(context, repository, { token });
-  return commitUnlessBranchSwitched(repository, commitOptions, committer);
+  return commitUnlessBranchSwitched(repository, { ...commitOptions, save: 'typed' }, committer);
 }

@@ -39,6 +39,7 @@ const NOTES_WITH_PATHS = [
   'problems-up.json',
   'problems-schedule.json',
   'tree/taken-in',
+  'tree/saves.json',
 ];
 
 /** Runs under the lock, before the purged files leave the folder. */

@@ -21,6 +21,7 @@ export function renderCommitted(result: CommitCommandResult, out: TextOutput): v
     out.line`${style.yellow(result.commit.slice(0, 10))} ${countWithNoun(result.ops, 'operation')}`;
   if (result.index !== undefined) out.line`strong entry ${result.index}, term ${result.term}`;
   renderBoundFiles(result, out);
+  renderUndecidedFiles(result, out);
   for (const [name, value] of Object.entries(result.values ?? {})) {
     out.line`${name}: ${JSON.stringify(value)}`;
   }
@@ -50,6 +51,14 @@ function renderBoundFiles({ bound = [] }: CommitCommandResult, out: TextOutput):
   }
   const more = bound.length - SHOWN_MAX;
   if (more > 0) out.line`… and the same for ${countWithNoun(more, 'more file')}`;
+}
+
+function renderUndecidedFiles({ undecided = [] }: CommitCommandResult, out: TextOutput): void {
+  const [first] = undecided;
+  if (first === undefined) return;
+  const more = undecided.length - 1;
+  const what = more === 0 ? first : `${first} and ${countWithNoun(more, 'more file')}`;
+  out.line`the group didn’t decide the autosaves of ${what}, which are older than 5 minutes`;
 }
 
 export function renderClaimedFiles(all: readonly ClaimedFile[] | undefined, out: TextOutput): void {

@@ -84,7 +84,7 @@ async function deleteJobs(
   const actions = await live.read(() => {
     const deletes = jobs.map(({ node }): StrongWrite => ({ action: 'delete', node }));
     const keys = jobs.flatMap((found) => clearedKeyWrites(replica, found));
-    return [...keys, ...deletes, ...marksFor(replica, deletes, () => false)];
+    return [...keys, ...deletes, ...marksFor(replica, deletes)];
   });
   const settled = await group.decide({ actions, expects: jobs.map(expectUnchanged) }, timeoutMs);
   effectsOrThrow(replica, settled, JOBS_FOLDER);

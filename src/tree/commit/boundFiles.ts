@@ -111,8 +111,9 @@ function nodesWithStrongWrites({ tables }: Replica, writesMax: number): Readonly
   return new Set(nodes);
 }
 
-function editedFields(
-  { replica, dir }: Files,
+/** The fields that an uncommitted change writes. `body` stands for the content. */
+export function editedFields(
+  { replica, dir }: Pick<Files, 'replica' | 'dir'>,
   schema: Schema,
   { node, type, hash, base: packed }: TreeEntry,
   { path, change }: UncommittedChange,

@@ -14,6 +14,7 @@ import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
+import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/strong.js';
 import { PRESENCE_MARKER } from '../../repo/index/records.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
@@ -27,6 +28,7 @@ import {
 import { editedVersion, textOfEntry } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
+import { lostRaceHint, nameTakenError } from './lostRace.js';
 import type { FieldOfNode } from './strongDraft.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import { newTextOps } from '../text/newText.js';
@@ -189,6 +191,8 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     keep(recording, item, node, null);
     return;
   }
+  const taken = draft.whole ? decidedFileAt(recording.replica, item) : null;
+  if (taken !== null) return recordOverDecided(recording, item, taken);
   const create = (read: ScannedItem, content: ScannedContent | null): void => {
     if (content === null) return;
     writeContent(recording, draft.create(parent, baseName(path), type), read, content, null);
@@ -200,6 +204,31 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   const content = contentOf(recording, path, file.bytes, null);
   if (content instanceof Promise) return content.then((whole) => create(file.item, whole));
   create(file.item, content);
+}
+
+/** A file that the group has made or changed at the path of a new one, and that waits to be written. */
+function decidedFileAt({ view }: Replica, { path, type }: ScannedItem): NodeId | null {
+  const entry = view.entry(path);
+  const strong = entry?.type === type ? view.record(entry.node).strong : null;
+  return entry !== null && strong !== null && isCreatedOrOwnedByStrongLog(strong)
+    ? entry.node
+    : null;
+}
+
+/** The user's new file has lost the race for its name. Only a forced commit replaces the winner. */
+async function recordOverDecided(
+  recording: RecordState,
+  item: ScannedItem,
+  node: NodeId,
+): Promise<void> {
+  const { replica, literal } = recording;
+  const { path, type } = item;
+  if (!literal) throw nameTakenError(replica, { node, path });
+  const content = await readScannedContent(recording, item, node);
+  const isText = replica.view.content(node).kind === 'text';
+  const base = isText ? packBase(currentBase(replica, node)) : null;
+  const from = { path, node, type, hash: '', base, stamp: null, invalid: false };
+  if (content !== null) writeContent(recording, node, item, content, from);
 }
 
 async function recordMove(
@@ -286,7 +315,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
 function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   if (isUpToDate(replica, entry)) return;
   const { node, path } = entry;
-  const yours = 'to replace it with yours: wn commit --strong --force';
+  const yours = `to keep yours: wn commit --strong --force ${pathAsShellArgument(path)}`;
   if (renderNode(replica, node, path) === null) {
     throw new WnError(
       'conflict',
@@ -299,9 +328,7 @@ function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   throw new WnError(
     'conflict',
     `${path}: somebody else’s version was accepted, and wn can’t merge yours with it`,
-    {
-      hint: `nothing was changed; to keep theirs, move your file away, then run wn commit; ${yours}`,
-    },
+    { hint: lostRaceHint(replica, entry) },
   );
 }
 

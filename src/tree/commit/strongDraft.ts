@@ -18,6 +18,7 @@ import {
 } from '../../crdt/registry.js';
 import { register } from '../../crdt/register.js';
 import type { OpSink } from '../../repo/draft.js';
+import type { Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** Half of the greatest HLC value. Later than any real time, so this draft's writes win. */
@@ -28,6 +29,8 @@ export interface FieldOfNode {
   readonly path: FieldPath;
 }
 
+type FieldWrite = Extract<StrongWrite, { action: 'set' }>;
+
 export function keyOfField({ node, path }: FieldOfNode): string {
   return node + pathKey(path);
 }
@@ -35,13 +38,17 @@ export function keyOfField({ node, path }: FieldOfNode): string {
 export class StrongDraft implements OpSink {
   readonly whole = true;
   private readonly creates: StrongWrite[] = [];
-  private readonly names: StrongWrite[] = [];
+  private readonly names = new Map<NodeId, StrongWrite>();
   private readonly made = new Set<NodeId>();
-  private readonly deletes: NodeId[] = [];
+  private readonly deletes = new Set<NodeId>();
   private readonly fields = new Map<NodeId, NodeFieldStates>();
   private readonly written = new Map<string, FieldOfNode>();
   private readonly relative = new Set<string>();
+  private readonly given = new Map<string, FieldWrite>();
+  private readonly seen = new Map<string, Frontier>();
   private edits = 0;
+  /** The names that this draft reserves for files that exist already. */
+  readonly reserved: { readonly parent: NodeId; readonly name: string }[] = [];
   /** Edits for the ordinary commit that follows. */
   readonly later: ((draft: OpSink) => void)[] = [];
 
@@ -59,14 +66,41 @@ export class StrongDraft implements OpSink {
     const node = nodeId(this.replica.device, this.nonce, this.creates.length, parent);
     this.creates.push({ action: 'create', parent, name, type });
     // A folder made by this draft is unknown to others, so no name in it can be taken.
-    if (!this.made.has(parent)) {
-      const path = [ATTRIBUTE.name];
-      const holder = namePlaceholderId(parent, name);
-      this.names.push({ action: 'set', node: holder, path, type: register.number, value: name });
-    }
+    if (!this.made.has(parent)) this.writeName(parent, name);
     this.made.add(node);
     this.edits += 1;
     return node;
+  }
+
+  /** For a file that an ordinary commit has made. Of two requests for one name, only one succeeds. */
+  reserveName(parent: NodeId, name: string): void {
+    this.reserved.push({ parent, name });
+    this.writeName(parent, name);
+  }
+
+  private writeName(parent: NodeId, name: string): void {
+    const [node, path] = [namePlaceholderId(parent, name), [ATTRIBUTE.name]];
+    this.names.set(node, { action: 'set', node, path, type: register.number, value: name });
+  }
+
+  /** Writes a whole value. `seen` has the commits that its author knew; by default all that are here. */
+  put(write: Omit<FieldWrite, 'action'>, seen?: Frontier): void {
+    this.edits += 1;
+    this.given.set(keyOfField(write), { action: 'set', ...write });
+    if (seen !== undefined) this.seen.set(keyOfField(write), seen);
+  }
+
+  seenBy(field: FieldOfNode): Frontier | undefined {
+    return this.seen.get(keyOfField(field));
+  }
+
+  /** Whether `add` has written this field, or without `path` any field of the worknode. */
+  writesTo(node: NodeId, path?: FieldPath): boolean {
+    return path ? this.written.has(keyOfField({ node, path })) : this.fields.has(node);
+  }
+
+  isDeleted(node: NodeId): boolean {
+    return this.deletes.has(node);
   }
 
   afterwards(fill: (draft: OpSink) => void): void {
@@ -95,7 +129,7 @@ export class StrongDraft implements OpSink {
   add(op: Op): void {
     this.edits += 1;
     if (op.op === 'field') this.write(op);
-    else if (op.op === 'delete') this.deletes.push(op.node);
+    else if (op.op === 'delete') this.deletes.add(op.node);
     else throw notStrong();
   }
 
@@ -121,8 +155,8 @@ export class StrongDraft implements OpSink {
       const type = shown?.type.number ?? register.number;
       return { action: 'set', node, path, type, value: shown?.value };
     });
-    const deletes = this.deletes.map((node): StrongWrite => ({ action: 'delete', node }));
-    return [...this.creates, ...this.names, ...sets, ...deletes];
+    const deletes = [...this.deletes].map((node): StrongWrite => ({ action: 'delete', node }));
+    return [...this.creates, ...this.names.values(), ...sets, ...this.given.values(), ...deletes];
   }
 
   /** Whether this change creates a worknode. */

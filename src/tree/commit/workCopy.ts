@@ -17,6 +17,9 @@ import type { Replica } from '../../repo/replica.js';
 import type { BoundFile } from './boundFiles.js';
 import { claimedInDraft, type ClaimedFile } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
+import { refuseWhileDeciding } from './decidingLock.js';
+import { findOvertakenEdits } from './overtakenEdits.js';
+import { closeSaves, noteSave, type SaveKind } from './saveRecord.js';
 import { keepEditedFiles } from './keepEdited.js';
 import { unmergedByGitTest } from '../scan/mergeAttributes.js';
 import { withoutMassChange, type HeldChange, type Supervision } from '../scan/massChange.js';
@@ -66,6 +69,8 @@ import { isFormerId } from '../../repo/forks/movesFile.js';
 
 export interface CommitOptions extends ChangeSelection, Supervision {
   readonly message: string | null;
+  /** Set if the user hasn't chosen an ordinary commit, so a strong one may still take the changes. */
+  readonly save?: SaveKind;
   readonly restored?: RestoredFiles;
   /** Missing files whose deletion stays uncommitted, unless others have changed one since. */
   readonly undeleted?: ReadonlySet<string>;
@@ -92,6 +97,8 @@ export interface StrongCommitInfo {
   /** The written files that other devices have claimed. */
   readonly claimed: readonly ClaimedFile[];
   readonly bound: readonly BoundFile[];
+  /** Files whose autosaves were too old to be taken without being named. */
+  readonly undecided?: readonly string[];
 }
 
 export interface CommitOutcome {
@@ -271,6 +278,7 @@ export class WorkCopy {
     await keepEditedFiles(this.replica, this.signer);
     await commitFormMerges(input, this.signer);
     await uniteNewNotes(input, this.signer);
+    await findOvertakenEdits(input);
     return materialise(input);
   }
 
@@ -339,6 +347,7 @@ export class WorkCopy {
     const remade = await restampFutureCommits(this);
     return this.transact(async (state) => {
       const { replica } = this;
+      if (this.commitsEachSave && options.save) await refuseWhileDeciding(replica.ports.storage);
       const draft = await replica.author.draft(options.message);
       const { last, late, marked, records, ...outcome } = await this.commitScan(
         state,
@@ -346,6 +355,8 @@ export class WorkCopy {
         options,
       );
       if (records.length > 0) await replica.flush(last && (await this.signer()), records.splice(0));
+      if (options.save === undefined) await closeSaves(replica, options.under);
+      else if (last !== null) await noteSave(replica, last, options.save, options.message);
       const materialised = await this.materialise(state);
       // Only now, because writing the restored file has noted the saved version as replaced.
       const restored = late.flatMap((path) => state.entries.get(path)?.node ?? []);
@@ -434,16 +445,21 @@ export class WorkCopy {
     return { ...recorded, heldBack: taken.heldBack };
   }
 
-  /** Adds a change, or the changes on disk, to the caller's draft; commits nothing. */
+  /**
+   * Adds a change, or the changes on disk, to the caller's draft; commits nothing. `finish` runs
+   * before the lock is released.
+   */
   async plan(
     draft: OpSink,
     change: CommitOptions | ((draft: OpSink) => void),
+    finish?: () => Promise<void>,
   ): Promise<readonly SkippedPath[]> {
     await restampFutureCommits(this);
     return this.transact(async (state) => {
       await this.replica.author.ownLog();
       if (typeof change === 'function') return (change(draft), []);
       const { put, refused } = await this.record(state, draft, change);
+      await finish?.();
       await noteStrongSentFiles(this.replica, state, put);
       return refused;
     });

@@ -56,7 +56,7 @@ export function autosaveRunOf(
 }
 
 /** The returned function gives null for a commit that isn't an autosave. */
-function autosaveReader(source: Source, log: LogId): (seq: number) => Autosave | null {
+export function autosaveReader(source: Source, log: LogId): (seq: number) => Autosave | null {
   const { history, fold } = source;
   let near = new Map<number, Autosave>();
   return (seq) => {

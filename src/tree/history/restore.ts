@@ -24,6 +24,7 @@ import { hashOfFile, interruptiblyIfLarge } from '../text/fileBytes.js';
 import { renderNode, type RenderedFile, type RenderedNode } from '../text/renderFile.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import { revivableEntries } from '../commit/revival.js';
+import { closeSaves } from '../commit/saveRecord.js';
 import type { TreeState } from '../snapshot/state.js';
 import {
   nodeAt,
@@ -103,13 +104,13 @@ export async function restoreAt(
  * Writes the committed files over uncommitted edits, and commits nothing. Keeps the edits on this
  * device for `restoreReplacedVersion`. Returns the files that it couldn't write.
  */
-export function discardEdits(
+export async function discardEdits(
   work: WorkCopy,
   path: string,
   only?: ReadonlySet<string>,
 ): Promise<readonly SkippedPath[]> {
   const { replica, dir } = work;
-  return work.transact(async (state) => {
+  const unwritten = await work.transact(async (state) => {
     nodeAt(replica, path);
     const { changes } = await work.status(path === '' ? undefined : [path], state);
     const changed = new Set(changes.map((change) => change.path));
@@ -124,6 +125,9 @@ export function discardEdits(
     for (const entry of entries) skipped.push(...(await writeOut(work, state, replica, entry)));
     return skipped;
   });
+  // In a transaction of its own, which first takes in the files that were just written.
+  if (only === undefined) await work.transact(() => closeSaves(replica, [path]));
+  return unwritten;
 }
 
 /**

@@ -9,6 +9,7 @@ import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import { clashesOpenAfterEdits } from '../../crdt/text/clashes.js';
+import { isOwned } from '../../repo/fold/strong.js';
 import { commitOfStamp } from '../../repo/history/frontier.js';
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
@@ -95,10 +96,13 @@ export function mergeEdits(
   );
   const form = mergeEolAndBom(base.form, decoded, now.form);
   // A text that was written whole is recognised by its file's hash, so its base keeps the rendered
-  // fields.
-  const seen = involvesStrongText(replica, node, now.heads)
-    ? now
-    : withSeen(now, base.fields, changed);
+  // fields. But a field that the group owns must keep the value that the user saw, or the user's
+  // strong commit would replace a decision that the file never showed.
+  const { strong } = replica.view.record(node);
+  const kept = involvesStrongText(replica, node, now.heads)
+    ? changed.filter((name) => isOwned(strong, [name]))
+    : changed;
+  const seen = withSeen(now, base.fields, kept);
   return {
     bytes: encodeText(renderFieldsIntoText(merged.text, fields).text, form),
     base: packBase(seen),

@@ -1,0 +1,65 @@
+/** Tells the author of a rejected commit of files how to keep the edit, or take the winner's. */
+import type { Action, Expectation } from '../../consensus/strong/types.js';
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { marksPlaceholderId, namePlaceholderId } from '../../core/model/strong.js';
+import type { Replica } from '../../repo/replica.js';
+import { lostRaceHint, type LostFile } from '../../tree/commit/lostRace.js';
+import type { TakenSaves } from './savedEdits.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { joinPath } from '../../tree/paths/names.js';
+import { expectationHolds } from './expectations.js';
+import type { GuardedWrites } from './sendWrites.js';
+
+interface SentPlan {
+  readonly given: readonly Expectation[];
+  readonly guarded: GuardedWrites | null;
+}
+
+/** Returns any other error as it is, and so also the failure of an `--expect`. */
+export function withChoices(
+  replica: Replica,
+  error: unknown,
+  { given, guarded }: SentPlan,
+  saves: TakenSaves,
+): unknown {
+  if (!(error instanceof WnError) || error.code !== 'conflict' || guarded === null) return error;
+  if (!['index', 'owned', 'deleted'].includes(String(error.details['reason']))) return error;
+  if (!given.every((one) => expectationHolds(replica, one))) return error;
+  const failed = new Set(
+    guarded.expects.filter((one) => !expectationHolds(replica, one)).map(({ node }) => node),
+  );
+  const hasLost = (node: NodeId): boolean =>
+    failed.has(node) ||
+    failed.has(marksPlaceholderId(node)) ||
+    replica.view.record(node).strong?.deleted === true;
+  const lost =
+    saves.files.find(({ node }) => hasLost(node) || failed.has(nameHolderOf(replica, node))) ??
+    guarded.actions.flatMap((action) => lostFileOf(replica, action, hasLost))[0];
+  if (lost === undefined) return error;
+  const { code, message, details } = error;
+  return new WnError(code, message, { hint: lostRaceHint(replica, lost), details, cause: error });
+}
+
+function nameHolderOf({ view }: Replica, node: NodeId): NodeId {
+  const { placed } = view.record(node);
+  return placed === null ? node : namePlaceholderId(placed.parent, placed.name);
+}
+
+function lostFileOf(
+  { view }: Replica,
+  action: Action,
+  hasLost: (node: NodeId) => boolean,
+): readonly LostFile[] {
+  if (action.action === 'create') {
+    const { parent, name, type } = action;
+    if (type === 'folder' || !hasLost(namePlaceholderId(parent, name))) return [];
+    const entry = view.entry(joinPath(lastKnownPath(view, parent), name));
+    return entry === null ? [] : [entry];
+  }
+  if (action.action !== 'set' && action.action !== 'delete') return [];
+  const { node } = action;
+  // Placeholders were never created.
+  const isLost = view.record(node).created !== null && hasLost(node);
+  return isLost ? [{ node, path: lastKnownPath(view, node) }] : [];
+}

@@ -1,0 +1,146 @@
+/**
+ * Chooses the saves (`saveRecord.ts`) that a strong commit takes besides the uncommitted changes.
+ * `savedEdits.ts` turns them into writes.
+ */
+import { WnError } from '../../core/errors.js';
+import { hlcFromMs } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { lastSeqAtTime } from '../../repo/history/frontier.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import { autosaveOf } from '../../repo/historyTables.js';
+import type { Autosave } from '../../repo/index/autosaves.js';
+import type { Replica } from '../../repo/replica.js';
+import { autosaveReader } from '../../tree/history/autosaveRuns.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { joinPath, matchesPathFilter } from '../../tree/paths/names.js';
+import { lastOwnSeq, type SaveKind, type SaveRecord } from '../../tree/commit/saveRecord.js';
+
+/** A strong commit without a path takes only saves that are this recent, of at most so many files. */
+export const RECENT_SAVE_MS = 5 * 60_000;
+const UNNAMED_FILES_MAX = 10;
+/** Without a path, older saves aren't even mentioned. */
+const MENTIONED_SAVE_MS = 24 * 3_600_000;
+const PATHS_IN_HINT_MAX = 3;
+
+export interface Save extends CommitRef {
+  readonly timeMs: number;
+  readonly kind: SaveKind;
+}
+
+/** A worknode with its open saves, oldest first. */
+export interface SavedFile {
+  readonly node: NodeId;
+  /** The path that the user gave it. It shows with a suffix if another file has that name, too. */
+  readonly path: string;
+  readonly saves: readonly Save[];
+}
+
+export interface ChosenSaves {
+  readonly taken: readonly SavedFile[];
+  /** Files with automatic saves that are too old to be taken without being named. */
+  readonly older: readonly SavedFile[];
+}
+
+/**
+ * `under` is undefined if the user named no path. A sync that the user typed may well have been meant
+ * as an ordinary commit, so its changes count only if nothing else was changed after it.
+ */
+export function chooseSaves(
+  replica: Replica,
+  record: SaveRecord,
+  under: readonly string[] | undefined,
+  hasUncommitted: boolean,
+): ChosenSaves {
+  const nowMs = replica.ports.clock.wallMs();
+  const isNamed = under !== undefined;
+  const files = savedFiles(replica, record, under, isNamed ? 0 : nowMs - MENTIONED_SAVE_MS);
+  const newest = files.reduce((seq, { saves }) => Math.max(seq, saves.at(-1)?.seq ?? -1), -1);
+  const lastTyped = record.listed.find(([, last]) => last === newest && !hasUncommitted);
+  const isTaken = ({ kind, seq, timeMs }: Save): boolean =>
+    (isNamed || timeMs > nowMs - RECENT_SAVE_MS) &&
+    (kind === 'automatic' || seq >= (lastTyped?.[0] ?? Infinity));
+  const isMentioned = ({ kind }: Save): boolean => kind === 'automatic';
+  return {
+    taken: withSaves(files, isTaken),
+    older: withSaves(
+      files.filter(({ saves }) => !saves.some(isTaken)),
+      isMentioned,
+    ),
+  };
+}
+
+function withSaves(files: readonly SavedFile[], test: (save: Save) => boolean): SavedFile[] {
+  return files
+    .map((file) => ({ ...file, saves: file.saves.filter(test) }))
+    .filter(({ saves }) => saves.length > 0);
+}
+
+/** The file that was saved last comes first. */
+function savedFiles(
+  replica: Replica,
+  record: SaveRecord,
+  under: readonly string[] | undefined,
+  sinceMs: number,
+): readonly SavedFile[] {
+  const savesByNode = new Map<NodeId, Save[]>();
+  for (const [save, nodes] of savesNewestFirst(replica, record, sinceMs)) {
+    for (const node of nodes) {
+      if (!savesByNode.has(node)) savesByNode.set(node, []);
+      savesByNode.get(node)?.push(save);
+    }
+  }
+  return [...savesByNode].flatMap(([node, all]) => {
+    const { placed } = replica.view.record(node);
+    if (placed === null) return [];
+    const path = joinPath(lastKnownPath(replica.view, placed.parent), placed.name);
+    const spellings = [path, lastKnownPath(replica.view, node)];
+    const isBelow = (tops: readonly string[] | undefined): boolean =>
+      spellings.some((each) => matchesPathFilter(each, tops));
+    if (!isBelow(under)) return [];
+    const closed = Math.max(-1, ...record.closed.map(([top, seq]) => (isBelow([top]) ? seq : -1)));
+    const saves = all.filter(({ seq }) => seq > closed).reverse();
+    return saves.length === 0 ? [] : [{ node, path, saves }];
+  });
+}
+
+function* savesNewestFirst(
+  replica: Replica,
+  { log, since, listed }: SaveRecord,
+  sinceMs: number,
+): Iterable<readonly [Save, readonly NodeId[]]> {
+  if (log === null) return;
+  const { history, fold } = replica;
+  const readAutosave = autosaveReader(replica, log);
+  const readListed = (seq: number): Autosave | null => {
+    if (history.record({ log, seq })?.state !== 'live') return null;
+    const commit = history.commit({ log, seq });
+    return autosaveOf(commit, fold.groups.of(commit));
+  };
+  const first = Math.max(since, lastSeqAtTime(history, log, hlcFromMs(sinceMs)) + 1);
+  for (let seq = lastOwnSeq(replica); seq >= first; seq--) {
+    const kind = listed.find(([from, to]) => from <= seq && seq <= to)?.[2];
+    const save = kind === undefined ? readAutosave(seq) : readListed(seq);
+    if (save !== null)
+      yield [{ log, seq, timeMs: save.timeMs, kind: kind ?? 'automatic' }, save.nodes];
+  }
+}
+
+/** Throws `usage` if a commit without a path would bind too many saved files to list. */
+export function refuseManyUnnamed(files: readonly SavedFile[]): void {
+  if (files.length <= UNNAMED_FILES_MAX) return;
+  throw unnamedError(`${files.length} files were committed for you in the last minutes`, files);
+}
+
+/** The error of a commit without a path that finds only older saves. */
+export function onlyOlderSavesError(files: readonly SavedFile[]): WnError {
+  const what = files.length === 1 ? files[0]?.path : `each of ${files.length} changed files`;
+  return unnamedError(`${what} was committed for you more than 5 minutes ago`, files);
+}
+
+function unnamedError(what: string, files: readonly SavedFile[]): WnError {
+  const paths = files.slice(0, PATHS_IN_HINT_MAX).map(({ path }) => pathAsShellArgument(path));
+  return new WnError('usage', `${what}; name the files that the group is to decide`, {
+    hint: `nothing was changed; to leave all as ordinary commits: wn commit; to have the newest decided: wn commit --strong ${paths.join(' ')}`,
+  });
+}

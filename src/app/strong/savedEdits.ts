@@ -1,0 +1,315 @@
+/**
+ * Adds the edits of open saves to a strong draft, as if they were still uncommitted. Each write has
+ * the value that the user's file showed when it was last saved. If the group has decided that field
+ * since, the user has lost the race, even if both wrote the same.
+ */
+import { hlcMs } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE, BODY_FIELD_PATH, type FieldPath } from '../../core/model/op.js';
+import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { register } from '../../crdt/register.js';
+import { pathKey, shownFieldAt } from '../../crdt/registry.js';
+import { sameValue, type Value } from '../../crdt/value.js';
+import { strongIndexSeenAt } from '../../repo/fold/seen.js';
+import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/strong.js';
+import type { Frontier } from '../../repo/history/frontier.js';
+import type { CommitRef } from '../../repo/history/history.js';
+import { liveOpLocationsOnNode, liveOpsAt } from '../../repo/nodeOps.js';
+import { stateAtFrontier, type FoldedState } from '../../repo/past.js';
+import { hasOpsBeyond } from '../../repo/pastFold.js';
+import type { Replica } from '../../repo/replica.js';
+import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
+import { STRONG_TEXT_BYTES_MAX, wholeContentValue } from '../../tree/scan/readContent.js';
+import { renderNode } from '../../tree/text/renderFile.js';
+import { deletedMeanwhileError, lostRaceError } from '../../tree/commit/lostRace.js';
+import {
+  chooseSaves,
+  onlyOlderSavesError,
+  RECENT_SAVE_MS,
+  refuseManyUnnamed,
+  type SavedFile,
+} from './openSaves.js';
+import { readSaveRecord, type SaveRecord } from '../../tree/commit/saveRecord.js';
+import type { StrongDraft } from '../../tree/commit/strongDraft.js';
+
+/** What the saves of one file did. */
+interface SavedEdit extends SavedFile {
+  readonly isCreated: boolean;
+  readonly isDeleted: boolean;
+  /** Each written field, with the first and the last save that wrote it. */
+  readonly fields: readonly SavedField[];
+}
+
+interface SavedField {
+  readonly path: FieldPath;
+  readonly first: CommitRef;
+  readonly last: CommitRef;
+}
+
+export interface TakenSaves {
+  /** The paths of older saves, which stay ordinary commits. */
+  readonly older: readonly string[];
+  /** The values that a saved field had before the saves. Null if no taken save wrote it. */
+  valuesBefore(node: NodeId, path: FieldPath): readonly (Value | undefined)[] | null;
+  readonly files: readonly SavedFile[];
+}
+
+export const NO_SAVES: TakenSaves = {
+  older: [],
+  valuesBefore: () => null,
+  files: [],
+};
+
+const { body, executable, eol, bom, format } = ATTRIBUTE;
+const CONTENT_ATTRIBUTES: readonly unknown[] = [body, executable, eol, bom, format];
+
+/**
+ * Call it under the lock, after the uncommitted changes are in the draft. With `force`, the edits
+ * replace what the group has decided since. Throws `conflict`, or `usage` if files must be named.
+ */
+export async function addSavesToDraft(
+  replica: Replica,
+  draft: StrongDraft,
+  { under: paths, force = false }: { readonly under?: readonly string[]; readonly force?: boolean },
+): Promise<TakenSaves> {
+  const record = readSaveRecord(replica);
+  if (record === null) return NO_SAVES;
+  const under = paths?.includes('') === true ? undefined : paths;
+  const { taken, older } = chooseSaves(replica, record, under, draft.size > 0);
+  const edits = editsOf(replica, taken);
+  if (under === undefined) refuseManyUnnamed(edits);
+  if (!force) refuseOvertaken(replica, draft, record, under, edits);
+  for (const edit of edits) await addEdit(replica, draft, edit, force);
+  const left = editsOf(replica, older).filter(({ node }) => !draft.writesTo(node));
+  if (draft.size === 0 && left.length > 0) throw onlyOlderSavesError(left);
+  return {
+    older: left.map(({ path }) => path),
+    files: edits,
+    valuesBefore(node, path) {
+      const { fields = [] } = edits.find((edit) => edit.node === node) ?? {};
+      const field = fields.find((each) => pathKey(each.path) === pathKey(path));
+      if (field === undefined) return null;
+      return [field.first, field.last].map((save) => {
+        return shownValue(stateAt(replica, save, save.seq - 1), node, path);
+      });
+    },
+  };
+}
+
+/** Leaves out files with nothing to decide: moves, new folders, and files that came and went. */
+function editsOf(replica: Replica, files: readonly SavedFile[]): readonly SavedEdit[] {
+  return files
+    .map((file) => editOf(replica, file))
+    .filter(({ node, isCreated, isDeleted, fields }) => {
+      if (!isDeleted) return fields.length > 0;
+      return !isCreated && replica.view.record(node).strong?.deleted !== true;
+    });
+}
+
+function editOf(replica: Replica, file: SavedFile): SavedEdit {
+  const { node, saves } = file;
+  const seqs = new Set(saves.map(({ seq }) => seq));
+  const isSaved = ({ log, seq }: CommitRef): boolean => log === saves[0]?.log && seqs.has(seq);
+  const places = [...liveOpLocationsOnNode(replica, node)].filter(({ ref }) => isSaved(ref));
+  const fields = new Map<string, SavedField>();
+  const write = (path: FieldPath, ref: CommitRef): void => {
+    const field = fields.get(pathKey(path));
+    fields.set(pathKey(path), { path, first: field?.first ?? ref, last: ref });
+  };
+  let [isCreated, isDeleted] = [false, false];
+  for (const { op, ref } of liveOpsAt(replica, places)) {
+    isDeleted = op.op === 'delete';
+    isCreated ||= op.op === 'create';
+    if (op.op === 'text' || (op.op === 'create' && op.type !== 'folder'))
+      write(BODY_FIELD_PATH, ref);
+    if (op.op !== 'field') continue;
+    if (typeof op.path[0] === 'string' || CONTENT_ATTRIBUTES.includes(op.path[0]))
+      write(op.path, ref);
+  }
+  // A later command of the user's, such as `wn rm` or `wn undo`, has the last word.
+  const { shown, deletes, touches } = replica.view.record(node);
+  const log = saves[0]?.log ?? '';
+  const deleted = deletes.findLast((ref) => ref.log === log)?.seq ?? -1;
+  const isGone = deleted > (touches.get(log) ?? -1);
+  if (isGone !== isDeleted && (isDeleted || !shown))
+    return { ...file, isCreated, isDeleted: false, fields: [] };
+  const open = [...fields.values()].filter(
+    (field) => strongWriteAfter(replica, node, field)?.author !== replica.device,
+  );
+  return { ...file, isCreated, isDeleted, fields: open };
+}
+
+/** Throws `conflict` for an uncommitted edit that another device had decided first. */
+function refuseOvertaken(
+  replica: Replica,
+  draft: StrongDraft,
+  { overtaken }: SaveRecord,
+  under: readonly string[] | undefined,
+  edits: readonly SavedEdit[],
+): void {
+  const sinceMs = under === undefined ? replica.ports.clock.wallMs() - RECENT_SAVE_MS : 0;
+  for (const { node, path, index, timeMs } of overtaken) {
+    // A later edit was made on the version with the decision.
+    const isEditedSince = draft.writesTo(node) || edits.some((edit) => edit.node === node);
+    if (isEditedSince || timeMs < sinceMs || !matchesPathFilter(path, under)) continue;
+    const [newest] = replica.strong.history.commits({ node });
+    if (newest?.author !== replica.device) throw lostRaceError(replica, { node, path }, index);
+  }
+}
+
+async function addEdit(
+  replica: Replica,
+  draft: StrongDraft,
+  edit: SavedEdit,
+  force: boolean,
+): Promise<void> {
+  const { node, path, isCreated, isDeleted } = edit;
+  const { strong, shown, placed } = replica.view.record(node);
+  if (draft.isDeleted(node)) return;
+  const rival = isCreated ? decidedNamesake(replica, edit) : null;
+  const lostTo = winningEntry(replica, draft, edit, rival);
+  if (rival !== null && lostTo === null) return;
+  if (lostTo !== null && (!force || strong?.deleted === true))
+    throw lostRaceError(replica, edit, lostTo);
+  if (isDeleted) return draft.add({ op: 'delete', node });
+  // Of two new notes with one name, only the one that contains the other may be left.
+  const heir = isCreated && !shown ? replica.view.entry(path)?.node : undefined;
+  const target = rival ?? heir ?? node;
+  if (!replica.view.record(target).shown) throw deletedMeanwhileError(replica, edit);
+  if (rival !== null && shown) draft.add({ op: 'delete', node });
+  const mine = ownVersion(replica, draft, edit, lostTo !== null);
+  for (const path of rival === null ? [] : fieldsOnlyOf(replica, rival, edit))
+    draft.put({ node: target, path, type: register.number, value: undefined });
+  for (const field of edit.fields) {
+    if (draft.writesTo(target, field.path)) continue;
+    const written = await valueToWrite(replica, edit, field, mine?.state ?? replica, lostTo);
+    const now = shownValue(replica, target, field.path);
+    // A write that replaces another's edit must not count it as seen, or it would be lost silently.
+    const seen = mine === null || sameValue(now, written.value) ? undefined : mine.frontier;
+    draft.put({ node: target, path: field.path, ...written }, seen);
+  }
+  if (isCreated && placed !== null) draft.reserveName(placed.parent, placed.name);
+}
+
+/** The fields that another file has, and the saved one lacks. */
+function fieldsOnlyOf({ view }: Replica, other: NodeId, { fields }: SavedEdit): FieldPath[] {
+  const own = new Set(fields.map(({ path }) => pathKey(path)));
+  return [...view.fields(other).values()]
+    .filter(({ path, value }) => value !== undefined && !own.has(pathKey(path)))
+    .map(({ path }) => path);
+}
+
+/** Another file with the name of a new one, about which the group has decided. */
+function decidedNamesake({ view }: Replica, { node, path }: SavedFile): NodeId | null {
+  const name = view.record(node).placed?.name ?? '';
+  const decided = view.namedIn(parentPath(path), name).find((other) => {
+    const { strong } = view.record(other);
+    return other !== node && strong !== null && isCreatedOrOwnedByStrongLog(strong);
+  });
+  return decided ?? null;
+}
+
+/** The entry by which another device has decided something that the saves changed; null if none. */
+function winningEntry(
+  replica: Replica,
+  draft: StrongDraft,
+  { node, fields, isDeleted, saves }: SavedEdit,
+  rival: NodeId | null,
+): number | null {
+  const { strong } = replica.view.record(node);
+  if (rival !== null || strong?.deleted === true) {
+    const [newest] = replica.strong.history.commits({ node: rival ?? node });
+    return newest === undefined || newest.author === replica.device ? null : newest.index;
+  }
+  const last = saves.at(-1);
+  const changed =
+    isDeleted && last !== undefined
+      ? [...(strong?.fields.values() ?? [])].map(({ path }) => ({ path, first: last, last }))
+      : fields;
+  // An uncommitted edit is newer than the saves, and has a base of its own.
+  if (draft.writesTo(node)) return null;
+  for (const field of changed) {
+    const write = strongWriteAfter(replica, node, field);
+    if (write !== null && write.author !== replica.device) return write.index;
+  }
+  return null;
+}
+
+/** No ordinary commit writes a field that the group owns. So the group has taken it since the save. */
+function strongWriteAfter({ view, tables, history }: Replica, node: NodeId, field: SavedField) {
+  const write = view.record(node).strong?.fields.get(pathKey(field.path));
+  if (write === undefined) return null;
+  const isBefore =
+    write.released !== null && strongIndexSeenAt(tables, history, field.last) >= write.released;
+  return isBefore ? null : write;
+}
+
+/**
+ * The worknode as it was after this copy's last change. Null if the present state counts: nobody else
+ * has changed it, the user has edited it since, or the file has shown the others' changes for minutes.
+ */
+function ownVersion(
+  replica: Replica,
+  draft: StrongDraft,
+  { node, saves }: SavedEdit,
+  hasLost: boolean,
+): { readonly state: FoldedState; readonly frontier: Frontier } | null {
+  const record = replica.view.record(node);
+  const log = saves[0]?.log ?? '';
+  const last = { log, seq: record.touches.get(log) ?? -1 };
+  const frontier = frontierUpTo(replica, last);
+  const timeMs = hlcMs(replica.history.record(last)?.hlc ?? 0n);
+  const isRecent = timeMs > replica.ports.clock.wallMs() - RECENT_SAVE_MS;
+  const isCrossed = isRecent && !draft.writesTo(node) && hasOpsBeyond(record, frontier);
+  return hasLost || isCrossed ? { state: stateAt(replica, last), frontier } : null;
+}
+
+function frontierUpTo({ history }: Replica, commit: CommitRef, seq = commit.seq): Frontier {
+  return new Map(history.frontierOf(commit)).set(commit.log, seq);
+}
+
+/** What the author of a commit had, with its own log up to `seq`. */
+function stateAt(replica: Replica, commit: CommitRef, seq = commit.seq): FoldedState {
+  const seen = strongIndexSeenAt(replica.tables, replica.history, commit);
+  return stateAtFrontier(replica, frontierUpTo(replica, commit, seq), seen);
+}
+
+function shownValue({ view }: FoldedState, node: NodeId, path: FieldPath): Value | undefined {
+  const content = path[0] === body ? view.content(node) : null;
+  if (content?.kind === 'text') return content.text;
+  return shownFieldAt(view.record(node).fields, path)?.value;
+}
+
+/** Keeps what others have changed, where it merges with the user's edit. */
+async function valueToWrite(
+  replica: Replica,
+  { node, path: file }: SavedEdit,
+  { path, last }: SavedField,
+  mine: FoldedState,
+  lostTo: number | null,
+): Promise<{ readonly type: number; readonly value: Value | undefined }> {
+  if (path[0] !== body) {
+    const now = shownFieldAt(replica.view.record(node).fields, path);
+    const isMerged = lostTo === null && now !== undefined && now.type.number !== register.number;
+    const field = isMerged ? now : shownFieldAt(mine.view.record(node).fields, path);
+    return { type: field?.type.number ?? register.number, value: field?.value };
+  }
+  const [own, now] = [shownValue(mine, node, path), shownValue(replica, node, path)];
+  if (typeof own !== 'string') return { type: register.number, value: own };
+  const isMerged =
+    typeof now === 'string' &&
+    now !== own &&
+    hasEdit(file, stateAt(replica, last, last.seq - 1).view.text(node), own, now);
+  const text = isMerged ? now : own;
+  const isLong = Buffer.byteLength(text) > STRONG_TEXT_BYTES_MAX;
+  const rendered = isLong ? renderNode(isMerged ? replica : mine, node, file) : null;
+  const bytes = rendered?.type === 'file' ? rendered.read() : null;
+  const value = bytes === null ? text : ((await wholeContentValue(replica, bytes)) as Value);
+  return { type: register.number, value };
+}
+
+/** Whether `text` has the edit from `base` to `edited`. */
+function hasEdit(path: string, base: string, edited: string, text: string): boolean {
+  const merged = mergeFile(path, base, text, edited);
+  return merged.clashes.length === 0 && merged.text === text;
+}

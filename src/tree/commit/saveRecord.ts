@@ -1,0 +1,115 @@
+/**
+ * Remembers which of this copy's commits are *saves*: commits that `wn up`, the board, a schedule or
+ * a sync made, where the user didn't choose between an ordinary and a strong commit. The user's next
+ * commit command makes that choice, and so *closes* the saves at its paths.
+ *
+ * The record is local. It is written by the first autosave, not by each: later ones have their message.
+ */
+import { utf8 } from '../../core/bytes.js';
+import type { Commit } from '../../core/model/commit.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
+import { AUTOSAVE_MESSAGE } from '../../repo/history/autosave.js';
+import { commitsOfChange } from '../../repo/history/change.js';
+import type { Replica } from '../../repo/replica.js';
+import { matchesPathFilter } from '../paths/names.js';
+
+const SAVE_RECORD_PATH = 'tree/saves.json';
+/** The longest that a list in the record gets. The oldest items go first. */
+const ITEMS_MAX = 200;
+
+/** `typed`: by a sync that the user ran with `-m` or `--commit`. */
+export type SaveKind = 'automatic' | 'typed';
+
+/** An uncommitted edit that is no edit any more, because another device had the same one decided. */
+export interface OvertakenEdit {
+  readonly node: NodeId;
+  readonly path: string;
+  /** The entry of the strong log that wrote the same. */
+  readonly index: number;
+  readonly timeMs: number;
+}
+
+export interface SaveRecord {
+  readonly log: LogId | null;
+  /** No commit before this seq is an open save. */
+  readonly since: number;
+  /** The saves that lack the message of an autosave, as first seq, last seq and kind. */
+  readonly listed: readonly (readonly [number, number, SaveKind])[];
+  /** The saves at and below a path are closed up to a seq. */
+  readonly closed: readonly (readonly [string, number])[];
+  readonly overtaken: readonly OvertakenEdit[];
+}
+
+/** Null if no save is open. A torn record counts as none. */
+export function readSaveRecord({ ports, author }: Replica): SaveRecord | null {
+  const bytes = ports.storage.readSync(SAVE_RECORD_PATH);
+  if (bytes === null) return null;
+  try {
+    const record = JSON.parse(Buffer.from(bytes).toString('utf8')) as SaveRecord;
+    if (![record.listed, record.closed, record.overtaken].every(Array.isArray)) return null;
+    return (record.log ?? author.log) === author.log ? { ...record, log: author.log } : null;
+  } catch {
+    return null;
+  }
+}
+
+function writeSaveRecord({ ports }: Replica, record: SaveRecord): Promise<void> {
+  return ports.storage.replace(SAVE_RECORD_PATH, utf8(JSON.stringify(record)));
+}
+
+function emptyRecord(log: LogId | null, since: number): SaveRecord {
+  return { log, since, listed: [], closed: [], overtaken: [] };
+}
+
+/** The seq of this copy's newest commit; -1 if it has none. */
+export function lastOwnSeq({ author, history }: Replica): number {
+  return (author.log === null ? null : history.log(author.log))?.folded ?? -1;
+}
+
+/** Call this and the other writers under the lock. */
+export async function noteSave(
+  replica: Replica,
+  { log, header: { seq } }: Commit,
+  kind: SaveKind,
+  message: string | null,
+): Promise<void> {
+  const known = readSaveRecord(replica);
+  const isMarked = kind === 'automatic' && message === AUTOSAVE_MESSAGE;
+  if (known !== null && isMarked) return;
+  const first = commitsOfChange(replica.history, { log, seq })[0]?.seq ?? seq;
+  const record = known ?? emptyRecord(log, first);
+  const listed = isMarked ? [] : [...record.listed, [first, seq, kind] as const];
+  await writeSaveRecord(replica, { ...record, listed: listed.slice(-ITEMS_MAX) });
+}
+
+export async function noteOvertakenEdits(
+  replica: Replica,
+  edits: readonly OvertakenEdit[],
+): Promise<void> {
+  if (edits.length === 0) return;
+  const record =
+    readSaveRecord(replica) ?? emptyRecord(replica.author.log, lastOwnSeq(replica) + 1);
+  const others = record.overtaken.filter(({ node }) => !edits.some((edit) => edit.node === node));
+  await writeSaveRecord(replica, { ...record, overtaken: [...others, ...edits].slice(-ITEMS_MAX) });
+}
+
+/** Closes the saves at and below the paths `under`, or all, up to a seq. */
+export async function closeSaves(
+  replica: Replica,
+  under: readonly string[] | undefined,
+  upTo = lastOwnSeq(replica),
+): Promise<void> {
+  const record = readSaveRecord(replica);
+  if (record === null) return;
+  if (under === undefined || under.includes('')) {
+    if (upTo >= lastOwnSeq(replica)) return replica.ports.storage.remove(SAVE_RECORD_PATH);
+    const since = Math.max(record.since, upTo + 1);
+    return writeSaveRecord(replica, { ...record, since, overtaken: [] });
+  }
+  const closed = [
+    ...record.closed.filter(([path]) => !matchesPathFilter(path, under)),
+    ...under.map((path) => [path, upTo] as const),
+  ];
+  const overtaken = record.overtaken.filter(({ path }) => !matchesPathFilter(path, under));
+  await writeSaveRecord(replica, { ...record, closed, overtaken });
+}

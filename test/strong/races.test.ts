@@ -1,0 +1,115 @@
+/** Two devices under `wn up` change one thing from the same value, and both run `wn commit --strong`. */
+import assert from 'node:assert/strict';
+import { filesOn, shareFolder } from '../world/folders/devices.js';
+import { inWorld } from '../world/load.js';
+import type { SimMachine, SimWorld } from '../world/world.js';
+
+const card = (owner: string): string => `---\nowner: ${owner}\n---\nText.\n`;
+const line = (name: string): string => `Written by ${name}.\n`;
+
+interface Thing {
+  readonly ending: string;
+  readonly content: (name: string) => string;
+  /** How the file is committed before the race; undefined for a new file. */
+  readonly start?: readonly string[];
+}
+
+const THINGS: Record<string, Thing> = {
+  'a strong field': { ending: 'md', content: card, start: ['--strong'] },
+  'an ordinary field': { ending: 'md', content: card, start: [] },
+  'a strong field, to one value': {
+    ending: 'md',
+    content: (name) => card(name === 'nobody' ? name : 'all'),
+    start: ['--strong'],
+  },
+  'a strong text': { ending: 'txt', content: line, start: ['--strong'] },
+  'an ordinary text': { ending: 'txt', content: line, start: [] },
+  'a binary file': { ending: 'bin', content: (name) => `\0${name}`, start: [] },
+  'a strong binary file': { ending: 'bin', content: (name) => `\0${name}`, start: ['--strong'] },
+  'a new file': { ending: 'md', content: card },
+};
+
+/**
+ * `a` and `b` save on Ann's and Ben's device, `A` and `B` start their strong commits, `!` waits for
+ * those, and `.` lets autosaves and arrivals happen. `[` and `]` cut Ben off and bring him back.
+ */
+const ORDERS = [
+  'abAB!',
+  'ab.AB!',
+  'ab.A!.B!',
+  'ab.B!A!',
+  'abA!B!',
+  '[ab.A!]B!',
+  '[ab.A!].B!',
+  '[aA!b.].B!',
+];
+/** Ben's editor still has the first version when Ann's autosave arrives. */
+const OVERWRITING_ORDERS = ['a.b.A!.B!', 'a.b.B!.A!'];
+
+async function devicesUnderUp(world: SimWorld): Promise<readonly [SimMachine, SimMachine]> {
+  const [desk, ben] = [world.machine('desk'), world.machine('ben')];
+  desk.write('plan.md', 'Plan.\n');
+  await shareFolder(world, 'anchor', [ben]);
+  for (const each of [desk, ben]) each.start('up', '--foreground', '--listen', '127.0.0.1:5000');
+  await world.advance(2_000);
+  return [desk, ben];
+}
+
+async function race(world: SimWorld, order: string, save: (machine: SimMachine) => void) {
+  const [ann, ben] = [world.machine('desk'), world.machine('ben')];
+  const commands = new Map<SimMachine, ReturnType<SimMachine['start']>>();
+  for (const step of order) {
+    const machine = step.toLowerCase() === 'a' ? ann : ben;
+    if ('ab'.includes(step)) save(machine);
+    else if ('AB'.includes(step)) commands.set(machine, machine.start('commit', '--strong'));
+    else if (step === '!') for (const command of commands.values()) await command.wait();
+    else if (step === '[') for (const other of ['anchor', 'desk']) world.network.cut('ben', other);
+    else if (step === ']') world.network.heal();
+    else await world.advance(2_000);
+  }
+  const ends = [];
+  for (const [machine, command] of commands) ends.push({ machine, ...(await command.wait()) });
+  await world.advance(2_000);
+  return ends.sort((a, b) => a.exit - b.exit);
+}
+
+describe('a race of strong commits under wn up', function () {
+  this.timeout(120_000);
+
+  for (const [what, { ending, content, start }] of Object.entries(THINGS)) {
+    it(`for ${what} has one winner, and both choices of the loser work`, () =>
+      inWorld(async (world) => {
+        const [ann, ben] = await devicesUnderUp(world);
+        const orders = [...ORDERS, ...(start?.length === 0 ? OVERWRITING_ORDERS : [])];
+        for (const [round, order] of orders.entries()) {
+          const path = `${round}.${ending}`;
+          if (start !== undefined) {
+            ann.write(path, content('nobody'));
+            await ann.ok('commit', ...start);
+            await world.advance(2_000);
+          }
+          const [winner, loser] = await race(world, order, (machine) =>
+            machine.write(path, content(machine.name)),
+          );
+          const about = `${order}: ${winner?.failure?.message}; ${loser?.failure?.message}`;
+          assert.deepEqual([winner?.exit, loser?.exit], [0, 14], about);
+          assert.equal(winner!.machine.read(path), content(winner!.machine.name), about);
+          assert.equal((await loser!.machine.run('commit', '--strong')).exit, 14, about);
+
+          const keeps = (round + Number(process.env['FLIP'] ?? 0)) % 2 === 0;
+          const choice = keeps ? /to keep yours: wn ([^;]*)/ : /to take theirs: wn ([^;]*)/;
+          const [, command = ''] = choice.exec(loser!.failure?.hint ?? '') ?? [];
+          await loser!.machine.ok(...command.replaceAll("'", '').split(' '));
+          await world.advance(2_000);
+          const after = `${order}, wn ${command}`;
+          assert.deepEqual(filesOn(ann), filesOn(ben), after);
+          assert.equal(ann.read(path), content((keeps ? loser : winner)!.machine.name), after);
+          for (const machine of [ann, ben]) {
+            assert.deepEqual((await machine.ok('conflicts')).items, [], after);
+            assert.equal((await machine.ok('commit', '--strong')).commit, null, after);
+          }
+        }
+        assert.equal(Object.keys(filesOn(ann)).length, 1 + orders.length);
+      }));
+  }
+});
