@@ -137,6 +137,11 @@ export class SharedReplica {
     return new SharedStore(this, checkpoints, this.lock, limiter);
   }
 
+  /** Returns the store for a session that fetches chunks, and must leave the history as it is. */
+  chunkStore(checkpoints?: CheckpointStore): ReplicaStore {
+    return new ChunkOnlyStore(this, checkpoints, this.lock, UNLIMITED);
+  }
+
   /**
    * Wraps a channel so that it applies the rate limit, and delivers no frame during a write to the
    * replica. The session reads the replica to answer a frame.
@@ -208,5 +213,21 @@ class SharedStore extends ReplicaStore {
 
   override writeBlobs(chunks: readonly Chunk[]): Promise<number> {
     return this.lock.write(() => super.writeBlobs(chunks)).finally(() => this.shared.chunkWrites++);
+  }
+}
+
+/**
+ * The protocol has no way to ask for chunks alone. So this store drops the commits that arrive, and
+ * reports them as pending: then neither side saves a checkpoint that includes them.
+ */
+class ChunkOnlyStore extends SharedStore {
+  readonly takesOnlyChunks = true;
+
+  override ingest(): Promise<IngestResult> {
+    return Promise.resolve({ added: 0, pending: 1, rejected: [], forks: 0 });
+  }
+
+  override pendingCommits(): number {
+    return Infinity;
   }
 }

@@ -140,6 +140,25 @@ describe('large files', () => {
     await assertWhole(lap, 'restore-backup', file);
   });
 
+  for (const source of ['folder', 'storage']) {
+    it(`come from a ${source} without its newer commits, which only a pull brings`, async () => {
+      await addStorage();
+      const lap = await joined(source === 'folder' ? desk.folder : `file:${box}`);
+      desk.write('a.md', 'half done\n');
+      await desk.ok('commit', '--strong');
+      desk.write('b.md', 'a draft\n');
+      await desk.ok('sync', '--commit');
+      const file = join(desk.root, 'backup');
+      await lap.ok('backup', file);
+      await assertWhole(lap, 'restore-backup', file);
+      lap.write('c.md', 'a commit writes what has arrived\n');
+      await lap.ok('commit');
+      assert.deepEqual([lap.read('a.md'), lap.has('b.md')], ['a\n', false]);
+      assert.equal((await lap.ok('sync')).note, undefined);
+      assert.deepEqual([lap.read('a.md'), lap.read('b.md')], ['half done\n', 'a draft\n']);
+    });
+  }
+
   it('are all in a storage that a new copy seeds, or each sync exits with 3', async () => {
     const lap = await joined(desk.folder);
     await lap.ok('remote', 'add', 'box', `file:${box}`);

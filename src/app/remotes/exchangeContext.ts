@@ -3,6 +3,8 @@ import type { WnError } from '../../core/errors.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { AdvertisedLogHead, RejectedRun } from '../../repo/history/transfer.js';
+import type { CheckpointStore } from '../../sync/checkpointStore.js';
+import type { ReplicaStore } from '../../sync/replicaStore.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { SlotOptions, SlotOutcome } from '../../sync/storage/slots.js';
 import type { NewStartingPoint } from '../../sync/storage/startingPoints.js';
@@ -51,6 +53,8 @@ export interface ExchangeSettings {
   readonly backOffAfterRefusedLogin?: boolean;
   /** Whether to look for wanted chunks even in segments that an earlier version has read. */
   readonly searchesAll?: boolean;
+  /** Makes a pull fetch only wanted chunks, and no commits or decisions. */
+  readonly onlyChunks?: boolean;
   /** The time limit for connecting to a remote. */
   readonly connectMs?: number;
   /** The time of silence after which a session over the network ends. Default: a minute. */
@@ -97,6 +101,14 @@ export class ExchangeContext {
     this.failover = new Failover(context.clock);
     this.dialOptions = connectMs === undefined ? {} : { connectMs, signal };
     this.opened = opened;
+  }
+
+  /** Returns this copy's side of a session with a device. */
+  store(checkpoints: CheckpointStore): ReplicaStore {
+    const { shared, settings } = this;
+    return settings.onlyChunks === true
+      ? shared.chunkStore(checkpoints)
+      : shared.store(checkpoints);
   }
 
   /** Returns `settings.opened` at the first call. Later calls get null, and must dial. */

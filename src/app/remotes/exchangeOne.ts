@@ -67,7 +67,10 @@ async function exchangeWithRetries(
   let total: RemoteOutcome = { name, ...NOTHING_EXCHANGED };
   try {
     const endpoint = endpointOf(remote, here.location.root);
-    const mail = await collectMailBeforeSession(exchange, endpoint, mode).catch(rethrowIfBug);
+    const mail =
+      settings.onlyChunks === true
+        ? NO_MAIL
+        : await collectMailBeforeSession(exchange, endpoint, mode).catch(rethrowIfBug);
     const { added: mailed, rejected } = mail instanceof WnError ? NO_MAIL : mail;
     total = { ...total, received: mailed, rejected };
     // If the relay didn't answer, a session would wait for it in vain, too. So that failure counts
@@ -172,8 +175,11 @@ export async function runSession(
 ): Promise<SyncReport> {
   const { remote, mailbox, checksRights } = endpoint;
   const { ports } = exchange.here.replica;
-  const report = await exchangeAndRepairForks(exchange, endpoint, mode);
-  if (report.ok && report.isPartial === true) return report;
+  const { onlyChunks = false } = exchange.settings;
+  const report = await (onlyChunks
+    ? endpoint.exchange(exchange, mode)
+    : exchangeAndRepairForks(exchange, endpoint, mode));
+  if (report.ok && (report.isPartial === true || onlyChunks)) return report;
   const have = report.peerHave ?? [];
   await Promise.all([
     report.ok && saveRemoteState(ports, remote.name, have),

@@ -19,9 +19,8 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { endpointOf } from './endpoint.js';
-import { ExchangeContext } from './exchangeContext.js';
+import { ExchangeContext, type ExchangeSettings } from './exchangeContext.js';
 import { runSession } from './exchangeOne.js';
-import { updateFilesAfterReceive } from './overFolder.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
 import { omitsFolders, OmittedFolders } from '../../repo/omittedFolders.js';
@@ -32,8 +31,9 @@ export interface RemoteFailure {
 }
 
 /**
- * Pulls from one remote after the other until these blobs are here. Does nothing in a copy that keeps
- * all versions, where an ordinary sync brings what is missing. Returns the remotes that failed.
+ * Asks one remote after the other until these blobs are here, and writes the files that waited for
+ * them. Does nothing in a copy that keeps all versions, where an ordinary sync brings what is missing.
+ * Returns the remotes that failed.
  */
 export async function fetchBlobs(
   context: Context,
@@ -44,10 +44,15 @@ export async function fetchBlobs(
   const { replica } = repository;
   if (replica.config.oldVersionsUpToMs === undefined) return [];
   const hashes = (): Iterable<string> => missingChunkHashes(replica.blobs, refs);
-  return fetchChunks(replica, hashes, (remote) => pull(context, repository, remote, { shared }));
+  return fetchChunks(replica, hashes, async (remote) => {
+    const pulled = await pullChunks(context, repository, remote, shared && { shared });
+    const updateFiles = () => repository.work.updateFiles();
+    await (shared?.write(updateFiles) ?? updateFiles());
+    return pulled;
+  });
 }
 
-/** Like `fetchBlobs`, for every chunk of the history. A copy that can't be written counts as a failure. */
+/** Fetches every chunk of the history, and changes no file. A copy that can't be written counts as a failure. */
 export async function fetchAllChunks(
   context: Context,
   repository: Repository,
@@ -59,7 +64,7 @@ export async function fetchAllChunks(
     for (const hash of wanted) if (!replica.blobs.holds(hash)) yield hash;
   }
   const failed = await fetchChunks(replica, hashes, (remote) =>
-    pull(context, repository, remote, { updateFiles: updateFilesAfterReceive }).catch(rethrowIfBug),
+    pullChunks(context, repository, remote).catch(rethrowIfBug),
   );
   if (context.interruption.signal.aborted) throw interruptedError();
   return failed;
@@ -124,26 +129,20 @@ export async function fetchRevivedBlobs(
   return paths.length === 0 ? [] : missingContentNotes(replica, paths);
 }
 
-interface PullOptions {
-  readonly updateFiles?: (repository: Repository) => Promise<unknown>;
-  /** Set if others in this process share the replica. */
-  readonly shared?: SharedReplica | undefined;
-}
-
-async function pull(
+/** By default takes no commits: their changes would reach the files, although nobody asked for a pull. */
+async function pullChunks(
   context: Context,
   repository: Repository,
   remote: Remote,
-  { updateFiles = ({ work }) => work.updateFiles(), shared }: PullOptions = {},
+  options: Pick<ExchangeSettings, 'shared' | 'onlyChunks'> = {},
 ): Promise<SyncReport | WnError> {
-  const settings = { searchesAll: true, ...(shared && { shared }) };
+  const settings = { searchesAll: true, onlyChunks: true, ...options };
   const exchange = new ExchangeContext(context, repository, settings);
   await exchange.shared.write(() => repository.flush());
   const run = async (): Promise<SyncReport> =>
     runSession(exchange, endpointOf(remote, repository.location.root), 'pull');
   const report = await run().catch(rethrowIfBug);
   if (context.interruption.signal.aborted) throw interruptedError();
-  await exchange.shared.write(() => updateFiles(repository));
   return report instanceof WnError ? report : (report.error ?? report);
 }
 
@@ -225,9 +224,11 @@ async function confirmAt(
       hashes: () => waiting,
       arrived: (hash: string) => void (waiting.delete(hash) && arrived.push(hash)),
     };
+    // A later pull of a storage's new segments could bring the dropped chunks back.
     const pulled = await repository.replica.wanted.requesting(request, () =>
-      pull(context, repository, remote),
+      pullChunks(context, repository, remote, { onlyChunks: false }),
     );
+    await repository.work.updateFiles();
     if (pulled instanceof WnError) return { left, error: pulled };
     if (pulled.keepsAllVersions !== true) break;
     for (const hash of arrived) left.delete(hash);

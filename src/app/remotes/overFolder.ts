@@ -28,11 +28,12 @@ import { incompleteAsRejected } from '../../repo/history/incomplete.js';
 import { exchangeOverStorage } from './overStorage.js';
 
 export async function exchangeOverFolder(
-  { context, here, shared, warnings }: ExchangeContext,
+  exchange: ExchangeContext,
   remote: Remote,
   folder: string,
   mode: SyncMode,
 ): Promise<SyncReport> {
+  const { context, here, shared, warnings } = exchange;
   const there = await asRemoteFault(remote, () => openFolderRemote(context, here, remote, folder));
   try {
     await foldReadyPendingCommits(there.replica);
@@ -41,7 +42,7 @@ export async function exchangeOverFolder(
       remoteStatePath(remote.name, 'checkpoint'),
     );
     const farCheckpoints = new CheckpointStore(there.replica.ports.storage, peerCheckpointPath);
-    const near = shared.store(nearCheckpoints);
+    const near = exchange.store(nearCheckpoints);
     const far = new ReplicaStore(there.replica, farCheckpoints);
     const { signal } = context.interruption;
     const hasFarLostRight = !near.admit(far.device, far.credential()).ok;

@@ -105,6 +105,7 @@ async function exchangeInTurn(
           name: () => replica.config.name,
           readers: () => devicesWithReadRight(replica),
           searchesAll: settings.searchesAll === true,
+          onlyChunks: settings.onlyChunks === true,
           isSilent: isSilentRunner(replica),
           isRunner: isRunner(replica),
           hasEnded: (span) => hasLogEnded(replica, span),
@@ -130,7 +131,8 @@ async function exchangeInTurn(
     // A push needs no file from there. But a missing key may mean that this device was revoked.
     const unread = outcome.unread.filter(({ why }) => mode !== 'push' || why === 'locked');
     const found = gapsOfStorage(remote.name, unread);
-    if (outcome.error === null && (mode !== 'push' || !gaps.has(remote.name)))
+    const takesCommits = mode !== 'push' && settings.onlyChunks !== true;
+    if (outcome.error === null && (takesCommits || !gaps.has(remote.name)))
       gaps.set(remote.name, found);
     const others = { ...outcome.troubles };
     for (const { why } of unread) others[why === 'missing' ? 'late' : why] = 0;

@@ -29,7 +29,7 @@ export async function exchangeOverStream(
   const checkpoints = new CheckpointStore(storage, () =>
     remoteStatePath(remote.name, 'checkpoint'),
   );
-  const store = shared.store(checkpoints);
+  const store = exchange.store(checkpoints);
   const { connection, report } = await logins.run(
     mayPrompt && context.interactive,
     async (watchLogin) => {

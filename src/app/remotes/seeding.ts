@@ -41,6 +41,7 @@ async function seed(exchange: ExchangeContext, remote: Remote): Promise<RemoteOu
     shared,
     opened: null,
     searchesAll: true,
+    onlyChunks: true,
   });
   const failed = await fetchChunks(
     replica,

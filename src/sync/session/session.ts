@@ -114,7 +114,8 @@ export class SyncSession {
   constructor(private readonly config: SessionConfig) {
     this.repairStage = config.store.forks?.stage;
     this.opening = new Handshake(config);
-    this.strong = new StrongLogTransfer(config.withoutStrongLog ? undefined : config.store.strong);
+    const isWithoutLog = config.withoutStrongLog === true || config.store.takesOnlyChunks === true;
+    this.strong = new StrongLogTransfer(isWithoutLog ? undefined : config.store.strong);
   }
 
   /** True once the peer was admitted. Before that, it has stricter limits on time and size. */

@@ -67,6 +67,8 @@ export interface SyncStoreQueries {
   readonly device: DeviceId;
   /** True for an anchor, on which other copies may rely for old versions of large files. */
   readonly keepsAllVersions?: boolean;
+  /** True if the store takes neither commits nor entries of the strong log. */
+  readonly takesOnlyChunks?: boolean;
   /** Missing if the store can't repair forks. */
   readonly forks?: ForkRepair;
   have(): readonly AdvertisedLogHead[];

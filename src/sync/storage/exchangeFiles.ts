@@ -150,7 +150,7 @@ class Exchange {
     }
     const finish = (): Promise<SlotOutcome | null> =>
       this.slots.finish(segmentsInListing(files), keyring, mode !== 'pull');
-    this.slotOutcome = await finish();
+    if (session.given.onlyChunks !== true) this.slotOutcome = await finish();
     // Only the slot after a revocation is tried again here. A decider has its own pace.
     for (
       let tries = 1;
@@ -233,6 +233,7 @@ class Exchange {
     const unread = (await this.readCatalogues(found.unread, listed)).filter(
       (part) => !isSkipped(part),
     );
+    if (session.given.onlyChunks === true) return void (await this.readHeaders(unread));
     const takes = isTaking || (await this.readHeaders(unread));
     // Repeats, because new commits may complete segments that couldn't be stored before.
     for (let next = takes ? unread : []; next.length > 0;) {

@@ -36,6 +36,8 @@ export interface StorageSyncInputs {
   readonly isRunner?: boolean;
   /** Whether to look for wanted chunks even in segments whose chunks aren't known. */
   readonly searchesAll?: boolean;
+  /** Takes no commits or entries. A later pull reads the new segments again. */
+  readonly onlyChunks?: boolean;
   /** Moves no chunks, and reads no large segment. Commits then name their chunks as absent. */
   readonly skipsLargeFiles?: boolean;
   /** Set if other exchanges may be fetching chunks. */
