@@ -54,6 +54,7 @@ import { styleFor, TextOutput } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint } from './argumentHints.js';
 import { printCommandOutcome } from './present.js';
+import { withTerminalDetails } from './terminalDetails.js';
 import { GRACE_MS } from './interrupt.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
@@ -129,16 +130,21 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   }
 
   async #execute(): Promise<CommandEnding<Result>> {
+    let ending: CommandEnding<Result>;
     try {
       const parsed = this.#parse();
       this.#take(parsed instanceof Promise ? await parsed : parsed);
       const returned = await this.execute();
-      return returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
+      ending = returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
     } catch (error) {
       const { session } = this.context.shared;
       const failure = withArgumentHint(toWnError(error), this.argv, session);
-      return endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
+      ending = endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
     }
+    const { stdout, json, quiet, inBatch } = this.context;
+    const isSilent = quiet && ending.exit === EXIT.done;
+    if (!stdout.isTty || json || isSilent || inBatch || ending.result === undefined) return ending;
+    return { ...ending, result: await withTerminalDetails(this.context, ending.result) };
   }
 
   /** The workspace around the current folder. Open until the command or its batch ends. */

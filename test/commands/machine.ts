@@ -70,6 +70,11 @@ export class Machine {
     return this.answer(argv, this.context());
   }
 
+  /** What a command prints if its output is a terminal. */
+  async onTerminal(...argv: readonly string[]): Promise<string> {
+    return (await this.answer(argv, this.context({ stdout: memorySink({ isTty: true }) }))).text;
+  }
+
   /** Like `run`, with a Ctrl-C at the first step of long work that has this label. */
   interruptedAt(label: string, ...argv: readonly string[]): Promise<Answer> {
     const step = async (at: string): Promise<void> => {

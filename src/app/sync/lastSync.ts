@@ -31,8 +31,16 @@ export function heldCommits({ history, strong }: Replica): HeldCommits {
   return { frontier: frontierNow(history), strongIndex: strong.index };
 }
 
+export interface ReceivedCommits extends CommitRanges {
+  /** The number of new entries in the strong log: strong commits, claims and the like. */
+  readonly decisions: number;
+}
+
 /** Returns the new commits of others. A sync that brought none leaves the file as it is. */
-export async function noteLastSync(replica: Replica, before: HeldCommits): Promise<CommitRanges> {
+export async function noteLastSync(
+  replica: Replica,
+  before: HeldCommits,
+): Promise<ReceivedCommits> {
   const { history, ports, author } = replica;
   const logs = [...frontierNow(history)]
     .map(([log, last]) => ({ log, first: (before.frontier.get(log) ?? -1) + 1, last }))
@@ -45,7 +53,7 @@ export async function noteLastSync(replica: Replica, before: HeldCommits): Promi
     const bytes = encodeCanonical(RANGES.encode({ logs, strong }));
     await ports.storage.replace(PATH, bytes, false).catch(rethrowIfBug);
   }
-  return { logs, strong };
+  return { logs, strong, decisions: Math.max(0, replica.strong.index - before.strongIndex) };
 }
 
 export async function loadLastSync({ ports }: Replica): Promise<CommitRanges> {
@@ -56,12 +64,15 @@ export async function loadLastSync({ ports }: Replica): Promise<CommitRanges> {
 export interface ReceivedFiles {
   readonly files: readonly { readonly path: string; readonly isDeleted: boolean }[];
   readonly hasMore: boolean;
+  readonly strongCommits: number;
+  /** Entries of the strong log that change no file. */
+  readonly otherDecisions: number;
 }
 
 const FILES_NAMED_MAX = 20;
 
 /** The files and moved folders that some commits changed, or the most recently changed of many. */
-export function receivedFiles(replica: Replica, within: CommitRanges): ReceivedFiles {
+export function receivedFiles(replica: Replica, within: ReceivedCommits): ReceivedFiles {
   const { view } = replica;
   const nodes = new Set<NodeId>();
   for (const node of changedNodes(replica, within)) {
@@ -72,7 +83,9 @@ export function receivedFiles(replica: Replica, within: CommitRanges): ReceivedF
     .slice(0, FILES_NAMED_MAX)
     .map((node) => ({ path: lastKnownPath(view, node), isDeleted: view.entryOf(node) === null }))
     .sort((a, b) => (a.path < b.path ? -1 : 1));
-  return { files, hasMore: nodes.size > files.length };
+  const strongCommits = within.strong.length;
+  const otherDecisions = within.decisions - strongCommits;
+  return { files, hasMore: nodes.size > files.length, strongCommits, otherDecisions };
 }
 
 function* changedNodes(replica: Replica, within: CommitRanges): Iterable<NodeId> {

@@ -2,6 +2,7 @@
 import { timeAgoText, countWithNoun } from '../../app/results/counted.js';
 import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
+import type { TerminalDetails } from '../terminalDetails.js';
 import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
 import {
   renderClaimedFiles,
@@ -18,8 +19,9 @@ import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 
-export function renderSync(result: SyncResult, out: TextOutput): void {
+export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput): void {
   const { style } = out;
+  const decisions = result.changed === undefined ? '' : decisionsText(result.changed);
   if (result.note !== undefined) out.line(result.note);
   for (const {
     name,
@@ -33,6 +35,7 @@ export function renderSync(result: SyncResult, out: TextOutput): void {
   } of result.remotes) {
     const why = error?.message ?? 'failed';
     if (mailbox) out.line`${name}: ${LEFT_IN_MAILBOX_TEXT}`;
+    else if (ok && received === 0 && decisions !== '') out.line`${style.green(name)}: ${sent} sent`;
     else if (ok) out.line`${style.green(name)}: ${sent} sent, ${received} received`;
     else if (coveredBy !== undefined)
       out.line`${style.yellow(name)}: ${why}; synced with ${coveredBy} instead`;
@@ -40,6 +43,7 @@ export function renderSync(result: SyncResult, out: TextOutput): void {
     else
       out.line`${style.yellow(name)}: ${why}; last synced ${timeAgoText(toleratedMs)}, so this is no failure`;
   }
+  if (decisions !== '') out.line`received ${decisions}`;
   if (result.changed !== undefined) renderReceivedFiles(result.changed, out);
   for (const path of result.merged) out.line`${path} merged with what you are editing`;
   renderWaiting(result, out);
@@ -53,6 +57,28 @@ export function renderSync(result: SyncResult, out: TextOutput): void {
   if (result.remotes.some((remote) => remote.ok)) {
     out.line`${countWithNoun(result.applied, 'file')} written, ${countWithNoun(result.conflicts, 'conflict')}`;
   }
+  const { ready = [], blocked = [] } = result.uncommitted ?? {};
+  renderUncommitted(ready, 'to send them: wn sync -m MESSAGE', out);
+  renderUncommitted(blocked, 'to see what holds them back: wn status', out);
+}
+
+/** Empty if no decision has arrived. */
+function decisionsText({ strongCommits, otherDecisions }: ReceivedFiles): string {
+  const others = `${countWithNoun(otherDecisions, 'decision')} on claims, jobs or voters`;
+  return [
+    ...(strongCommits > 0 ? [countWithNoun(strongCommits, 'strong commit')] : []),
+    ...(otherDecisions > 0 ? [others] : []),
+  ].join(' and ');
+}
+
+const UNCOMMITTED_NAMED_MAX = 3;
+
+function renderUncommitted(paths: readonly string[], next: string, out: TextOutput): void {
+  if (paths.length === 0) return;
+  const more = paths.length - UNCOMMITTED_NAMED_MAX;
+  const names =
+    paths.slice(0, UNCOMMITTED_NAMED_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  out.line`${out.style.yellow('!')} your uncommitted changes to ${names} weren’t sent; ${next}`;
 }
 
 function renderReceivedFiles({ files, hasMore }: ReceivedFiles, out: TextOutput): void {

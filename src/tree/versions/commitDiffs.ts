@@ -70,10 +70,19 @@ export function* changesIn(
       return { own, order: lastKnownPath(view, node) + (view.entryOf(node) === null ? '' : '\0') };
     })
     .sort((a, b) => (a.order < b.order ? -1 : 1));
-  for (const { node, first, last } of files.flatMap(({ own }) => own)) {
-    const after = comparedFileIn(versions.stateAt(versions.after(last)), node);
-    const before = comparedFileIn(versions.stateAt(versions.before(first)), node);
-    const diff = compareFiles(before, after);
-    if (diff !== null) yield { node, diff, before, after };
+  for (const stretch of files.flatMap(({ own }) => own)) {
+    const change = diffOfStretch(versions, stretch);
+    if (change !== null) yield change;
   }
+}
+
+/** Null if the worknode is the same afterwards. */
+export function diffOfStretch(
+  versions: Versions,
+  { node, first, last }: FileStretch,
+): DiffWithVersions | null {
+  const after = comparedFileIn(versions.stateAt(versions.after(last)), node);
+  const before = comparedFileIn(versions.stateAt(versions.before(first)), node);
+  const diff = compareFiles(before, after);
+  return diff && { node, diff, before, after };
 }

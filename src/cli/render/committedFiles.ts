@@ -1,0 +1,46 @@
+/** Shows the files and lines of a new commit on a terminal. */
+import type { ChangedLineCounts } from '../../app/history/changes.js';
+import type { CommittedFiles } from '../../app/history/committedFiles.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import type { OutputCell, Style, TextOutput } from '../output.js';
+
+export function renderCommittedFiles(id: string, files: CommittedFiles, out: TextOutput): void {
+  const { named, unchanged, more, isCut } = files;
+  out.line`${out.style.yellow(id)} ${summaryOf(files)}`;
+  out.table([
+    ...named.map((file) => rowOf(file, out.style)),
+    ...unchanged.map((path) => ['  unchanged', path]),
+  ]);
+  if (more > 0) out.line`  … and ${isCut ? 'many' : more} more: wn show ${id} --stat`;
+}
+
+/** Sums up lines only if those of all files are counted. */
+function summaryOf({ named, unchanged, more, isCut }: CommittedFiles): string {
+  if (more > 0) {
+    const count = named.length + unchanged.length + more;
+    return `${isCut ? 'at least ' : ''}${count} files changed`;
+  }
+  const folders = named.filter(isFolder).length;
+  const added = named.reduce((sum, file) => sum + file.added, 0);
+  const removed = named.reduce((sum, file) => sum + file.removed, 0);
+  const what = [
+    ...(named.length > folders ? [countWithNoun(named.length - folders, 'file')] : []),
+    ...(folders > 0 ? [countWithNoun(folders, 'folder')] : []),
+  ];
+  return [
+    `${what.join(' and ') || 'no file'} changed`,
+    ...(added > 0 ? [`${countWithNoun(added, 'line')} added`] : []),
+    ...(removed > 0 ? [`${countWithNoun(removed, 'line')} removed`] : []),
+  ].join(', ');
+}
+
+function rowOf(file: ChangedLineCounts, { green, red }: Style): readonly OutputCell[] {
+  const { path, change, from, added, removed, fields, binary } = file;
+  const start = [`  ${change}`, from === undefined ? path : `${from} -> ${path}`];
+  if (binary === true || added + removed + fields.length === 0) return start;
+  return [...start, green(`+${added}`), red(`-${removed}`), fields.join(', ')];
+}
+
+function isFolder({ path }: ChangedLineCounts): boolean {
+  return path.endsWith('/');
+}

@@ -1,0 +1,80 @@
+/**
+ * Adds to a command's result what only a person at a terminal gets. It takes time to find, and
+ * scripts rely on the text that goes to a pipe.
+ */
+import { readFilesStatus } from '../app/findings/fileFindings.js';
+import { committedFiles, type CommittedFiles } from '../app/history/committedFiles.js';
+import type { CommitCommandResult } from '../app/results/committed.js';
+import type { ResumeResult } from '../app/strong/resume.js';
+import type { SyncResult } from '../app/sync/types.js';
+import { rethrowIfBug } from '../app/workspace/failure.js';
+import { Repository } from '../app/workspace/repository.js';
+import { WnError } from '../core/errors.js';
+import type { CommandContext } from './context.js';
+
+export interface TerminalDetails {
+  /** Of a result that has a commit. */
+  readonly files?: CommittedFiles;
+  /** Of a sync. */
+  readonly uncommitted?: UncommittedPaths;
+}
+
+export interface UncommittedPaths {
+  /** An ordinary commit would take these. */
+  readonly ready: readonly string[];
+  /** These need a right, a strong commit or a confirmation. */
+  readonly blocked: readonly string[];
+}
+
+/** The command has done its work, so a failure here only leaves the details out. */
+export async function withTerminalDetails<Result>(
+  { shared: { session } }: CommandContext,
+  result: Result,
+): Promise<Result> {
+  if (!(session instanceof Repository)) return result;
+  const detailed = await addDetails(session, result).catch(rethrowIfBug);
+  return detailed instanceof WnError ? result : detailed;
+}
+
+async function addDetails<Result>(repository: Repository, result: Result): Promise<Result> {
+  if (isCommit(result) && result.commit !== null) {
+    await repository.flush();
+    return { ...result, files: committedFiles(repository.replica, result.commit, result.index) };
+  }
+  if (isSync(result)) return { ...result, uncommitted: await uncommittedPaths(repository, result) };
+  if (!isResumed(result)) return result;
+  const settled = [];
+  for (const one of result.settled)
+    settled.push({ ...one, result: await addDetails(repository, one.result) });
+  return { ...result, settled };
+}
+
+/** Leaves out the paths that the sync's own commit has refused, since the result names them. */
+async function uncommittedPaths(
+  repository: Repository,
+  { refused }: SyncResult,
+): Promise<UncommittedPaths> {
+  const { changes, denied, needStrong = [], heldBack } = await readFilesStatus(repository);
+  const named = new Set(refused.map(({ path }) => path));
+  const hindered = new Set([...denied, ...needStrong].map(({ path }) => path));
+  const isBlocked = (path: string): boolean =>
+    heldBack !== undefined || !repository.replica.author.mayChange || hindered.has(path);
+  const paths = changes.map(({ path }) => path).filter((path) => !named.has(path));
+  return { ready: paths.filter((path) => !isBlocked(path)), blocked: paths.filter(isBlocked) };
+}
+
+function has(result: unknown, ...names: readonly string[]): boolean {
+  return typeof result === 'object' && result !== null && names.every((name) => name in result);
+}
+
+function isCommit(result: unknown): result is CommitCommandResult {
+  return has(result, 'commit', 'ops', 'refused');
+}
+
+function isSync(result: unknown): result is SyncResult {
+  return has(result, 'remotes', 'changed');
+}
+
+function isResumed(result: unknown): result is ResumeResult {
+  return has(result, 'settled') && Array.isArray((result as ResumeResult).settled);
+}
