@@ -25,7 +25,10 @@ export const EXIT_CODES: readonly (readonly [code: number, meaning: string])[] =
   [0, 'success'],
   [1, 'failure'],
   [2, 'usage: wrong flag, argument or command'],
-  [3, 'partial success: some remotes or paths failed, or commits were refused'],
+  [
+    3,
+    'partial success: some remotes or paths failed, commits were refused, or the copy isn’t whole',
+  ],
   [4, 'condition not met: nothing is ready, a wait timed out, or a requested check failed'],
   [10, 'no workspace here'],
   [11, 'busy: another process held a lock for too long'],

@@ -29,6 +29,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     'With --out, wn writes it to a file that only you can read. Use it on the other device with ' +
     'wn join. When the ticket expires, the rights of all who joined with it end, too. If wn ' +
     'can’t print the ticket, it revokes it.\n\n' +
+    'wn pushes your commits to the remotes among the ticket’s addresses, so that a new copy has them.\n\n' +
     'The right write includes read, create and delete. Name others as well, as in --act ' +
     'write,strong.';
   static override readonly flags = {

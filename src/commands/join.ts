@@ -48,9 +48,10 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     'yours is ignored or looks like a secret, it goes into an ignored folder of that name.\n\n' +
     'Give the ticket as a file, or as - for standard input. The line itself works, too, but stays ' +
     'in your shell’s history.\n\n' +
-    'If a join with a ticket was stopped, run it again: wn keeps what has arrived.\n\n' +
+    'If the copy isn’t whole, wn says what it lacks and exits with 3. Then, or if a join with a ' +
+    'ticket was stopped, run it again: wn keeps what has arrived.\n\n' +
     'If this device already has a copy, joining again renews its membership or adds rights. With a ' +
-    'ticket, wn then fetches nothing; run wn sync afterwards.\n\n' +
+    'ticket, wn then fetches no commits; run wn sync afterwards.\n\n' +
     'After a new installation without the old key, name the old folder. This device takes that ' +
     'copy over, with its history, its unsent commits and your edits.';
   static override readonly args = {

@@ -20,9 +20,11 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
     'Syncs with several remotes at a time, passes on what one of them lacks, and updates your ' +
     'files. If one remote fails, the others still sync. Merging never needs an answer from you. ' +
     'If two devices changed the same place, wn conflicts lists both versions. If either side ' +
-    'refuses a commit, because it was altered or has lost its content, wn names it and exits with 3.\n\n' +
+    'refuses a commit, because it was altered or has lost its content, wn names it and exits with 3. ' +
+    'It also exits with 3 if this copy isn’t whole afterwards, and with 12 if its right has ended.\n\n' +
     'wn keeps a remote for each anchor of the workspace and each address of your ticket. Unless you ' +
-    'name remotes, one of those that answers is enough for exit code 0.\n\n' +
+    'name remotes, one of those that answers makes up for others that are away, but not for one ' +
+    'that refuses this device.\n\n' +
     'With --follow, wn stays connected to anchors, and to copies that it reaches by ssh or that ' +
     'run wn serve. It sends your commits at once and updates your files as changes arrive. It ' +
     'prints a line for each exchange and reconnects by itself. If a remote refuses this device, ' +

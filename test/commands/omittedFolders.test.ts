@@ -139,7 +139,9 @@ describe('a copy that leaves folders out', () => {
     await lap.ok('remote', 'add', 'box', `file:${join(desk.root, 'box')}`);
     assert.equal((await lap.run('sync')).exit, 3);
     const third = join(desk.root, 'third');
-    assert.match((await lap.ok('clone', lap.folder, third)).note, /film.mp4 is not here yet/);
+    const { exit, failure } = await lap.run('clone', lap.folder, third);
+    assert.equal(exit, 3);
+    assert.match(failure?.message ?? '', /film.mp4 is not here yet/);
     assert(fs.existsSync(join(third, 'media/videos/notes.md')) && !storesFilm(lap));
   });
 

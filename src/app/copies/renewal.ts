@@ -33,6 +33,11 @@ import type { SkippedPath } from '../../tree/paths/names.js';
 import type { AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { WithRefusedCommits } from '../results/refusedCommits.js';
 import { gapsOfRight, withGaps, type WithGaps } from '../remotes/gaps.js';
+import { loadStorageState, saveStorageState } from '../../sync/storage/memory.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
+import { loadMissingKeySince } from '../remotes/remotes.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { findWorkspaceInStorage } from './stored.js';
 import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
 
 export interface RightSummary {
@@ -121,6 +126,7 @@ export async function renewMembership(
     const isKnown = replica.author.joining?.caps.at(-1)?.id === caps.at(-1)?.id;
     if (!isKnown) await commitCapabilities(repository, { deviceName, caps }, context.lockTimeoutMs);
     await learnAnchorsOfTicket(replica, ticket.addresses);
+    await takeStorageKeys(context, repository, ticket, !isKnown);
     const given = caps.at(-1);
     assert(given !== undefined, 'a ticket that gives nothing');
     const acting = [...replica.authority.actingCaps(device, context.clock.wallMs())];
@@ -138,6 +144,31 @@ export async function renewMembership(
       ...withGaps(gapsOfRight(replica)),
     };
   });
+}
+
+/**
+ * Adds the keys that only the ticket opens. Without them, syncs with a storage whose key has changed
+ * would fail until a member has heard of the new right. Skips a storage that can't be read now.
+ */
+async function takeStorageKeys(
+  context: Context,
+  { replica, location }: Repository,
+  { addresses, seed, ws }: Ticket,
+  isNewTicket: boolean,
+): Promise<void> {
+  const disk = replica.ports.storage;
+  for (const remote of replica.config.remotes.filter(({ url }) => addresses.includes(url))) {
+    const storage = endpointOrNull(remote, location.root)?.storage ?? null;
+    if (storage === null) continue;
+    if (!isNewTicket && (await loadMissingKeySince(disk, remote.name)) === null) continue;
+    const found = await findWorkspaceInStorage(context, storage, seed, ws).catch(rethrowIfBug);
+    if (found instanceof WnError) continue;
+    await found.openedStorage.closeUnlessTaken();
+    const known = await loadStorageState(disk, remote.name);
+    const added = found.memory.keys.filter(({ key }) => !known.keys.some((own) => own.key === key));
+    if (added.length > 0)
+      await saveStorageState(disk, remote.name, { ...known, keys: [...known.keys, ...added] });
+  }
 }
 
 function showRight({ view, root }: Replica, { cap }: SignedCap): RightSummary {

@@ -3,7 +3,7 @@ import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { showDevice } from '../../core/model/ids.js';
 import { VERSION } from '../../core/version.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
-import { coveringRemote } from '../remotes/failover.js';
+import { coveringRemote, isRefusal } from '../remotes/failover.js';
 import { repairOf } from '../findings/finding.js';
 import { CORRECT_CLOCK } from '../findings/historyFindings.js';
 import { nameList } from '../findings/mergeEqual.js';
@@ -37,8 +37,9 @@ export async function checkRemotes(
     const finding = remoteFinding(probe);
     const others = working.filter((other) => other !== name);
     const wasEverReached = status?.lastOkAt != null;
-    const isCovered =
-      coveringRemote(replica.config, { name, wasEverReached }, others) !== undefined;
+    const isRefused = probe.error !== null && isRefusal(probe.error, wasEverReached);
+    const failed = { name, wasEverReached, isRefusal: isRefused };
+    const isCovered = coveringRemote(replica.config, failed, others) !== undefined;
     return isCovered && finding.level === 'problem' ? { ...finding, level: 'warning' } : finding;
   });
 }

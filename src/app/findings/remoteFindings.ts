@@ -25,8 +25,8 @@ export function remoteFindings(
   const working = all
     .filter(({ found }) => !found.some(({ holdsWork }) => holdsWork))
     .map(({ remote }) => remote.name);
-  return all.flatMap(({ remote: { name, lastOkAt, behind }, found }) => {
-    const remote = { name, wasEverReached: lastOkAt !== null };
+  return all.flatMap(({ remote: { name, lastOkAt, behind, refusedAt }, found }) => {
+    const remote = { name, wasEverReached: lastOkAt !== null, isRefusal: refusedAt !== undefined };
     if (behind > 0 || coveringRemote(config, remote, working) === undefined) return found;
     return found
       .filter(({ kind }) => kind !== 'unsynced')

@@ -33,7 +33,8 @@ export const exchangeFlags = {
   }),
   tolerate: Flags.duration({
     default: 0,
-    description: 'Ignore a busy or unreachable remote if the last sync with it was this recent.',
+    description:
+      'Ignore a busy or unreachable remote if the last sync with it was this recent, and missing commits for as long.',
   }),
   'fail-on-conflict': Flags.boolean({
     description: 'Exit with 4 if there are open conflicts afterwards.',

@@ -100,7 +100,8 @@ describe('a folder that rclone carries', function () {
     const gone = once(child, 'exit');
     child.kill('SIGKILL');
     await gone;
-    assert.match(await sync(lap), /1 file there can’t be opened.*1 file there waits? for/);
+    const why = await lap.refuses(['sync'], 3, 'partly');
+    assert.match(why, /1 file there can’t be opened.*1 file there can’t be used/);
     assert.equal(readFileSync(join(lap.root, 'party.md'), 'utf8'), PARTY);
     carry('desk');
     carry('lap', '--resync', '--resync-mode', 'path2');

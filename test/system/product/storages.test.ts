@@ -51,6 +51,10 @@ async function checkOwner(desk: Device, lap: Device, open: Service['files']): Pr
     else assert.match(String(result?.['note']), expected);
     assert.equal(readFileSync(join(lap.root, 'party.md'), 'utf8'), party);
   };
+  const fails = async (expected: RegExp, party: string): Promise<void> => {
+    assert.match(await lap.refuses(['sync'], 3, 'partly'), expected);
+    assert.equal(readFileSync(join(lap.root, 'party.md'), 'utf8'), party);
+  };
   const before = await stored();
   for (const text of ['one\n', 'two\n']) {
     desk.write('party.md', text);
@@ -68,7 +72,7 @@ async function checkOwner(desk: Device, lap: Device, open: Service['files']): Pr
     [first, null],
     [second, two],
   ]);
-  await says(/1 file there waits? for others/, MERGED);
+  await fails(/1 file there can’t be used, because files are missing/, MERGED);
   await change(good);
   await says(undefined, 'two\n');
   await change([
@@ -83,7 +87,7 @@ async function checkOwner(desk: Device, lap: Device, open: Service['files']): Pr
   await says(/2 files there can’t be opened/, 'two\n');
   const next = second.replace(/\d{8}-\d{8}$/, '00000099-00000099');
   await change([...good, [next, two]]);
-  await says(/1 file there can’t be opened/, 'two\n');
+  await fails(/1 file there can’t be opened/, 'two\n');
   await change([[next, null], ...good]);
   await says(undefined, 'two\n');
 }
