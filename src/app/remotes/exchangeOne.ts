@@ -48,7 +48,7 @@ export async function exchangeOne(
 ): Promise<RemoteOutcome> {
   const outcome = await exchangeWithRetries(exchange, remote, mode);
   // `wn status` knows of a missing key in another way.
-  const gap = exchange.gaps.get(remote.name)?.find(({ kind }) => kind === 'files');
+  const gap = exchange.gaps.get(remote.name)?.find(({ kind }) => kind !== 'key');
   const failure =
     outcome.error ??
     (gap ? new WnError('partly', gap.message.replace(`${remote.name}: `, '')) : null);
