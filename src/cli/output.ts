@@ -21,6 +21,8 @@ const STYLES = ['bold', 'dim', 'red', 'green', 'yellow', 'cyan', 'inverse'] as c
 type StyleName = (typeof STYLES)[number];
 
 export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>> & {
+  /** False if a program may read the text, which then must not change. */
+  readonly isTerminal: boolean;
   /** Shows an ISO time to the minute. */
   readonly time: (isoTime: string) => string;
   /** Shows an ISO time to the second, or as it is. */
@@ -44,7 +46,8 @@ export function lineOfFile(text: string): StyledText {
 
 function styleOf(paints: Readonly<Partial<Record<StyleName, Paint>>>): Style {
   const entries = STYLES.map((name) => [name, (text: OutputCell) => styled(text, paints[name])]);
-  return { ...Object.fromEntries(entries), time: shortTime, exactTime: (iso) => iso } as Style;
+  const forPipes = { isTerminal: false, time: shortTime, exactTime: (iso: string) => iso };
+  return { ...Object.fromEntries(entries), ...forPipes } as Style;
 }
 
 export const PLAIN_STYLE = styleOf({});
@@ -59,7 +62,9 @@ export async function colourStyle(): Promise<Style> {
 export function styleFor({ style, stdout }: { style: Style; stdout: { isTty: boolean } }): Style {
   const local = (unit: 'minute' | 'second') => (iso: string) =>
     /^[0-8]\d{3}-/.test(iso) ? localTimeText(Date.parse(iso), unit) : shortTime(iso);
-  return stdout.isTty ? { ...style, time: local('minute'), exactTime: local('second') } : style;
+  return stdout.isTty
+    ? { ...style, isTerminal: true, time: local('minute'), exactTime: local('second') }
+    : style;
 }
 
 export class TextOutput {

@@ -37,16 +37,25 @@ export async function withTerminalDetails<Result>(
 }
 
 async function addDetails<Result>(repository: Repository, result: Result): Promise<Result> {
-  if (isCommit(result) && result.commit !== null) {
-    await repository.flush();
-    return { ...result, files: committedFiles(repository.replica, result.commit, result.index) };
+  if (isCommit(result)) return { ...result, ...(await filesOf(repository, result)) };
+  if (isSync(result)) {
+    const uncommitted = await uncommittedPaths(repository, result);
+    return { ...result, ...(await filesOf(repository, result)), uncommitted };
   }
-  if (isSync(result)) return { ...result, uncommitted: await uncommittedPaths(repository, result) };
   if (!isResumed(result)) return result;
   const settled = [];
   for (const one of result.settled)
     settled.push({ ...one, result: await addDetails(repository, one.result) });
   return { ...result, settled };
+}
+
+async function filesOf(
+  repository: Repository,
+  { commit = null, index }: { readonly commit?: string | null; readonly index?: number },
+): Promise<TerminalDetails> {
+  if (commit === null) return {};
+  await repository.flush();
+  return { files: committedFiles(repository.replica, commit, index) };
 }
 
 /** Leaves out the paths that the sync's own commit has refused, since the result names them. */

@@ -9,14 +9,14 @@ import { Versions, type AnyCommit } from '../../tree/versions/versions.js';
 import { countChangedLines, type ChangedLineCounts } from './changes.js';
 
 const FILES_NAMED_MAX = 10;
-const FILES_COUNTED_MAX = 2_000;
+export const FILES_COUNTED_MAX = 2_000;
 
 export interface CommittedFiles {
   /** The first files by path. A folder is listed if it has moved, or if no file has changed. */
   readonly named: readonly ChangedLineCounts[];
   /** The number of further files. */
   readonly more: number;
-  /** True if there are even more, which weren't counted. */
+  /** True if the commit has more than `FILES_COUNTED_MAX` files and folders, so `more` is too low. */
   readonly isCut: boolean;
   /** Paths that the commit concerns without changing them, as when it keeps one side of a conflict. */
   readonly unchanged: readonly string[];

@@ -1,6 +1,6 @@
 /** The first step of a sync: commits the changes on disk, if the user asked for that. */
 import { WnError } from '../../core/errors.js';
-import type { CapId } from '../../core/model/ids.js';
+import { showId, type CapId } from '../../core/model/ids.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import type { Context } from '../workspace/context.js';
@@ -12,6 +12,8 @@ import { type SkippedPath } from '../../tree/paths/names.js';
 import type { SynchroniseOptions } from './types.js';
 
 export interface SyncCommit {
+  /** The commit's printed id. Null if none was made. */
+  readonly commit: string | null;
   readonly refused: readonly SkippedPath[];
   readonly late: readonly string[];
   readonly unsynced: readonly string[];
@@ -45,7 +47,8 @@ export async function commitBeforeExchange(
   const { refused = [], late = [] } = committed ?? {};
   const rights = rightsHere(repository);
   const unsynced = committed?.materialised?.unsynced ?? [];
-  return { refused, unsynced, late, waits, heldBack, rights, sentSeq };
+  const commit = committed?.commit ? showId(committed.commit.id) : null;
+  return { commit, refused, unsynced, late, waits, heldBack, rights, sentSeq };
 }
 
 /**

@@ -62,7 +62,10 @@ export async function reportSync(
     ...rest,
     ...unsyncedOfBoth(committed, rest),
     refused,
-    ...(options.namesFiles === true && { changed: receivedFiles(repository.replica, received) }),
+    ...(options.namesFiles === true && {
+      changed: receivedFiles(repository.replica, received),
+      commit: committed.commit,
+    }),
     ...(late.length > 0 && { late }),
     ...(blocked.length > 0 && { blocked }),
     ...(keptBack.length > 0 && { keptBack }),

@@ -22,7 +22,7 @@ export interface SynchroniseOptions {
   readonly failOnConflict: boolean;
   /** Set by a caller that updates the file of conflicts itself, to announce the new ones. */
   readonly skipsConflictsFile?: boolean;
-  /** Adds `changed` to the result. */
+  /** Adds `changed` and `commit` to the result. */
   readonly namesFiles?: boolean;
   /** The time for retries after transient errors. No retries by default. */
   readonly retryMs?: number;
@@ -78,5 +78,7 @@ export interface SyncResult extends FileUpdateTotals, WithRefusedCommits, WithGa
   readonly folder?: AdoptedFilesResult;
   /** Only for a terminal: the files that the received commits changed. */
   readonly changed?: ReceivedFiles;
+  /** Only for a terminal: the commit before the exchange, or null. */
+  readonly commit?: string | null;
   readonly note?: string;
 }

@@ -2,6 +2,8 @@
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
+import type { TerminalDetails } from '../terminalDetails.js';
+import { renderCommittedFiles } from './committedFiles.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
@@ -14,9 +16,13 @@ import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import type { OverriddenChangeResult } from '../../app/results/overridden.js';
 import { releaseHint } from '../../tree/fields/owned.js';
 
-export function renderCommitted(result: CommitCommandResult, out: TextOutput): void {
+export function renderCommitted(
+  result: CommitCommandResult & TerminalDetails,
+  out: TextOutput,
+): void {
   const { style } = out;
   if (result.commit === null) out.line('nothing to commit');
+  else if (result.files !== undefined) renderCommittedFiles(result.commit, result.files, out);
   else
     out.line`${style.yellow(result.commit.slice(0, 10))} ${countWithNoun(result.ops, 'operation')}`;
   if (result.index !== undefined) out.line`strong entry ${result.index}, term ${result.term}`;

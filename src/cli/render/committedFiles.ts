@@ -1,25 +1,24 @@
 /** Shows the files and lines of a new commit on a terminal. */
 import type { ChangedLineCounts } from '../../app/history/changes.js';
-import type { CommittedFiles } from '../../app/history/committedFiles.js';
+import { FILES_COUNTED_MAX, type CommittedFiles } from '../../app/history/committedFiles.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { OutputCell, Style, TextOutput } from '../output.js';
 
-export function renderCommittedFiles(id: string, files: CommittedFiles, out: TextOutput): void {
+export function renderCommittedFiles(commit: string, files: CommittedFiles, out: TextOutput): void {
   const { named, unchanged, more, isCut } = files;
+  const id = commit.slice(0, 10);
   out.line`${out.style.yellow(id)} ${summaryOf(files)}`;
   out.table([
     ...named.map((file) => rowOf(file, out.style)),
     ...unchanged.map((path) => ['  unchanged', path]),
   ]);
-  if (more > 0) out.line`  … and ${isCut ? 'many' : more} more: wn show ${id} --stat`;
+  if (more > 0 || isCut) out.line`  … and ${isCut ? 'many' : more} more: wn show ${id} --stat`;
 }
 
 /** Sums up lines only if those of all files are counted. */
 function summaryOf({ named, unchanged, more, isCut }: CommittedFiles): string {
-  if (more > 0) {
-    const count = named.length + unchanged.length + more;
-    return `${isCut ? 'at least ' : ''}${count} files changed`;
-  }
+  if (isCut) return `more than ${FILES_COUNTED_MAX} files and folders changed`;
+  if (more > 0) return `${named.length + unchanged.length + more} files changed`;
   const folders = named.filter(isFolder).length;
   const added = named.reduce((sum, file) => sum + file.added, 0);
   const removed = named.reduce((sum, file) => sum + file.removed, 0);

@@ -12,6 +12,7 @@ import {
   renderUnsyncedPaths,
   renderUnwrittenPaths,
 } from './committed.js';
+import { renderCommittedFiles } from './committedFiles.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
 import type { ReceivedFiles } from '../../app/sync/lastSync.js';
 import type { SyncResult } from '../../app/sync/types.js';
@@ -22,6 +23,7 @@ import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput): void {
   const { style } = out;
   const decisions = result.changed === undefined ? '' : decisionsText(result.changed);
+  if (result.commit && result.files) renderCommittedFiles(result.commit, result.files, out);
   if (result.note !== undefined) out.line(result.note);
   for (const {
     name,
@@ -93,7 +95,9 @@ export function renderFollowReport(what: FollowReport, out: TextOutput): void {
   if (error !== null) out.line`${style.red(remote)}: ${error}`;
   else {
     const files = `${countWithNoun(applied, 'file')} written, ${countWithNoun(conflicts, 'conflict')}`;
-    out.line`${style.green(remote)}: ${sent} sent, ${received} received; ${files}`;
+    // The count has only commits, and decisions may have arrived.
+    const arrived = style.isTerminal && received === 0 ? '' : `, ${received} received`;
+    out.line`${style.green(remote)}: ${sent} sent${arrived}; ${files}`;
     renderUnwrittenPaths(what.unwritten, out);
     renderUnsyncedPaths(what.unsynced, out);
     renderOverriddenChanges(what.overridden, out);
