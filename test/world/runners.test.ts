@@ -174,7 +174,8 @@ describe('runners', function () {
       await thief.run('pull');
       assert.equal(runsAt(thief), 1);
       // The reader learns that it lacks a key, introduces itself, and gets the key from a member.
-      for (const machine of [reader, reader, desk, reader]) await machine.ok('sync');
+      for (let round = 0; round < 2; round++) assert.equal((await reader.run('sync')).exit, 3);
+      for (const machine of [desk, reader]) await machine.ok('sync');
       assert.equal(runsAt(reader), 8);
     }));
 });

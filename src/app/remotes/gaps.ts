@@ -4,7 +4,7 @@
  * only without such a gap.
  */
 import { DENY_MESSAGES } from '../../caps/reasons.js';
-import { leafOf } from '../../caps/attenuate.js';
+import { isTicketCap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
 import { EXIT, type ExitCode, type WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
@@ -160,8 +160,10 @@ function gapsOfPendingCommits(replica: Replica): readonly Gap[] {
 }
 
 /** Call this before the new device's first commit, which carries the ticket's capability too. */
-export function gapsOfInvitation({ authority }: Replica, ticket: Ticket): readonly Gap[] {
-  if (authority.signedCap(leafOf(ticket.caps).id) !== null) return [];
+export function gapsOfInvitation({ authority }: Replica, { caps }: Ticket): readonly Gap[] {
+  // The holder of a ticket can pass it on without a commit, so only the device's ticket counts.
+  const issued = caps[caps.findLastIndex(({ cap }) => !isTicketCap(cap)) + 1];
+  if (issued === undefined || authority.signedCap(issued.id) !== null) return [];
   return gapsOfKind('commits', [
     'commits from before the ticket was made haven’t arrived; run wn sync on the device that made it, then here',
   ]);
