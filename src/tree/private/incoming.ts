@@ -7,6 +7,7 @@ import { baseName } from '../paths/names.js';
 import { IgnoreRules } from '../scan/ignore.js';
 import { IGNORE_FILES, RulesSeen } from '../scan/ruleFiles.js';
 import { unsyncedTest } from '../scan/unsynced.js';
+import type { TreeEntry } from '../snapshot/entry.js';
 import { readPrivateRecord } from './record.js';
 import type { ReviewInput } from './review.js';
 
@@ -14,11 +15,10 @@ import type { ReviewInput } from './review.js';
 export function mayChangeRules(
   { replica, dir, state }: ReviewInput & { readonly replica: Replica },
   nodes: readonly NodeId[],
+  isUpToDate: (entry: TreeEntry) => boolean,
 ): boolean {
   if (state.leftovers.size > 0) return true;
   if (nodes.length === 0) return false;
-  const isEmpty = state.entries.size === 0 && dir.list('')?.every(({ name }) => name === '.wn');
-  if (isEmpty === true) return false;
   const { rules } = readPrivateRecord(replica.ports.storage);
   // The user may have added an include or a link since the last review.
   const top = new RulesSeen(dir);
@@ -28,11 +28,16 @@ export function mayChangeRules(
   const holdsRules = (path: string | null): boolean =>
     path !== null && (IGNORE_FILES.includes(baseName(path)) || others.has(path));
   const [isUnsynced, omitted] = [unsyncedTest(dir), new OmittedFolders(replica)];
-  return nodes.some((node) => {
+  const touchesRules = nodes.some((node) => {
     const [from, to] = [state.pathOf(node), replica.view.pathOf(node)];
-    if (holdsRules(from) || holdsRules(to)) return true;
     const entry = from === null ? undefined : state.entries.get(from);
-    if (entry === undefined || (from === to && !omitted.hasNode(node))) return false;
+    if (entry !== undefined && from === to && !omitted.hasNode(node))
+      return holdsRules(from) && !isUpToDate(entry);
+    if (holdsRules(from) || holdsRules(to)) return true;
+    if (entry === undefined) return false;
     return entry.type === 'folder' || (to !== null && isUnsynced(entry));
   });
+  if (!touchesRules) return false;
+  // The empty folder of a new clone has nothing to keep.
+  return state.entries.size > 0 || dir.list('')?.some(({ name }) => name !== '.wn') !== false;
 }

@@ -36,6 +36,7 @@ import {
 import { hidesWaitingFiles, moveLocalFiles, planLocalFileMoves } from './localFiles.js';
 import { mayChangeRules } from '../private/incoming.js';
 import { keepingPrivate } from '../private/review.js';
+import { isUpToDate } from './upToDate.js';
 import { removeFiles, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
@@ -198,7 +199,8 @@ async function materialiseOnce(input: MaterialiseInput): Promise<Outcome | null>
   const dirty = replica.dirtyNodes();
   if (dirty.length === 0 && state.leftovers.size === 0) return null;
   const write = (): Promise<Outcome> => writeNodes(input, dirty);
-  return mayChangeRules(input, dirty) ? keepingPrivate(input, write) : write();
+  const changesRules = mayChangeRules(input, dirty, (entry) => isUpToDate(replica, entry));
+  return changesRules ? keepingPrivate(input, write) : write();
 }
 
 async function writeNodes(input: MaterialiseInput, dirty: readonly NodeId[]): Promise<Outcome> {
