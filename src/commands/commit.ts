@@ -28,7 +28,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'and office files, and 1 MiB for others; wn config changes both. wn also leaves out changes ' +
     'that this device has no right to make.\n\n' +
     'wn ignores new files that .gitignore or .wnignore names. A committed file that .wnignore names ' +
-    'stops syncing, and stays on each device, unless you name it or its folder. ' +
+    'stops syncing, and stays on each device, unless you name it or an ignored folder above it. If a rule goes away without your own edit, ' +
+    'its files stay on this device until you name them with --force. ' +
     'In a Git checkout, the rules of parent ' +
     'folders, .git/info/exclude, core.excludesFile and core.ignoreCase count, too. wn also ignores ' +
     'temporary files of programs: swap files, locks, downloads, .DS_Store, and backups like a.md~. To commit one ' +
@@ -72,7 +73,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly reports = true;
   static override readonly result =
     '{commit, hlc, ops, level, refused, unwritten?: [{path, why}], unsynced?, clashing?, ' +
-    'bound?: [{path, fields}], ignored?: [{path, why}], secrets?: [{path, looksLike}], ' +
+    'bound?: [{path, fields}], ignored?: [{path, why}], keptBack?: [{path, why}], secrets?: [{path, looksLike}], ' +
     'invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {

@@ -20,6 +20,7 @@ const KINDS = {
   left_out: { check: 'files', level: 'problem', holdsWork: true },
   needs_strong: { check: 'files', level: 'problem', holdsWork: true },
   commit_failed: { check: 'files', level: 'problem', holdsWork: true },
+  kept_back: { check: 'files', level: 'warning', holdsWork: false },
   ambiguous_move: { check: 'files', level: 'warning', holdsWork: false },
   invalid: { check: 'files', level: 'warning', holdsWork: false },
   skipped_patterns: { check: 'files', level: 'warning', holdsWork: false },

@@ -19,6 +19,9 @@ import { checkWorkspaceIsThere } from '../workspace/location.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import type { LiveProblem, LiveProblemKind } from './problems.js';
 import { changeKindAt, foldersToWatch } from './savedPaths.js';
+import { keptBackIn } from '../../tree/private/keptBack.js';
+import { RULES_SETTLE_MS } from '../../tree/private/review.js';
+import { readPrivateRecord } from '../../tree/private/record.js';
 import { SaveQueue } from './saveQueue.js';
 import { settingOf } from '../../repo/config/setting.js';
 
@@ -69,6 +72,8 @@ class SaveCommitter {
   private failure: WnError | null = null;
   /** Databases that were left out because a program was changing them. */
   private readonly inUse = new Set<string>();
+  /** True if an ignore file seemed half written at the last commit. */
+  private hasUnsettledRules = false;
 
   constructor(
     private readonly live: LiveWorkspace,
@@ -173,7 +178,10 @@ class SaveCommitter {
     this.live.files.retryIfInUse(outcome.materialised);
     for (const path of under ?? this.inUse) this.inUse.delete(path);
     for (const { path } of outcome.refused.filter(isInUse)) this.inUse.add(path);
-    const leftOut = new Map(outcome.refused.map(({ path, why }) => [path, why]));
+    const record = readPrivateRecord(repository.replica.ports.storage);
+    this.hasUnsettledRules = record.kept.some(({ pin }) => pin !== undefined);
+    const skipped = [...outcome.refused, ...keptBackIn(record)];
+    const leftOut = new Map(skipped.map(({ path, why }) => [path, why]));
     for (const path of under ?? problems.subjectsOf('left_out'))
       if (!leftOut.has(path)) problems.set('left_out', path, null);
     for (const [path, why] of leftOut)
@@ -189,7 +197,8 @@ class SaveCommitter {
     if (isUnwatched) this.scanIntervalMs = SCAN_MS.shortest;
     else if (isRoutine) this.scanIntervalMs = Math.min(SCAN_MS.longest, 2 * this.scanIntervalMs);
     const pauseMs = Math.max(this.scanIntervalMs, SCAN_PAUSE_FACTOR * tookMs);
-    this.nextScanMs = this.live.context.clock.monotonicMs() + pauseMs;
+    const waitMs = this.hasUnsettledRules ? Math.min(pauseMs, RULES_SETTLE_MS) : pauseMs;
+    this.nextScanMs = this.live.context.clock.monotonicMs() + waitMs;
   }
 
   /** A full scan tries again: soon at first, and at least four times a minute unless held back. */

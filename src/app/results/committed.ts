@@ -38,6 +38,8 @@ export interface CommitCommandResult {
   readonly unsynced?: readonly string[];
   /** Named paths that a rule ignores, each with the rule. */
   readonly ignored?: readonly SkippedPath[];
+  /** Paths that stay on this device although their ignore rule is gone. Each is reported once. */
+  readonly keptBack?: readonly SkippedPath[];
   /** The new files that `--force` has let in although they look like secrets. */
   readonly secrets?: readonly CommittedSecret[];
   /** Files with overlapping edits by somebody else. `wn conflicts` shows both versions. */
@@ -59,7 +61,10 @@ export interface CommitCommandResult {
 }
 
 /** Side effects that the result reports together with the commit. */
-type CommitNotices = Pick<CommitCommandResult, 'clashing' | 'overridden' | 'ignored' | 'secrets'>;
+type CommitNotices = Pick<
+  CommitCommandResult,
+  'clashing' | 'overridden' | 'ignored' | 'secrets' | 'keptBack'
+>;
 
 /**
  * Builds the result of a command that commits. The exit code is 3 if paths were left out or can't
@@ -140,9 +145,10 @@ function strongPartResult({
 
 /** A message that counts the paths that weren't committed or written. Null if there are none. */
 export function skippedPathsMessage(
-  { length }: readonly SkippedPath[],
+  refused: readonly SkippedPath[],
   { length: waiting }: readonly SkippedPath[],
 ): string | null {
+  const length = refused.every(({ reported }) => reported) ? 0 : refused.length;
   const parts = [
     length > 0
       ? `${countWithNoun(length, 'path')} ${length === 1 ? 'was' : 'were'} left out`

@@ -37,6 +37,7 @@ export function renderCommitted(
   renderStaleSaves(result.late, out);
   renderSkippedPaths(result.refused, out);
   renderSkippedPaths(result.ignored ?? [], out);
+  renderKeptBack(result.keptBack, out);
   for (const { path, looksLike } of result.secrets ?? []) {
     out.line`${style.yellow('!')} committed ${path}, which looks like ${looksLike}; every member can read it after a sync; to erase it, see: wn purge --help`;
   }
@@ -112,6 +113,13 @@ export function renderSkippedPaths(refused: readonly SkippedPath[], out: TextOut
   for (const { path, why } of refused) {
     out.line`${out.style.yellow('left out')} ${path}: ${why}`;
   }
+}
+
+export function renderKeptBack(all: readonly SkippedPath[] | undefined, out: TextOutput): void {
+  for (const { path, why } of (all ?? []).slice(0, SHOWN_MAX))
+    out.line`${out.style.yellow('kept back')} ${path}: ${why}`;
+  const more = (all?.length ?? 0) - SHOWN_MAX;
+  if (more > 0) out.line`… and ${more} more; to list all: wn status --json`;
 }
 
 /** Shows deletes and renames that other people's work undid. */

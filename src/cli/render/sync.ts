@@ -7,6 +7,7 @@ import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
 import {
   renderClaimedFiles,
   renderStaleSaves,
+  renderKeptBack,
   renderOverriddenChanges,
   renderSkippedPaths,
   renderUnsyncedPaths,
@@ -53,6 +54,7 @@ export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput
   renderUnsyncedPaths(result.unsynced, out);
   renderStaleSaves(result.late, out);
   renderSkippedPaths(result.refused, out);
+  renderKeptBack(result.keptBack, out);
   renderOverriddenChanges(result.overridden, out);
   renderClaimedFiles(result.claimed, out);
   if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);

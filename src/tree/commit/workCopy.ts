@@ -62,6 +62,8 @@ import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
 import { applyOmissions } from '../../repo/upkeep/applyOmissions.js';
 import { explainIgnored } from '../scan/whyIgnored.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
+import { keptBackIn } from '../private/keptBack.js';
+import { writePrivateRecord } from '../private/record.js';
 import { findChanges } from './findChanges.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import { followMovedCommits } from './movedBases.js';
@@ -80,6 +82,8 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly leavesAll?: boolean;
   /** Called for each refused path. If it throws, nothing is committed. */
   readonly onRefused?: (refused: SkippedPath) => void;
+  /** Called with the changed files that stay out because `.wnignore` names them. */
+  readonly onUnsynced?: (paths: readonly string[]) => void;
 }
 
 /** The part of a commit that the consensus group decided. */
@@ -297,7 +301,7 @@ export class WorkCopy {
     const state = known ?? (await this.treeStateForScan(under));
     const { replica, dir } = this;
     const { progress } = replica;
-    const { unsynced, found, moves } = await progress.interruptible(() =>
+    const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
       findChanges({ replica, dir, state }, { ...(under && { under }) }),
     );
     const limited = await this.guard(state, found, moves);
@@ -309,6 +313,7 @@ export class WorkCopy {
     const ignored = under
       ? explainIgnored(dir, state, [...under, ...unsynced, ...found.ignored])
       : [];
+    const keptBack = keptBackIn(privateRecord, under);
     return {
       changes: uncommittedChangesOf({ ...limited, vanished }, moves),
       refused: limited.refused,
@@ -318,6 +323,7 @@ export class WorkCopy {
       skippedPatterns: found.skippedPatterns,
       ...(unsynced.length > 0 && { unsynced }),
       ...(ignored.length > 0 && { ignored }),
+      ...(keptBack.length > 0 && { keptBack }),
       files: files.length,
       bytes: files.reduce((sum, { stat }) => sum + stat.size, 0),
     };
@@ -418,9 +424,11 @@ export class WorkCopy {
   ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'>> {
     const { replica, dir } = this;
     const { force = false, restored, undeleted = NONE } = options;
-    const { found, moves } = await replica.progress.interruptible(() =>
-      findChanges({ replica, dir, state }, options, true),
+    const { found, moves, unsynced, privateRecord } = await replica.progress.interruptible(() =>
+      findChanges({ replica, dir, state, commitsEachSave: this.commitsEachSave }, options, true),
     );
+    await writePrivateRecord(replica.ports.storage, privateRecord);
+    options.onUnsynced?.(unsynced);
     const meant = force ? found : await this.guard(state, found, moves);
     // A restore must not fail because of files that it didn't write.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));

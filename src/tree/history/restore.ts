@@ -15,6 +15,7 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
+import { keepingPrivate } from '../private/review.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { compareWithDisk, blockingPath, statOf } from '../write/onDisk.js';
@@ -88,7 +89,7 @@ export async function restoreAt(
   // The strong log can't revive worknodes, so an ordinary commit does that first.
   const revived = strong ? await reviveFirst(work, wanted, message) : null;
   const missing: SkippedPath[] = [];
-  await work.transact(async (state) => {
+  await transactKeepingPrivate(work, async (state) => {
     for (const entry of wanted) missing.push(...(await writeOut(work, state, past, entry)));
   });
   const left = new Set(missing.map((each) => each.path));
@@ -110,7 +111,7 @@ export async function discardEdits(
   only?: ReadonlySet<string>,
 ): Promise<readonly SkippedPath[]> {
   const { replica, dir } = work;
-  const unwritten = await work.transact(async (state) => {
+  const unwritten = await transactKeepingPrivate(work, async (state) => {
     nodeAt(replica, path);
     const { changes } = await work.status(path === '' ? undefined : [path], state);
     const changed = new Set(changes.map((change) => change.path));
@@ -169,6 +170,15 @@ export async function blobsToRestore(
   return entriesToRestore(replica, past, path).flatMap(({ node }) => past.view.blobOf(node) ?? []);
 }
 
+/** An old version of an ignore file may lack rules that keep today's files private. */
+function transactKeepingPrivate<T>(
+  work: WorkCopy,
+  write: (state: TreeState) => Promise<T>,
+): Promise<T> {
+  const { replica, dir } = work;
+  return work.transact((state) => keepingPrivate({ replica, dir, state }, () => write(state)));
+}
+
 function reviveFirst(
   work: WorkCopy,
   wanted: readonly ViewEntry[],
@@ -200,7 +210,9 @@ export async function restoreReplacedVersion(
   }
   const under = { under: [path] };
   refuseLoss(await keepUncommitted(work, [entry], under));
-  await work.transact(async (state) => dir.write(path, bytes, backupOptions(work, state, entry)));
+  await transactKeepingPrivate(work, async (state) =>
+    dir.write(path, bytes, backupOptions(work, state, entry)),
+  );
   return commitRestored(by, replica, [entry], { message, ...under });
 }
 

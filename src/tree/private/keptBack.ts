@@ -1,13 +1,23 @@
 /** Tells the user what stays on this device although no rule ignores it any more. */
 import type { Storage } from '../../core/ports.js';
-import type { SkippedPath } from '../paths/names.js';
+import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
 import { forceCommand } from '../scan/forceCommand.js';
-import { takeUntold } from '../snapshot/jsonList.js';
+import { readJsonList, writeJsonList } from '../snapshot/jsonList.js';
 import { readPrivateRecord, type PrivateRecord } from './record.js';
 
-export function keptBackIn({ kept }: PrivateRecord): readonly SkippedPath[] {
+const TOLD = 'tree/private-told';
+
+/** With `under`, only those at, in or above these paths. */
+export function keptBackIn(
+  { kept }: PrivateRecord,
+  under?: readonly string[],
+): readonly SkippedPath[] {
   return kept
-    .filter(({ inode, isPinned }) => inode !== undefined && isPinned !== true)
+    .filter(({ inode, pin }) => inode !== undefined && pin === undefined)
+    .filter(
+      ({ path }) =>
+        matchesPathFilter(path, under) || under?.some((each) => matchesPathFilter(each, [path])),
+    )
     .map(({ path, node }) => {
       const [what, it] =
         node === undefined ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
@@ -17,12 +27,23 @@ export function keptBackIn({ kept }: PrivateRecord): readonly SkippedPath[] {
     .sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** As of the last commit or pull. Needs no scan and no lock. */
-export function listKeptBack(storage: Storage): readonly SkippedPath[] {
-  return keptBackIn(readPrivateRecord(storage));
-}
-
-/** Returns each path once. */
-export function takeUntoldKeptBack(storage: Storage): Promise<readonly SkippedPath[]> {
-  return takeUntold(storage, 'tree/private-told', listKeptBack(storage));
+/** Returns each path once, and again whenever the user has `named` it. */
+export async function takeUntoldKeptBack(
+  storage: Storage,
+  named: readonly string[] = [],
+): Promise<readonly SkippedPath[]> {
+  const record = readPrivateRecord(storage);
+  const all = keptBackIn(record);
+  const told = new Set(readJsonList<string>(storage, TOLD));
+  await writeJsonList(
+    storage,
+    TOLD,
+    all.map(({ path }) => path),
+  );
+  for (const { path } of keptBackIn(
+    record,
+    named.filter((path) => path !== ''),
+  ))
+    told.delete(path);
+  return all.filter(({ path }) => !told.has(path));
 }

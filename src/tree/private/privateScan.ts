@@ -10,9 +10,6 @@ import { keptNewPathTest, keptNodes, readPrivateRecord } from './record.js';
 import type { KeptPath, KnownRules, PrivateRecord } from './record.js';
 import { inodeAt, isEdited, review, type ReviewInput } from './review.js';
 
-/** Under `wn up`, an ignore file that has lost its end keeps its old rules for this long. */
-export const RULES_SETTLE_MS = 3_000;
-
 export interface PrivateScan {
   readonly found: ScanResult;
   /** A commit must store this before anything else. */
@@ -20,7 +17,7 @@ export interface PrivateScan {
 }
 
 export function scanWithoutPrivate(
-  input: ReviewInput & { readonly commitsEachSave?: boolean },
+  input: ReviewInput,
   selection: ChangeSelection,
   options: ScanOptions,
 ): PrivateScan {
@@ -31,12 +28,7 @@ export function scanWithoutPrivate(
   const known = readPrivateRecord(replica.ports.storage);
   let [record, found] = [known, scanWith(known)];
   if (haveRulesChanged(dir, known.rules, found, options.under) || isStale(input, known, found)) {
-    const isJustSaved = (path: string): boolean => {
-      if (input.commitsEachSave !== true) return false;
-      const stat = orNull(() => dir.stat(path) ?? dir.stat(parentPath(path)));
-      return stat !== null && Math.abs(options.nowMs - stat.mtimeMs) < RULES_SETTLE_MS;
-    };
-    record = review(input, known, { isJustSaved });
+    record = review(input, known);
     if (record.kept.length + known.kept.length > 0) found = scanWith(record);
   }
   const kept = record.kept.filter(({ path }) => released?.includes(path) !== true);
@@ -84,8 +76,8 @@ function haveRulesChanged(
 /** Whether a kept path has come, gone, moved or been committed since the last review. */
 function isStale({ dir, state }: ReviewInput, { kept }: PrivateRecord, found: ScanResult): boolean {
   const edited = new Set(found.modified.map(({ path }) => path));
-  return kept.some(({ path, node, inode, isPinned }) => {
-    if (isPinned === true || inodeAt(dir, path).inode !== inode) return true;
+  return kept.some(({ path, node, inode, pin }) => {
+    if (pin !== undefined || inodeAt(dir, path).inode !== inode) return true;
     const entry = state.entries.get(path);
     if (entry === undefined || inode === undefined) return node !== undefined;
     if (entry.node !== node) return true;

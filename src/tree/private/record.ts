@@ -14,8 +14,11 @@ export interface KeptPath {
   readonly node?: NodeId;
   /** Inode and time of birth, which find the path again after a move. Absent while it is missing. */
   readonly inode?: string;
-  /** A rule still ignores the path, but may be about to go. */
-  readonly isPinned?: true;
+  /**
+   * Set if a rule still ignores the path. After a `write` by wn, the path stays without the rule.
+   * After the user's `save` of an ignore file, that file decides.
+   */
+  readonly pin?: 'write' | 'save';
 }
 
 export interface KnownRules {

@@ -8,7 +8,7 @@ import { orNull } from '../../core/errors.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { DirEntry, WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
-import { baseName, isBelowAnyFolder, isGitOrWnName, joinPath } from '../paths/names.js';
+import { baseName, isBelowAnyFolder, isGitOrWnName, joinPath, parentPath } from '../paths/names.js';
 import { IGNORE_FILES } from '../scan/ruleFiles.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -22,13 +22,12 @@ export interface ReviewInput {
   readonly replica: Pick<Replica, 'ports'>;
   readonly dir: WorkDir;
   readonly state: TreeState;
+  /** True under `wn up`, which may see an ignore file in the middle of a save. */
+  readonly commitsEachSave?: boolean;
 }
 
-export interface ReviewOptions {
-  /** Also keeps the paths that a rule still ignores. */
-  readonly pins?: boolean;
-  readonly isJustSaved?: (path: string) => boolean;
-}
+/** Under `wn up`, an ignore file that has lost its end keeps its old rules for this long. */
+export const RULES_SETTLE_MS = 3_000;
 
 /**
  * Runs `write`, which may change or remove ignore files. All ignored paths are recorded durably
@@ -36,40 +35,39 @@ export interface ReviewOptions {
  */
 export async function keepingPrivate<T>(input: ReviewInput, write: () => Promise<T>): Promise<T> {
   const { storage } = input.replica.ports;
-  await writePrivateRecord(storage, review(input, readPrivateRecord(storage), { pins: true }));
+  await writePrivateRecord(storage, review(input, readPrivateRecord(storage), 'write'));
   const result = await write();
   await writePrivateRecord(storage, review(input, readPrivateRecord(storage)));
   return result;
 }
 
-/** Writes nothing. */
-export function review(
-  input: ReviewInput,
-  record: PrivateRecord,
-  options: ReviewOptions = {},
-): PrivateRecord {
-  const walk = begin(input, record, options);
+/** Writes nothing. With `pin`, the record also gets the paths that a rule still ignores. */
+export function review(input: ReviewInput, record: PrivateRecord, pin?: Pin): PrivateRecord {
+  const walk = begin(input, record, pin);
   visitFolder(walk, '', false, 0);
-  if (walk.versions.isUnsettled && !walk.pins)
-    return review(input, record, { ...options, pins: true });
+  if (walk.versions.isUnsettled && pin === undefined) return review(input, record, 'save');
   const kept = [...walk.kept, ...record.kept.flatMap((each) => ifUnseen(walk, each))];
   return { rules: walk.versions.summary, kept, renamed: record.renamed };
 }
 
+type Pin = KeptPath['pin'];
 type Walk = ReturnType<typeof begin>;
 
-function begin(
-  { dir, state }: ReviewInput,
-  { rules, kept }: PrivateRecord,
-  options: ReviewOptions,
-) {
-  const { pins = false, isJustSaved = () => false } = options;
+function begin(input: ReviewInput, { rules, kept: all }: PrivateRecord, pin: Pin) {
+  const { replica, dir, state, commitsEachSave = false } = input;
+  const isJustSaved = (path: string): boolean => {
+    const stat = commitsEachSave
+      ? orNull(() => dir.stat(path) ?? dir.stat(parentPath(path)))
+      : null;
+    return stat !== null && Math.abs(replica.ports.clock.wallMs() - stat.mtimeMs) < RULES_SETTLE_MS;
+  };
+  const kept = all.filter((each) => each.pin !== 'save');
   const by = (key: (each: KeptPath) => string | undefined) =>
     new Map(kept.flatMap((each) => (key(each) === undefined ? [] : [[key(each), each] as const])));
   return {
     dir,
     state,
-    pins,
+    pin,
     versions: new RuleVersions(dir, rules, isJustSaved),
     byPath: by(({ path }) => path),
     byNode: by(({ node }) => node),
@@ -89,7 +87,8 @@ function visitFolder(walk: Walk, folder: string, isInKept: boolean, depth: numbe
   if (folder !== '' && (names.has('.git') || names.has('.wn'))) return;
   const unreadable = versions.enter(folder, names);
   // Nobody knows what such a file names, and the write may replace it.
-  const keepsAll = isInKept || (walk.pins && unreadable.some((path) => state.entries.has(path)));
+  const keepsAll =
+    isInKept || (walk.pin === 'write' && unreadable.some((path) => state.entries.has(path)));
   for (const { name, kind } of entries) {
     if (isGitOrWnName(name) || kind === 'other') continue;
     const path = joinPath(folder, name);
@@ -114,11 +113,11 @@ function visitNew(walk: Walk, path: string, kind: DirEntry['kind'], isInKept: bo
   walk.met.add(old);
   const isIgnored = now.ignores(path, isFolder);
   const isKept = isIgnored
-    ? walk.pins
+    ? walk.pin !== undefined
     : isInKept ||
       old !== undefined ||
       (before.ignores(path, isFolder) && !started.ignores(path, isFolder));
-  if (isKept) walk.kept.push({ path, ...inodeAt(dir, path), ...(isIgnored && { isPinned: true }) });
+  if (isKept) walk.kept.push({ path, ...inodeAt(dir, path), ...(isIgnored && pinOf(walk, old)) });
   return isIgnored || isKept;
 }
 
@@ -139,10 +138,15 @@ function visitCommitted(walk: Walk, entry: TreeEntry): void {
     old !== undefined && (old.node === node || !IGNORE_FILES.includes(baseName(path)));
   const isUnsynced = now.isUnsynced(entry);
   const isKept = isUnsynced
-    ? walk.pins
+    ? walk.pin !== undefined
     : wasKept || (before.isUnsynced(entry) && !started.isUnsynced(entry));
   if (!isKept || !isEdited(walk.dir, entry)) return;
-  walk.kept.push({ path, node, ...inodeAt(walk.dir, path), ...(isUnsynced && { isPinned: true }) });
+  walk.kept.push({ path, node, ...inodeAt(walk.dir, path), ...(isUnsynced && pinOf(walk, old)) });
+}
+
+/** A path that was kept must not depend on the end of a save. */
+function pinOf({ pin }: Walk, old: KeptPath | undefined): Pick<KeptPath, 'pin'> {
+  return { pin: pin === 'save' && old === undefined ? 'save' : 'write' };
 }
 
 /** A file that can't be read counts as edited. A deleted one has nothing to keep private. */
@@ -156,10 +160,10 @@ export function isEdited(dir: WorkDir, entry: TreeEntry): boolean {
 
 /** A missing path stays in the record: an editor, a build or `git stash pop` may bring it back. */
 function ifUnseen({ dir, met, covered }: Walk, old: KeptPath): readonly KeptPath[] {
-  const { path, node, isPinned } = old;
-  if (met.has(old) || isBelowAnyFolder(path, covered)) return [];
+  const { path, node, pin } = old;
+  if (met.has(old) || pin === 'save' || isBelowAnyFolder(path, covered)) return [];
   const inode = inodeAt(dir, path);
-  if (inode.inode === undefined && (isPinned === true || node !== undefined)) return [];
+  if (inode.inode === undefined && (pin !== undefined || node !== undefined)) return [];
   return [{ path, ...(node && { node }), ...inode }];
 }
 

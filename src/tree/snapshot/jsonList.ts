@@ -22,15 +22,3 @@ export async function writeJsonList<T>(
   if (text === JSON.stringify(readJsonList(storage, path))) return;
   await (list.length === 0 ? storage.remove(path) : storage.replace(path, utf8(text)));
 }
-
-/** Returns the items whose paths the last call with this `file` didn't have, and notes all of them. */
-export async function takeUntold<T extends { readonly path: string }>(
-  storage: Storage,
-  file: string,
-  all: readonly T[],
-): Promise<readonly T[]> {
-  const told = new Set(readJsonList<string>(storage, file));
-  const paths = all.map(({ path }) => path);
-  await writeJsonList(storage, file, paths);
-  return all.filter(({ path }) => !told.has(path));
-}
