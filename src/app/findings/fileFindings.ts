@@ -63,6 +63,7 @@ export function fileFindings({ replica }: Repository, files: FilesStatus): reado
       findingFromText('denied', `${path} can’t be committed: ${why}`, 'wn request', path),
     ),
     ...refused.map((each) => pathFinding('left_out', each, LEFT_OUT_REPAIR)),
+    ...(files.keptBack ?? []).map((each) => pathFinding('kept_back', each, LEFT_OUT_REPAIR)),
     ...needStrong.map((each) => pathFinding('needs_strong', each, 'wn commit --strong')),
     ...ambiguous.map((path) => pathFinding('ambiguous_move', { path, why: AMBIGUOUS }, 'wn mv')),
     ...invalid.map(invalidFinding),
