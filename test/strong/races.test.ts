@@ -76,7 +76,7 @@ async function race(world: SimWorld, order: string, save: (machine: SimMachine) 
 describe('a race of strong commits under wn up', function () {
   this.timeout(120_000);
 
-  for (const [what, { ending, content, start }] of Object.entries(THINGS)) {
+  for (const [kind, [what, { ending, content, start }]] of Object.entries(THINGS).entries()) {
     it(`for ${what} has one winner, and both choices of the loser work`, () =>
       inWorld(async (world) => {
         const [ann, ben] = await devicesUnderUp(world);
@@ -96,7 +96,7 @@ describe('a race of strong commits under wn up', function () {
           assert.equal(winner!.machine.read(path), content(winner!.machine.name), about);
           assert.equal((await loser!.machine.run('commit', '--strong')).exit, 14, about);
 
-          const keeps = (round + Number(process.env['FLIP'] ?? 0)) % 2 === 0;
+          const keeps = (round + kind) % 2 === 0;
           const choice = keeps ? /to keep yours: wn ([^;]*)/ : /to take theirs: wn ([^;]*)/;
           const [, command = ''] = choice.exec(loser!.failure?.hint ?? '') ?? [];
           await loser!.machine.ok(...command.replaceAll("'", '').split(' '));

@@ -59,7 +59,8 @@ function lostFileOf(
   }
   if (action.action !== 'set' && action.action !== 'delete') return [];
   const { node } = action;
-  // Placeholders were never created.
-  const isLost = view.record(node).created !== null && hasLost(node);
+  const { created, shown } = view.record(node);
+  // A placeholder was never created. If both have deleted the file, there is nothing to choose.
+  const isLost = created !== null && (shown || action.action === 'set') && hasLost(node);
   return isLost ? [{ node, path: lastKnownPath(view, node) }] : [];
 }

@@ -14,7 +14,12 @@ import type { Replica } from '../../repo/replica.js';
 import { autosaveReader } from '../../tree/history/autosaveRuns.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath, matchesPathFilter } from '../../tree/paths/names.js';
-import { lastOwnSeq, type SaveKind, type SaveRecord } from '../../tree/commit/saveRecord.js';
+import {
+  lastOwnSeq,
+  readSaveRecord,
+  type SaveKind,
+  type SaveRecord,
+} from '../../tree/commit/saveRecord.js';
 
 /** A strong commit without a path takes only saves that are this recent, of at most so many files. */
 export const RECENT_SAVE_MS = 5 * 60_000;
@@ -68,6 +73,12 @@ export function chooseSaves(
       isMentioned,
     ),
   };
+}
+
+/** Whether a path has an open save. If an autosave has deleted the file, nothing else knows the path. */
+export function hasOpenSave(replica: Replica, path: string): boolean {
+  const record = readSaveRecord(replica);
+  return record !== null && savedFiles(replica, record, [path], 0).length > 0;
 }
 
 function withSaves(files: readonly SavedFile[], test: (save: Save) => boolean): SavedFile[] {

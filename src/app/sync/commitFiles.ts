@@ -9,6 +9,7 @@ import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
 import { takeUnreportedOverrides } from '../results/overridden.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
+import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
 import type { ResultWithExitCode } from '../workspace/outcome.js';
@@ -30,7 +31,10 @@ export async function commitFiles(
   request: CommitFilesRequest,
 ): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>> {
   const { message = null, force = false, allowsMassChange = false, trustsClock = false } = request;
-  const under = repository.existing(request.paths);
+  const isSaved = (path: string): boolean =>
+    request.strong === true && hasOpenSave(repository.replica, repository.path(path));
+  repository.existing(request.paths.filter((path) => !isSaved(path)));
+  const under = repository.under(request.paths);
   const remade = trustsClock ? await restampFutureCommits(repository.own, true) : 0;
   const committer = await committerOf(context, repository, request);
   const secrets: CommittedSecret[] = [];

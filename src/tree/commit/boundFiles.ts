@@ -1,12 +1,10 @@
 /** Finds the files that only strong commits can change, so that users know before a commit fails. */
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { BODY_FIELD_PATH, type FieldPath } from '../../core/model/op.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
-import { decodeText } from '../../core/text/textForm.js';
 import { key } from '../../repo/index/tables.js';
 import type { Replica } from '../../repo/replica.js';
-import { fieldOps } from '../fields/fieldOps.js';
 import {
   COMMIT_STRONGLY,
   firstStrongOnlyField,
@@ -17,17 +15,8 @@ import {
 import type { Schema } from '../fields/schema.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
-import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import { recordedOrCurrentBase } from '../text/editedBase.js';
-import { readForDecoding } from '../text/fileBytes.js';
-import { parseSavedFile } from '../text/parseFile.js';
-import {
-  fileHash,
-  renderDocumentAtPath,
-  textAt,
-  withCurrentFieldTypes,
-} from '../text/renderFile.js';
+import { editedFields } from '../text/editedFields.js';
 
 /** Reading a worknode's record costs more than reading this many keys of the index. */
 const KEYS_PER_RECORD = 10;
@@ -109,30 +98,4 @@ function nodesWithStrongWrites({ tables }: Replica, writesMax: number): Readonly
     if (nodes.push(written.slice(start)) > writesMax) return null;
   }
   return new Set(nodes);
-}
-
-/** The fields that an uncommitted change writes. `body` stands for the content. */
-export function editedFields(
-  { replica, dir }: Pick<Files, 'replica' | 'dir'>,
-  schema: Schema,
-  { node, type, hash, base: packed }: TreeEntry,
-  { path, change }: UncommittedChange,
-): readonly FieldPath[] {
-  const bytes = type === 'file' ? readForDecoding(dir, path) : null;
-  if (bytes !== null && fileHash(bytes) === hash) return [];
-  const saved = bytes && decodeText(bytes);
-  if (packed === null || saved?.ok !== true) return change === 'moved' ? [] : [BODY_FIELD_PATH];
-  const { heads, fields } = recordedOrCurrentBase(replica, node, packed);
-  const text = textAt(replica, node, heads);
-  const types = withCurrentFieldTypes(replica, node, schema);
-  const read = parseSavedFile(
-    path,
-    renderDocumentAtPath(text, path, fields),
-    text,
-    saved.text,
-    types,
-  );
-  const ops = fieldOps(replica, node, fields, read.fields);
-  const paths = ops.flatMap((op) => (op.op === 'field' ? [op.path] : []));
-  return read.docText === text ? paths : [BODY_FIELD_PATH, ...paths];
 }

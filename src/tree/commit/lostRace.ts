@@ -56,7 +56,7 @@ function choicesOf(replica: Replica, file: LostFile): readonly [mine: string, th
   const force = `wn commit --strong --force ${path}`;
   const last = file.saves?.at(-1);
   if (view.entry(file.path) === null) {
-    if (last === undefined) return [force, `delete ${path}`];
+    if (last === undefined) return [force, `rm ${path}`];
     const save = showId(history.record(last)?.id ?? '').slice(0, 10);
     return [`wn restore ${path} --at ${save} --strong`, `wn commit ${path}`];
   }

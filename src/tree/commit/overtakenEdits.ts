@@ -7,10 +7,10 @@ import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { forEachInSteps } from '../../core/progress.js';
 import { pathKey } from '../../crdt/registry.js';
+import { editedFields } from '../text/editedFields.js';
 import { renderNode } from '../text/renderFile.js';
 import { compareWithDisk } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
-import { editedFields } from './boundFiles.js';
 import { noteOvertakenEdits, type OvertakenEdit } from './saveRecord.js';
 
 /** Call it under the lock, before changes are written to disk. */

@@ -32,6 +32,7 @@ import { spareOpenFiles } from './openFiles.js';
 import { isUpToDate } from './upToDate.js';
 import { renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
+import { waitsForCommit } from '../text/editedFields.js';
 import { mergeWithWholeContent } from './mergeWholeContent.js';
 import { supportsFields } from '../text/renderFields.js';
 import type { Schema } from '../fields/schema.js';
@@ -457,11 +458,7 @@ function stepTo(
   if (known.path === entry.path && showsOwnStrongContent(replica, sent, entry)) {
     return { ...step, executable: mode, mine: seen.file, edited, writes: false };
   }
-  if (
-    planning.commitsEachSave &&
-    known.path === entry.path &&
-    replica.author.may(['write'], [entry.node])
-  ) {
+  if (planning.commitsEachSave && known.path === entry.path && waitsForCommit(planning, known)) {
     planning.unmerged.push(known.path);
     return { ...step, entry: known, executable: mode, mine: seen.file, edited, writes: false };
   }

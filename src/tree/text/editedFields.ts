@@ -1,0 +1,77 @@
+/** Finds the fields that an uncommitted edit changes, to tell whether it needs a strong commit. */
+import { BODY_FIELD_PATH, type FieldPath } from '../../core/model/op.js';
+import type { WorkDir } from '../../core/ports.js';
+import { decodeText } from '../../core/text/textForm.js';
+import { pathKey } from '../../crdt/registry.js';
+import { sameHeads } from '../../crdt/text/op.js';
+import { isOwned } from '../../repo/fold/strong.js';
+import type { Replica } from '../../repo/replica.js';
+import { fieldOps } from '../fields/fieldOps.js';
+import type { Schema } from '../fields/schema.js';
+import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
+import { recordedOrCurrentBase } from './editedBase.js';
+import { readForDecoding } from './fileBytes.js';
+import { parseSavedFile } from './parseFile.js';
+import {
+  fileHash,
+  renderDocumentAtPath,
+  textAt,
+  textHeadsOf,
+  withCurrentFieldTypes,
+} from './renderFile.js';
+
+interface Files {
+  readonly replica: Replica;
+  readonly dir: WorkDir;
+}
+
+/** The fields that an uncommitted change writes. `body` stands for the content. */
+export function editedFields(
+  { replica, dir }: Files,
+  schema: Schema,
+  { node, type, hash, base: packed }: TreeEntry,
+  { path, change }: { readonly path: string; readonly change: string },
+): readonly FieldPath[] {
+  const bytes = type === 'file' ? readForDecoding(dir, path) : null;
+  if (bytes !== null && fileHash(bytes) === hash) return [];
+  const saved = bytes && decodeText(bytes);
+  if (packed === null || saved?.ok !== true) return change === 'moved' ? [] : [BODY_FIELD_PATH];
+  const { heads, fields } = recordedOrCurrentBase(replica, node, packed);
+  const text = textAt(replica, node, heads);
+  const types = withCurrentFieldTypes(replica, node, schema);
+  const read = parseSavedFile(
+    path,
+    renderDocumentAtPath(text, path, fields),
+    text,
+    saved.text,
+    types,
+  );
+  const ops = fieldOps(replica, node, fields, read.fields);
+  const paths = ops.flatMap((op) => (op.op === 'field' ? [op.path] : []));
+  return read.docText === text ? paths : [BODY_FIELD_PATH, ...paths];
+}
+
+/**
+ * Whether an arrival must stay out of an edited file until its next commit, where each save is
+ * committed. No autosave takes an edit of something that the group owns, so arrivals merge into such
+ * a file. The exception is another device's decision about the edited text: the user has lost a race.
+ */
+export function waitsForCommit(
+  files: Files & { readonly schema: Schema },
+  known: TreeEntry,
+): boolean {
+  const { replica, schema } = files;
+  const { node, path, base } = known;
+  if (!replica.author.may(['write'], [node])) return false;
+  const { strong } = replica.view.record(node);
+  if (strong === null || base === null) return true;
+  const edited = editedFields(files, schema, known, { path, change: 'modified' });
+  if (!edited.some((field) => isOwned(strong, field))) return true;
+  const body = strong.fields.get(pathKey(BODY_FIELD_PATH));
+  return (
+    edited.includes(BODY_FIELD_PATH) &&
+    body?.released === null &&
+    body.author !== replica.device &&
+    !sameHeads(unpackBase(base).heads, textHeadsOf(replica, node))
+  );
+}
