@@ -57,6 +57,8 @@ export interface SetRequest {
   readonly message?: string;
   /** Lets the consensus group decide. Then `build++` gives each caller the next number. */
   readonly strong?: boolean;
+  /** With `strong`: conditions such as `a.md#owner=ann`. If one is false, the call fails with `conflict`. */
+  readonly expect?: readonly string[];
   /** The token of a claim that must still hold; `WN_TOKEN` by default. */
   readonly token?: number;
 }

@@ -121,11 +121,18 @@ class OpenedWorkspace implements api.Workspace {
     message,
     paths = [],
     strong = false,
+    expect = [],
     token,
   }: api.CommitRequest = {}): Promise<api.CommitAnswer> {
     return this.#enqueueChange(async (repository) => {
       const named = paths.map((path) => fromRoot(repository, path));
-      const request = { message, paths: named, strong, token };
+      const request = {
+        message,
+        paths: named,
+        strong,
+        token,
+        expect: expectFromRoot(repository, expect),
+      };
       return resultOf(await commitFiles(this.#context, repository, request));
     });
   }
@@ -133,7 +140,7 @@ class OpenedWorkspace implements api.Workspace {
   set(
     path: string,
     assignments: readonly string[],
-    { message, strong = false, token }: api.SetRequest = {},
+    { message, strong = false, expect = [], token }: api.SetRequest = {},
   ): Promise<api.SetAnswer> {
     return this.#enqueueChange(async (repository) => {
       const file = repository.printedPath(fromRoot(repository, path));
@@ -142,7 +149,8 @@ class OpenedWorkspace implements api.Workspace {
         assignments: withWorkspacePaths(repository, file, assignments).map(parseAssignment),
         message: message ?? null,
       };
-      const committed = await assignFields(this.#context, repository, request, { strong, token });
+      const flags = { strong, token, expect: expectFromRoot(repository, expect) };
+      const committed = await assignFields(this.#context, repository, request, flags);
       return resultOf(commitCommandResult(committed));
     });
   }
@@ -397,4 +405,8 @@ export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal)
     linkIdleMs: 500,
     shared: { session: undefined },
   };
+}
+
+function expectFromRoot(repository: Repository, expect: readonly string[]): readonly string[] {
+  return expect.map((text) => text.replace(/^.+(?=#[^#]+$)/, (path) => fromRoot(repository, path)));
 }

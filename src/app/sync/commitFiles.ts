@@ -31,9 +31,7 @@ export async function commitFiles(
   request: CommitFilesRequest,
 ): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>> {
   const { message = null, force = false, allowsMassChange = false, trustsClock = false } = request;
-  const isSaved = (path: string): boolean =>
-    request.strong === true && hasOpenSave(repository.replica, repository.path(path));
-  repository.existing(request.paths.filter((path) => !isSaved(path)));
+  repository.existing(request.paths.filter((path) => !isSavedAndGone(repository, path)));
   const under = repository.under(request.paths);
   const remade = trustsClock ? await restampFutureCommits(repository.own, true) : 0;
   const committer = await committerOf(context, repository, request);
@@ -63,6 +61,12 @@ export async function commitFiles(
       ignored: under ? await ignoredAmong(repository, under) : [],
     },
   );
+}
+
+/** A strong commit can still decide such a file, and an ordinary one can close its saves. */
+function isSavedAndGone(repository: Repository, argument: string): boolean {
+  const [{ replica }, path] = [repository, repository.path(argument)];
+  return path !== '' && replica.view.entry(path) === null && hasOpenSave(replica, path);
 }
 
 /** The named paths that are in no commit, because a rule ignores them. */
