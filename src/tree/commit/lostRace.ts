@@ -46,8 +46,12 @@ export function deletedMeanwhileError(replica: Replica, file: LostFile): WnError
 }
 
 export function lostRaceHint(replica: Replica, file: LostFile): string {
+  return `nothing was changed; ${lostRaceChoices(replica, file)}`;
+}
+
+export function lostRaceChoices(replica: Replica, file: LostFile): string {
   const [mine, theirs] = choicesOf(replica, file);
-  return `nothing was changed; to keep yours: ${mine}; to take theirs: ${theirs}`;
+  return `to keep yours: ${mine}; to take theirs: ${theirs}`;
 }
 
 function choicesOf(replica: Replica, file: LostFile): readonly [mine: string, theirs: string] {

@@ -28,7 +28,7 @@ import {
 import { editedVersion, textOfEntry } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
-import { lostRaceHint, nameTakenError } from './lostRace.js';
+import { lostRaceChoices, lostRaceHint, nameTakenError } from './lostRace.js';
 import type { FieldOfNode } from './strongDraft.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import { newTextOps } from '../text/newText.js';
@@ -191,7 +191,8 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     keep(recording, item, node, null);
     return;
   }
-  const taken = draft.whole ? decidedFileAt(recording.replica, item) : null;
+  const mayLose = draft.whole || recording.isJustSaved === true;
+  const taken = mayLose ? decidedFileAt(recording.replica, item) : null;
   if (taken !== null) return recordOverDecided(recording, item, taken);
   const create = (read: ScannedItem, content: ScannedContent | null): void => {
     if (content === null) return;
@@ -223,6 +224,11 @@ async function recordOverDecided(
 ): Promise<void> {
   const { replica, literal } = recording;
   const { path, type } = item;
+  if (!recording.draft.whole) {
+    // As a second file of that name, it would outlive the loser's choice.
+    const why = `the group has accepted another file of that name; ${lostRaceChoices(replica, { node, path })}`;
+    return void recording.refused.push({ path, why });
+  }
   if (!literal) throw nameTakenError(replica, { node, path });
   const content = await readScannedContent(recording, item, node);
   const isText = replica.view.content(node).kind === 'text';
