@@ -493,29 +493,29 @@ export class CommitAuthor {
   }
 
   /**
-   * Starts a new log, linked to this device's newest valid commit. Call `keepPlace` once the new
-   * commits are durable; until then this copy still belongs to the old log.
+   * Starts a new log, by default linked to this device's newest valid commit. Call `keepPlace`
+   * once the new commits are durable; until then this copy still belongs to the old log.
    */
-  async startNewLog(): Promise<void> {
+  async startNewLog(start?: { epochStart: string; link: CommitRef | null }): Promise<void> {
     const { ports, genesis } = this.replica;
     // Takes the founder's seat in the consensus group first: the first epoch identifies the
     // founder.
     if (genesis !== null) await takeFounderSeat(ports, genesis.header.epoch);
     const clone = this.place?.clone;
-    const epoch = this.adjacentEpoch(this.writingLog());
+    const epoch = this.adjacentEpoch(this.writingLog(), start?.epochStart ?? '');
     this.place = { epoch, mark: ports.placeMark, ...(clone && { clone }) };
-    this.beginOwnLog();
+    this.beginOwnLog(start?.link);
   }
 
   /**
    * Generates an epoch whose log id sorts directly next to `old`. The order of log ids decides the
    * order of text that several authors inserted at the same position.
    */
-  private adjacentEpoch(old: LogId): Epoch {
+  private adjacentEpoch(old: LogId, start: string): Epoch {
     const { history, device, ports } = this.replica;
     const others = history.allLogs().map((record) => history.logIdOf(record));
     for (;;) {
-      const epoch = toHex(ports.rng.bytes(8));
+      const epoch = start + toHex(ports.rng.bytes(8)).slice(start.length);
       if (areAdjacent(logId(device, epoch), old, others)) return epoch;
     }
   }
@@ -524,13 +524,14 @@ export class CommitAuthor {
     if (this.place !== null) await writeCopyIdentity(this.replica.ports.storage, this.place);
   }
 
-  private beginOwnLog(): void {
+  private beginOwnLog(link?: CommitRef | null): void {
     const { history, device } = this.replica;
     const { place } = this;
     assert(place !== null, 'this copy must have an epoch before its log begins');
     const log = this.writingLog();
     if (history.log(log) !== null) return;
-    history.begin(log, { dev: device, epoch: place.epoch, link: this.newestOwn() });
+    const before = link === undefined ? this.newestOwn() : link;
+    history.begin(log, { dev: device, epoch: place.epoch, link: before });
     this.moved = null;
   }
 

@@ -16,12 +16,18 @@ import type { CommitRef } from './history/history.js';
 import { noteIfIncomplete } from './history/incomplete.js';
 import { addToHistoryTables } from './historyTables.js';
 import { forgetAutosave } from './index/autosaves.js';
-import { encodeSeq, type CommitState } from './index/records.js';
+import { encodeSeq, type CommitState, type LogRecord } from './index/records.js';
 import { key } from './index/tables.js';
 import type { RecordPosition } from './log/segment.js';
 import { noteIfUnerased } from './purge/standIns.js';
 import type { ReplicaState } from './replicaState.js';
 import { originalOf } from './history/movedLogs.js';
+import {
+  candidatesForOriginal,
+  isRestampedEpoch,
+  repeatOf,
+  restampedLogs,
+} from './fold/restampedLogs.js';
 
 export type IntakeDecision =
   | { readonly do: 'fold'; readonly state: CommitState }
@@ -35,6 +41,8 @@ export class CommitIntake {
   hasUnfolded = false;
   /** For a log's first pending commit, a dep that wasn't folded. It spares reading the commit again. */
   private readonly awaitedDeps = new Map<LogId, CommitId>();
+  /** Cached, because each verdict needs them. */
+  private restamped: readonly LogRecord[] | null = null;
   readonly entryWait: EntryWait;
 
   constructor(
@@ -118,6 +126,7 @@ export class CommitIntake {
   refresh(): void {
     this.hasUnfolded = false;
     this.awaitedDeps.clear();
+    this.restamped = null;
     this.mayWait = true;
   }
 
@@ -223,9 +232,13 @@ export class CommitIntake {
   private judge(commit: Commit): IntakeDecision {
     const why = this.contradiction(commit);
     if (why !== null) return { do: 'refuse', why };
-    const { authority, fold } = this.replica;
+    const { authority, fold, history } = this.replica;
     const { state } = authority.judge(commit, fold.groups.of(commit));
-    return state === null ? { do: 'hold', for: 'past' } : { do: 'fold', state };
+    if (state === null) return { do: 'hold', for: 'past' };
+    this.restamped ??= restampedLogs(history);
+    const isRetired =
+      state === 'live' && repeatOf(history, fold.groups, commit, this.restamped) !== null;
+    return { do: 'fold', state: isRetired ? 'dead' : state };
   }
 
   /**
@@ -263,6 +276,10 @@ export class CommitIntake {
     if (state !== 'held') fold.apply(commit, state === 'live');
     addToHistoryTables(this.replica, commit, groups, state === 'live');
     if (changed.length > 0) this.rejudge(changed);
+    if (isRestampedEpoch(commit.header.epoch)) {
+      this.restamped = null;
+      this.rejudgeOriginals([{ log: commit.log, seq: commit.header.seq }]);
+    }
     this.entryWait.noteFolded(commit);
     this.onFold(commit.log);
     fold.groups.release(commit);
@@ -270,7 +287,7 @@ export class CommitIntake {
 
   /** Updates the verdicts after some revocations began or ceased to count. */
   private rejudge(changed: readonly Revocation[]): void {
-    const { authority, fold, history } = this.replica;
+    const { authority, history } = this.replica;
     const verdicts: (CommitRef & { readonly live: boolean })[] = [];
     for (const { at, chain } of authority.revocations.concerned(changed)) {
       const state = history.record(at)?.state;
@@ -282,9 +299,29 @@ export class CommitIntake {
         verdicts.push({ ...at, live: true });
       }
     }
+    this.applyVerdicts(verdicts);
+  }
+
+  /** Updates the verdicts on the commits that these ones repeat with the right time. */
+  private rejudgeOriginals(repeats: readonly CommitRef[]): void {
+    const { history } = this.replica;
+    const verdicts = repeats
+      .flatMap((repeat) => candidatesForOriginal(history, repeat))
+      .flatMap((at) => {
+        const before = history.record(at)?.state;
+        if (before === 'held') return [];
+        const live = stateOf(this.judge(history.commit(at))) === 'live';
+        return live === (before === 'live') ? [] : [{ ...at, live }];
+      });
+    if (verdicts.length > 0) this.applyVerdicts(verdicts);
+  }
+
+  private applyVerdicts(verdicts: readonly (CommitRef & { readonly live: boolean })[]): void {
+    const { fold, history } = this.replica;
     fold.setLive(verdicts);
     for (const { log, seq } of verdicts)
       forgetAutosave(history.tables, history.log(log)!.number, seq);
+    this.rejudgeOriginals(verdicts);
   }
 }
 

@@ -56,7 +56,7 @@ export async function moveBranch(replica: Replica, first: CommitRef): Promise<bo
   if (!mayMove(replica, first, starts)) return false;
   const hasOwn = starts.some(({ log }) => history.log(log)?.dev === replica.device);
   const signer = hasOwn ? await replica.forks.ownSigner() : null;
-  const repeater = new CommitRepeater(history);
+  const repeater = new CommitRepeater<LogMove>(history);
   const waiting = new Set<CommitId>();
   const logs = starts.map((start) => foldedCommitsFrom(history, start));
   for (const commit of mergeSorted(logs, (a, b) => a.header.hlc < b.header.hlc)) {
@@ -144,7 +144,7 @@ async function agreesWithLog(
 }
 
 /** Ends the old logs before their moves. Returns false if a log would end without a signature. */
-async function dropOriginals(
+export async function dropOriginals(
   replica: Replica,
   moves: readonly LogMove[],
   oldIds: readonly CommitId[],

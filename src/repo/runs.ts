@@ -45,6 +45,8 @@ import { liveOpsOnNode } from './nodeOps.js';
 import { continueMoves } from './moveBranch.js';
 import { rivalIn } from './forks/rival.js';
 import { isMovedEpoch, isSuperseded, movedLogs, waitingMovedLogs } from './history/movedLogs.js';
+import { restampedLogs } from './fold/restampedLogs.js';
+import { dropRestampedOriginals } from './restamp.js';
 import { timeSlicer } from '../core/retry.js';
 
 /**
@@ -315,6 +317,7 @@ export function ingestRuns(
     let quota = new PendingCommitQuota(history);
     await prepareArrivalsFile(replica);
     let moved = movedLogs(history);
+    const restamped = restampedLogs(history).map(({ epoch }) => epoch);
     const pauseIfDue = timeSlicer(replica.ports.clock);
     for (const run of runs) {
       if (isSuperseded(history, run, moved)) continue;
@@ -336,6 +339,8 @@ export function ingestRuns(
       noteArrivals(replica, new Set(runs.map(({ dev, epoch }) => logId(dev, epoch))));
     }
     await (counts.added > 0 ? flushAndSettle(replica) : replica.flush(null));
+    for (const made of restampedLogs(history))
+      if (!restamped.includes(made.epoch)) await dropRestampedOriginals(replica, made);
     if (moved.length === 0 || (await continueMoves(replica)) === 0) return { ...counts, rejected };
     const pending = Math.min(counts.pending, replica.view.waiting().pending);
     return { ...counts, added: counts.added + counts.pending - pending, pending, rejected };

@@ -6,7 +6,7 @@ import { hlcMs } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { wasRestamped } from '../../repo/upkeep/restamp.js';
+import { wasRestamped } from '../../repo/restamp.js';
 import type { Replica } from '../../repo/replica.js';
 import { futureGenesisWarning } from '../../repo/futureGenesis.js';
 import { deviceNameOrShortKey, shortTime } from './authorship.js';

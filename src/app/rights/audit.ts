@@ -132,11 +132,14 @@ function revocationEvent(
   };
 }
 
+const RETIRED = 'its clock was ahead, and its device made it again with the right time';
+
 function voidCommitEvent(replica: Replica, ref: CommitRef): VoidOrHeldCommitEvent {
   const { history, fold, authority } = replica;
   const commit = history.commit(ref);
   const judgement = authority.judge(commit, fold.groups.of(commit));
-  const why = 'why' in judgement ? judgement.why : '';
+  const why =
+    'why' in judgement ? judgement.why : fold.documents.retired.isRetired(ref) ? RETIRED : '';
   return {
     what: history.record(ref)?.state === 'held' ? 'held' : 'dead',
     ...auditEventBaseOf(replica, ref),

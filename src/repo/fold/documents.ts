@@ -26,6 +26,7 @@ import { TextCheckpointTable, type CheckpointExtent } from '../index/textCheckpo
 import { newestOpRefsOfNode, opRefsOfNode, type NodeOpRef } from '../index/touches.js';
 import type { DocumentHeads, NodeRecord } from './node.js';
 import { readOp, type OpGroupCache } from './ops.js';
+import { RetiredEdits } from './retiredEdits.js';
 
 type TextOpOf = Extract<Op, { op: 'text' }>;
 
@@ -58,6 +59,7 @@ export class TextDocumentStore {
   /** Documents that were reset. Their text is computed when it is needed. */
   private readonly stale = new Set<NodeId>();
   private readonly checkpoints: TextCheckpointTable;
+  readonly retired: RetiredEdits;
 
   constructor(
     private readonly tables: Tables,
@@ -67,6 +69,7 @@ export class TextDocumentStore {
     private readonly recordOf: (node: NodeId) => Pick<NodeRecord, 'created' | 'document'>,
   ) {
     this.checkpoints = new TextCheckpointTable(tables);
+    this.retired = new RetiredEdits(history, groups);
   }
 
   /**
@@ -83,13 +86,16 @@ export class TextDocumentStore {
     const known = before ?? NO_HEADS;
     const base = this.baseOf(node, known, op.base, at.log);
     const document = this.stale.has(node) ? undefined : this.document(node, known);
-    const counts = live && this.isNeeded(op, at.log);
+    const isLive = live || this.retired.isKept(node, at);
+    const counts = isLive && this.isNeeded(node, op, at.log);
     document?.add(textOpOf(op, at, at.time, base, counts));
     this.changed.add(node);
     const head = { log: at.log, seq: at.seq, index: at.index };
     const others = known.heads.filter((other) => !base.some((one) => sameTextOpId(one, other)));
+    // An edit that was based on a retired op would make that op count.
+    const isLeftOut = !isLive && this.retired.isRetired(at);
     const after = {
-      heads: [...others, head].sort(compareTextOpIds),
+      heads: isLeftOut ? known.heads : [...others, head].sort(compareTextOpIds),
       last: new Map(known.last).set(at.log, head),
       size: known.size + 1,
       whiteout: known.whiteout || !counts,
@@ -114,10 +120,10 @@ export class TextDocumentStore {
    * Checks that all commits named in the op's `instead` are live. The op relies on their text, so
    * it has no effect if one of them is void.
    */
-  private isNeeded({ instead = [] }: TextOpOf, own: LogId): boolean {
+  private isNeeded(node: NodeId, { instead = [] }: TextOpOf, own: LogId): boolean {
     return instead.every(({ log, seq }) => {
-      const kept = this.history.record({ log: log ?? own, seq });
-      return kept?.state === 'live';
+      const at = { log: log ?? own, seq };
+      return this.history.record(at)?.state === 'live' || this.retired.isKept(node, at);
     });
   }
 
@@ -427,7 +433,8 @@ export class TextDocumentStore {
       const base = named ?? (own === undefined ? [] : [own]);
       last.set(log, head);
       byCommit.set(`${log}/${seq}`, head);
-      yield textOpOf(op, head, time, base, isLive && this.isNeeded(op, log));
+      const counts = (isLive || this.retired.isKept(node, head)) && this.isNeeded(node, op, log);
+      yield textOpOf(op, head, time, base, counts);
     }
   }
 }

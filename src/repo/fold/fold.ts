@@ -153,6 +153,11 @@ export class Fold {
       }
       const [isText, contentMs] = [op.op === 'text', contentMsOf(stamped)];
       this.touches.add(node, { time, log: number, seq: at.seq, isText, contentMs });
+      if (this.node(node).document?.whiteout === true && this.documents.retired.isNamedBy(op)) {
+        this.documents.forgetCheckpoints(node);
+        this.refold(node);
+        continue;
+      }
       const after = this.withOp(node, this.node(node), op, stamped.at, at, stamped.offset, live);
       // Moving a folder may cancel another move into or out of this very folder.
       const { kids } = this.node(node);

@@ -1,21 +1,27 @@
 /**
  * Computes the commits of moved logs. They differ from the originals only in how they name other
  * moved commits. Every copy gets the same bytes, so it can check that a move changes nothing else.
+ * Commits that are made again with the right time get their ops from here, too.
  */
 import { concat } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { decodeGroup, encodeGroup, makeCommit, type Commit } from '../../core/model/commit.js';
-import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
+import { stamp, stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import { logId, type CommitId, type Epoch, type LogId } from '../../core/model/ids.js';
 import type { BaseRef, LogPosition, Op } from '../../core/model/op.js';
 import { fieldTypeByNumber } from '../../crdt/registry.js';
 import type { CommitRef, History } from '../history/history.js';
 import { newestOpRefsOfNode } from '../index/touches.js';
 
-/** The move of one log's commits, from `seq` on. */
-export interface LogMove extends CommitRef {
-  readonly epoch: Epoch;
+/** The repetition of one log's commits, from `seq` on. */
+interface LogRepeat extends CommitRef {
   readonly into: LogId;
+  /** The seq of an original minus that of its repeat. Absent for a move, which keeps the seqs. */
+  readonly shift?: number;
+}
+
+export interface LogMove extends LogRepeat {
+  readonly epoch: Epoch;
   /**
    * The signature of the commit before `seq`; null if the whole log moves. The old log will end
    * there, and copies keep only the last signature of what they receive together.
@@ -50,9 +56,11 @@ export function declaredMove({ log, seq }: CommitRef, { header, groups }: Commit
 
 type OpOf<Kind extends Op['op']> = Extract<Op, { op: Kind }>;
 
-export class CommitRepeater {
+export class CommitRepeater<Move extends LogRepeat = LogRepeat> {
   /** By the old log. */
-  readonly moves = new Map<LogId, LogMove>();
+  readonly moves = new Map<LogId, Move>();
+  /** The old and new time of each commit so far. Empty for a move, which keeps the times. */
+  readonly times: { readonly old: Hlc; readonly now: Hlc }[] = [];
   /** The new id of each repeated commit, by its old one. */
   readonly ids = new Map<CommitId, CommitId>();
   /** Log and worknode of each text that has an op in a moved log. */
@@ -61,7 +69,7 @@ export class CommitRepeater {
   constructor(private readonly history: History) {}
 
   /** Call it in causal order. The result is unsigned. */
-  repeat(commit: Commit, move: LogMove): Commit {
+  repeat(commit: Commit, move: Move & LogMove): Commit {
     const { header } = commit;
     this.moves.set(move.log, move);
     const groups = header.groups.map(({ form, ops }, at) => {
@@ -92,23 +100,24 @@ export class CommitRepeater {
     });
   }
 
-  private moveOf({ log, seq }: CommitRef): LogMove | undefined {
+  private moveOf({ log, seq }: CommitRef): Move | undefined {
     const move = this.moves.get(log);
     return move !== undefined && seq >= move.seq ? move : undefined;
   }
 
-  private op(op: Op, own: LogMove): Op {
+  /** Changes an op's references from the originals to their repeats. Call it in causal order. */
+  op(op: Op, own: Move): Op {
     if (op.op === 'text') return this.textOp(op, own);
     if (op.op === 'field') return this.fieldOp(op, own);
     if (op.op !== 'revoke' || op.cut === null) return op;
     return { ...op, cut: op.cut.flatMap((at) => this.cutAt(at)) };
   }
 
-  private textOp(op: OpOf<'text'>, own: LogMove): Op {
+  private textOp(op: OpOf<'text'>, own: Move): Op {
     const renamed = ({ log: named, seq }: BaseRef): BaseRef => {
       const old = named ?? own.log;
-      const log = this.moveOf({ log: old, seq })?.into ?? old;
-      return { log: log === own.into ? null : log, seq };
+      const { into: log = old, shift = 0 } = this.moveOf({ log: old, seq }) ?? {};
+      return { log: log === own.into ? null : log, seq: seq - shift };
     };
     const base = op.base?.map(renamed) ?? this.impliedBase(op, own);
     this.edited.add(own.log + op.node);
@@ -116,7 +125,7 @@ export class CommitRepeater {
   }
 
   /** A null base means the log's previous op on the text, which may stay in the old log. */
-  private impliedBase({ node }: OpOf<'text'>, own: LogMove): readonly BaseRef[] | null {
+  private impliedBase({ node }: OpOf<'text'>, own: Move): readonly BaseRef[] | null {
     if (this.edited.has(own.log + node)) return null;
     const { history } = this;
     const number = history.log(own.log)?.number;
@@ -126,7 +135,7 @@ export class CommitRepeater {
   }
 
   /** Leaves an unreadable argument unchanged, since it names nothing. */
-  private fieldOp(op: OpOf<'field'>, own: LogMove): Op {
+  private fieldOp(op: OpOf<'field'>, own: Move): Op {
     const type = fieldTypeByNumber(op.type);
     if (type === undefined) return op;
     const arg = orNull(() => {
@@ -142,13 +151,17 @@ export class CommitRepeater {
     if (move === undefined) return [at];
     const endTime = this.history.lastTimeOf({ log: move.log, seq: move.seq - 1 });
     if (stampTime(at) <= endTime) return [at];
-    return [stamp(stampTime(at), move.into), ...(endTime > 0n ? [stamp(endTime, move.log)] : [])];
+    const { old = 0n, now = 0n } = this.times.findLast((time) => time.old <= stampTime(at)) ?? {};
+    return [
+      stamp(stampTime(at) - old + now, move.into),
+      ...(endTime > 0n ? [stamp(endTime, move.log)] : []),
+    ];
   }
 
   private cutAt(at: LogPosition): readonly LogPosition[] {
     const move = this.moveOf(at);
     if (move === undefined) return [at];
     const end = move.seq > 0 ? [{ log: move.log, seq: move.seq - 1 }] : [];
-    return [...end, { log: move.into, seq: at.seq }];
+    return [...end, { log: move.into, seq: at.seq - (move.shift ?? 0) }];
   }
 }

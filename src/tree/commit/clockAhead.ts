@@ -2,7 +2,7 @@
  * Handles commits from the future, which a clock that was ahead has stamped. Another process with
  * such a clock may have folded them here, and nobody could commit on top of them before their time.
  * So they are set aside before each commit. Commits of other devices become pending; this copy's
- * own are made again with the right time (`repo/upkeep/restamp.ts`). `repo/intake.ts` holds back those
+ * own are made again with the right time (`repo/restamp.ts`). `repo/intake.ts` holds back those
  * that arrive.
  */
 import type { Signer } from '../../core/model/crypto.js';
@@ -10,8 +10,14 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS, CLOCK_DRIFT_MAX_MS } from '../../core/limits.js';
 import type { CommitRef } from '../../repo/history/history.js';
-import { restampCommits, wasRestamped, type RestampResult } from '../../repo/upkeep/restamp.js';
+import {
+  dropRestampedOriginals,
+  restampCommits,
+  wasRestamped,
+  type RestampResult,
+} from '../../repo/restamp.js';
 import type { Replica } from '../../repo/replica.js';
+import { restampedLogs } from '../../repo/fold/restampedLogs.js';
 import { renderNode } from '../text/renderFile.js';
 import type { WorkCopy } from './workCopy.js';
 
@@ -79,7 +85,10 @@ export async function dropRestampedCommits(work: WorkCopy): Promise<void> {
   );
   if (!isTwice) return;
   await work.updateFiles();
-  await replica.transact(() => replica.renew());
+  await replica.transact(async () => {
+    await replica.renew();
+    for (const made of restampedLogs(replica.history)) await dropRestampedOriginals(replica, made);
+  });
 }
 
 /**
@@ -109,14 +118,15 @@ async function setAside(
   const ahead = findFutureCommits(replica, isTrusted);
   if (ahead === null) return NOTHING;
   const { own } = ahead;
-  const last = own === null ? 0 : (replica.history.log(own.log)?.stored.seq ?? 0);
   await replica.renew();
   if (own === null) return NOTHING;
   const isDone = wasRestamped(replica, own);
-  await replica.author.startNewLog();
-  const remade = isDone ? NOTHING : restampCommits(replica, own, last);
+  if (isDone) await replica.author.startNewLog();
+  const remade = isDone ? NOTHING : await restampCommits(replica, own);
   await replica.flush(isDone ? null : await signer());
   await replica.author.keepPlace();
+  const made = replica.history.log(replica.author.writingLog());
+  if (!isDone && made !== null) await dropRestampedOriginals(replica, made);
   return remade;
 }
 
