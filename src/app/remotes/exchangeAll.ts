@@ -142,6 +142,7 @@ export async function exchangeWithRemotes(
     lan === null ? forwarded : await nameLanOutcomes(state, lan, named.ends.length, forwarded);
   const ends = withFailover ? await markCovered(here, named.remotes, outcomes) : outcomes;
   const files = await updater.flush();
+  excuseLaggingRemotes(state, ends);
   const allSucceeded = ends.every(
     ({ error, coveredBy }) => error === null || coveredBy !== undefined,
   );
@@ -153,25 +154,8 @@ export async function exchangeWithRemotes(
   const gaps = ends.some(({ error }) => error === null)
     ? gapsAfterExchange(here, mode, gapsOfRemotes, files, lost > 0)
     : [];
-  const hasMore = here.replica.view.waiting().pending > pending;
-  // Without its genesis commit a copy shows nothing, so each exchange says why.
-  const isEmpty = here.replica.authority.genesis() === null;
-  const early =
-    hasMore || isEmpty
-      ? futureCommitWarnings(here.replica, commitsWaitingForTime(here.replica).early)
-      : [];
   const refused = ends.flatMap((end) => refusedInExchange(here.replica, end.name, end));
-  const notes = [
-    ...state.lan.notes,
-    ...new Set([
-      ...state.warnings,
-      ...[...state.gaps.values()].flat().map(({ message }) => message),
-    ]),
-    ...early,
-    ...entryWaitWarnings(here.replica),
-    ...missingContentNotes(here.replica, files.incomplete),
-    ...(lost > 0 ? [quarantineText(lost)] : []),
-  ];
+  const notes = notesAfterExchange(state, files, pending, lost);
   return {
     ends,
     ...files,
@@ -181,6 +165,41 @@ export async function exchangeWithRemotes(
     ...withGaps(gaps),
     ...(takenIn && { takenIn }),
   };
+}
+
+/** A remote that only lacks a decision leaves no gap if one that has the decision took the commits. */
+function excuseLaggingRemotes(
+  { here, gaps }: ExchangeContext,
+  ends: readonly RemoteOutcome[],
+): void {
+  const lagging = [...gaps].filter(([, all]) => all.some(({ kind }) => kind === 'decision'));
+  const isAccepted = ends.some(
+    ({ name, error, strongIndex = 0, rejectedByPeer }) =>
+      error === null &&
+      strongIndex >= here.replica.strong.index &&
+      rejectedByPeer.length + (gaps.get(name)?.length ?? 0) === 0,
+  );
+  if (isAccepted) for (const [name] of lagging) gaps.delete(name);
+}
+
+function notesAfterExchange(
+  { here: { replica }, lan, warnings, gaps }: ExchangeContext,
+  { incomplete }: FileUpdateTotals,
+  pendingBefore: number,
+  voided: number,
+): readonly string[] {
+  const hasMore = replica.view.waiting().pending > pendingBefore;
+  // Without its genesis commit a copy shows nothing, so each exchange says why.
+  const isEmpty = replica.authority.genesis() === null;
+  const early = hasMore || isEmpty ? commitsWaitingForTime(replica).early : [];
+  return [
+    ...lan.notes,
+    ...new Set([...warnings, ...[...gaps.values()].flat().map(({ message }) => message)]),
+    ...futureCommitWarnings(replica, early),
+    ...entryWaitWarnings(replica),
+    ...missingContentNotes(replica, incomplete),
+    ...(voided > 0 ? [quarantineText(voided)] : []),
+  ];
 }
 
 /** A push promises only that the work was accepted, and not that this copy is whole. */

@@ -10,6 +10,7 @@ import type { SyncReport } from '../../sync/driver.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { countWithNoun } from '../results/counted.js';
+import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import { forkOrRollbackWarning } from './advice.js';
@@ -47,13 +48,20 @@ export async function exchangeOne(
   mode: SyncMode,
 ): Promise<RemoteOutcome> {
   const outcome = await exchangeWithRetries(exchange, remote, mode);
-  // `wn status` knows of a missing key in another way.
-  const gap = exchange.gaps.get(remote.name)?.find(({ kind }) => kind !== 'key');
-  const failure =
-    outcome.error ??
-    (gap ? new WnError('partly', gap.message.replace(`${remote.name}: `, '')) : null);
+  const failure = outcome.error ?? undoneIn(exchange, outcome);
   await saveSyncFailure(exchange.here.replica, remote.name, failure);
   return outcome;
+}
+
+/** What an exchange has left undone although its connection worked, for the list of findings. */
+function undoneIn({ here, gaps }: ExchangeContext, outcome: RemoteOutcome): WnError | null {
+  const { name } = outcome;
+  // The list knows of a missing key, and of commits that a lagging remote lacks, in other ways.
+  const gap = gaps.get(name)?.find(({ kind }) => kind !== 'key' && kind !== 'decision');
+  const text =
+    refusedCommitsText(refusedInExchange(here.replica, name, outcome)) ??
+    gap?.message.replace(`${name}: `, '');
+  return text === undefined ? null : new WnError('partly', text);
 }
 
 async function exchangeWithRetries(

@@ -30,6 +30,8 @@ export type GapKind =
   | 'content'
   /** Commits wait for their time, here or at a remote. */
   | 'clock'
+  /** Commits from here wait at a remote for a decision of the group. */
+  | 'decision'
   /** Commits need a newer wn. */
   | 'version'
   /** A revocation has made changes of this device void. */
@@ -119,6 +121,14 @@ export function gapsOfStorage(remote: string, unread: readonly UnreadFile[]): re
       () => `can’t be used, because files are missing; ${STORAGE_GAP_HINT}`,
     ),
   ];
+}
+
+/** An anchor that follows the leader learns of each decision a moment after the device that asked. */
+export function gapOfLag(remote: string, commits: number): Gap {
+  const message =
+    `${remote} holds back ${countWithNoun(commits, 'commit')} from here until it learns of the group’s newest decisions; ` +
+    'that usually takes a moment; to check: wn doctor';
+  return { kind: 'decision', remote, message };
 }
 
 /** What this copy stores but can't show. `incomplete` has the paths whose content is missing. */

@@ -9,6 +9,7 @@ import { remoteStatePath } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
+import { gapOfLag } from './gaps.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 
 interface StreamDialer {
@@ -23,7 +24,7 @@ export async function exchangeOverStream(
   { connect, mayPrompt = false }: StreamDialer,
   mode: SyncMode,
 ): Promise<SyncReport> {
-  const { context, here, shared, logins, warnings, gaps } = exchange;
+  const { context, here, shared, logins } = exchange;
   const { idleMs, sharesUploads = false, urgency } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
   const checkpoints = new CheckpointStore(storage, () =>
@@ -57,13 +58,7 @@ export async function exchangeOverStream(
       return { connection, report };
     },
   );
-  if (report.heldBack > 0 && report.rejectedByPeer.length === 0) {
-    const message = heldBackWarning(remote.name, report.heldBack, clock.wallMs());
-    warnings.push(message);
-    // If a storage decides, commits usually wait there until the remote has fetched its entries.
-    if (here.replica.strong.storage === null)
-      gaps.set(remote.name, [{ kind: 'clock', remote: remote.name, message }]);
-  }
+  noteHeldBack(exchange, remote.name, report);
   await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) {
@@ -74,4 +69,19 @@ export async function exchangeOverStream(
   // A link that breaks in the middle knows only the socket's error. The session's says how to go on.
   const saysLess = fault?.hint === undefined && report.peer !== null;
   return fault === null || saysLess ? report : { ...report, error: fault };
+}
+
+/** Notes the commits from here that the remote has stored, but doesn't apply yet. */
+function noteHeldBack(
+  { here, warnings, gaps }: ExchangeContext,
+  remote: string,
+  { heldBack, rejectedByPeer, peerStrongIndex }: SyncReport,
+): void {
+  const { strong, ports } = here.replica;
+  if (heldBack === 0 || rejectedByPeer.length > 0) return;
+  const message = heldBackWarning(remote, heldBack, ports.clock.wallMs());
+  // If a storage decides, commits usually wait there until the remote has fetched its entries.
+  if (strong.storage !== null) return void warnings.push(message);
+  const lags = (peerStrongIndex ?? Infinity) < strong.index;
+  gaps.set(remote, [lags ? gapOfLag(remote, heldBack) : { kind: 'clock', remote, message }]);
 }

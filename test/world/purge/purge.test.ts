@@ -87,8 +87,8 @@ describe('wn purge', function () {
       await ben.ok('commit', '-m', 'offline');
       await ann.ok('purge', 'private', '--yes');
 
-      await ben.ok('push');
-      assert.match((await ben.ok('sync')).note, /purged 2 files that you had changed/);
+      assert.match((await ben.ok('push')).note, /purged 2 files that you had changed/);
+      await ben.ok('sync');
       assert.match((await ben.ok('purge', '--status')).left[0], /came late/);
       for (const one of [ann, ben]) await one.ok('sync');
       await world.advance(1_000);
