@@ -8,8 +8,8 @@ import { ROOT } from './program.js';
 export const FIRST_RELEASE = '8c4cb6b';
 /** It knows neither purges nor late work. Its program must sync with today's. */
 export const RELEASE_BEFORE_PURGE = '5343d63f';
-/** The newest release. Programs that were written for it must work with today's. */
-export const LAST_RELEASE = 'd830cb9f';
+/** Programs that were written for these releases must work with today's. The newest is first. */
+export const PROMISED_RELEASES = ['e164762a', 'd830cb9f'] as const;
 
 /**
  * Builds in `folder`, with that commit's packages. Returns a `launcher` for devices and anchors, which

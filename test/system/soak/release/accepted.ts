@@ -1,39 +1,70 @@
-/** The differences from the last release that break no promise. Start anew after each release. */
+/**
+ * The differences from a release that break no promise. `accepted/RELEASE.txt` lists them in
+ * paragraphs, in the form in which the check prints them:
+ *
+ *     # The reason. A corrected result also needs its line in the changelog.
+ *     claims/wait.txt: ben$ wn sync [2]
+ *       exit: 0 → 3
+ *
+ * An entry is compared letter by letter, so it covers one value at one step. `[2]` is the second
+ * step with that line.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { groupBy } from '../../../../src/core/collections.js';
+import type { Difference } from './differences.js';
 
-/** Corrected results and lifted refusals. Each needs its line in the changelog. */
-const CHANGED: readonly RegExp[] = [
-  /: json\.result\.version: "0\.1\.0" → "0\.2\.0"$/,
-  // Copies learn of all anchors and of the deciding storage, and sync with them.
-  /^(anchors|claims|storage)\/.*: json\.result\.(remotes\.length: 1 → [23]|commits: 6 → 7)$/,
-  /^(anchors|claims|storage)\/.*: json\.result\.remotes\.\d\.(sent|received): \d+ → \d+$/,
-  /^anchors\/owners.*\.remote: "anchor" → "anchor-2"$/,
-  // Tickets name the anchors. So Ben syncs with those, and no longer with Ann's folder.
-  /: @use three-anchors: json\.result\.(addresses|warnings)\.(0|length): /,
-  /^claims\/(late-work|work-in-time|writer-told).*: (file (ann|ben)\/\w+\.md|json\.result\.applied): /,
-  // Commits that a sync had wrongly counted as held back made the next sync send others again.
-  /^typing\/quoted-hints.txt: ben\$ wn sync .*\.sent: 3 → 1$/,
-  // Anchors have names.
-  /\.(name|deviceName): null → "a1"$/,
-  // The decisions move between anchors and storages. The later steps count on the refusal.
-  /^storage\/on-to-anchors.*: (exit: (1[34] → 0|14 → 13)$|file \w+\/a\.md|json\.result\.warnings)/,
-  // `wn join` takes over a copied folder. The later steps count on the refusal.
-  /^copies\/copied-folder.txt: (ben\$ wn join \.\.\/ticket copied|@retry|ben\$ wn -C copied set a\.md status=done): /,
-  // New commands, flags and settings.
-  /^typing\/git-habits.txt: ann\$ wn (blame|log) .*: exit: 2 → 0$/,
-  /wn config > \/dev\/null: json\.result\.total: 10 → \d\d$/,
-  // `WN-CONFLICTS.md` also asks about changes that are held back.
-  /^up\/(held-back|typed-over).*: file ben\/WN-CONFLICTS\.md: .* → "# Conflicts/,
-];
+const STEP = /^([\w/-]+\.txt): ((?:[\w-]+\$ |@[a-z]).*)$/;
+const VALUE = String.raw`(?:nothing|null|true|false|-?[\d.]+|["[{].*)`;
+const WHAT = new RegExp(
+  String.raw`^ {2}((?:command \d+, wn [\w -]*: )?(?:(?:exit|json[\w.-]*|ended commands|file [^*]+?): ${VALUE} → ${VALUE}|json[\w.-]* is gone|the step fails))$`,
+);
 
-/** Results of chance or timing. */
-const UNSTEADY: readonly RegExp[] = [
-  // The file has random bytes, which decide where its chunks end.
-  /^rights\/quarantine-without-content.*: json\.(error|result)\.blobs: \d+ → \d+$/,
-  // The file arrives one step sooner.
-  /^up\/one-way.*&: file ann\/later\.md: nothing → /,
-  /^up\/one-way.txt: ann\$ wn sync: .*\.sent: 1 → 0$/,
-];
+export function readAccepted(release: string): readonly Difference[] {
+  return parseAccepted(readFileSync(join(import.meta.dirname, `accepted/${release}.txt`), 'utf8'));
+}
 
-export function isAccepted(difference: string): boolean {
-  return [...CHANGED, ...UNSTEADY].some((pattern) => pattern.test(difference));
+/** Throws for an entry without a reason, one step, or both values. */
+export function parseAccepted(text: string): readonly Difference[] {
+  return text.split(/\n{2,}/).flatMap((paragraph) => {
+    const lines = paragraph.split('\n').filter((line) => line !== '');
+    const entries = lines.filter((line) => !line.startsWith('# '));
+    if (entries.length > 0 && entries[0] === lines[0])
+      throw new Error(`no reason is given for: ${entries[0]}`);
+    let place: RegExpExecArray | null = null;
+    return entries.flatMap((line, at) => {
+      const [step, what] = [STEP.exec(line), WHAT.exec(line)?.[1]];
+      if (step !== null && entries[at + 1]?.startsWith('  ') === true) place = step;
+      else if (place === null || what === undefined)
+        throw new Error(`name one step of one scenario, and below it the exact values: ${line}`);
+      return what === undefined ? [] : { scenario: place[1]!, step: place[2]!, what };
+    });
+  });
+}
+
+/** Returns a report, or null if all is well. `hasRun` says whether a scenario was compared. */
+export function judgeDifferences(
+  found: readonly Difference[],
+  accepted: readonly Difference[],
+  hasRun: (scenario: string) => boolean,
+): string | null {
+  const unused = without(accepted, found).filter(({ scenario }) => hasRun(scenario));
+  const parts = [
+    ['results differ from the release’s; repair them, or accept them', without(found, accepted)],
+    ['accepted differences no longer occur; delete them', unused],
+  ] as const;
+  const texts = parts.flatMap(([title, all]) => (all.length > 0 ? `${title}:\n${show(all)}` : []));
+  return texts.length === 0 ? null : texts.join('\n\n');
+}
+
+function without(all: readonly Difference[], known: readonly Difference[]): Difference[] {
+  const keys = new Set(known.map((one) => show([one])));
+  return all.filter((one) => !keys.has(show([one])));
+}
+
+function show(all: readonly Difference[]): string {
+  const steps = groupBy(all, ({ scenario, step }) => `${scenario}: ${step}`);
+  return [...steps]
+    .flatMap(([step, own]) => [step, ...new Set(own.map(({ what }) => `  ${what}`))])
+    .join('\n');
 }

@@ -1,6 +1,7 @@
 /** Compares two runs of a scenario, as a program that was written for the older one sees them. */
+import { createHash } from 'node:crypto';
 import { Placeholders } from '../../../scenarios/runner/script.js';
-import type { StepRecord } from './record.js';
+import type { CommandRecord, StepRecord } from './record.js';
 
 /** Only the type of these counts: sentences for people, measurements, and numbers from the clock. */
 const ANY_VALUE =
@@ -8,8 +9,23 @@ const ANY_VALUE =
 /** Repositories that scenarios keep outside of `.wn`. `test/abi` checks the stored data. */
 const STORED_DATA = /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\//;
 
-/** Returns a line for each value that is gone or has changed. New JSON fields are no difference. */
-export function compareSteps(old: readonly StepRecord[], fresh: readonly StepRecord[]): string[] {
+/** Longer values are shown by their beginning and a hash. */
+const VALUE_CHARS_MAX = 90;
+
+export interface Difference {
+  /** For a step that only runs a setup, the setup's file, since many scenarios share it. */
+  readonly scenario: string;
+  /** The step's line, and its number if it repeats an earlier line. */
+  readonly step: string;
+  readonly what: string;
+}
+
+/** Returns each value that is gone or has changed. New JSON fields are no difference. */
+export function compareSteps(
+  path: string,
+  old: readonly StepRecord[],
+  fresh: readonly StepRecord[],
+): Difference[] {
   let knownOfFiles: readonly string[] = [];
   return old.flatMap((step, at) => {
     const now = fresh[at]!;
@@ -20,23 +36,35 @@ export function compareSteps(old: readonly StepRecord[], fresh: readonly StepRec
       ...ofFiles.filter((each) => !knownOfFiles.includes(each)),
     ];
     knownOfFiles = ofFiles;
-    return found.map((difference) => `${step.line}: ${difference}`);
+    const { line } = step;
+    const number = old.slice(0, at + 1).filter((each) => each.line === line).length;
+    const scenario = line.startsWith('@use ') ? `setups/${line.slice(5)}.txt` : path;
+    return found.map((what) => ({
+      scenario,
+      step: number > 1 ? `${line} [${number}]` : line,
+      what,
+    }));
   });
 }
 
 function compareCommands(old: StepRecord, fresh: StepRecord): string[] {
-  const found = old.commands.flatMap(({ exit, json }, at) => {
-    const now = fresh.commands[at];
-    if (exit !== now?.exit) return differences(exit, now?.exit, 'exit');
-    return json.length === 1 && now.json.length === 1
-      ? differences(json[0], now.json[0], 'json')
-      : differences(json, now.json, 'json');
+  const found = old.commands.flatMap((command, at) => {
+    const name = command.argv.find((word) => /^[a-z][\w-]*$/.test(word)) ?? '';
+    const which = old.commands.length > 1 ? `command ${at + 1}, wn ${name}: ` : '';
+    return compareCommand(command, fresh.commands[at]).map((what) => which + what);
   });
   return [
     ...found,
     ...differences(old.commands.length, fresh.commands.length, 'ended commands'),
     ...(fresh.failure === null ? [] : ['the step fails']),
   ];
+}
+
+function compareCommand({ exit, json }: CommandRecord, now: CommandRecord | undefined): string[] {
+  if (exit !== now?.exit) return differences(exit, now?.exit, 'exit');
+  return json.length === 1 && now.json.length === 1
+    ? differences(json[0], now.json[0], 'json')
+    : differences(json, now.json, 'json');
 }
 
 function compareFiles(old: StepRecord, fresh: StepRecord): string[] {
@@ -67,8 +95,9 @@ function differences(old: unknown, fresh: unknown, path: string): string[] {
 }
 
 function compareLists(old: readonly unknown[], fresh: readonly unknown[], path: string): string[] {
-  // Rights are in the order of their random ids. Flags and settings may get new neighbours.
-  const mayGrow = path.endsWith('.flags') || (isObject(old[0]) && 'allowed' in old[0]);
+  // Rights are in the order of their random ids. Flags, settings and the doctor's findings may get new
+  // neighbours; a new problem still shows in the doctor's count and exit code.
+  const mayGrow = /\.(flags|findings)$/.test(path) || (isObject(old[0]) && 'allowed' in old[0]);
   if (mayGrow || (path.endsWith('.revoked') && old.length === fresh.length)) {
     return old.flatMap((item, at) => {
       const candidates = fresh.map((each) => differences(item, each, `${path}.${at}`));
@@ -92,10 +121,11 @@ function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 function show(value: unknown): string {
-  return (
+  const text =
     JSON.stringify(value, (_, part: unknown) => (typeof part === 'string' ? hide(part) : part)) ??
-    'nothing'
-  );
+    'nothing';
+  if (text.length <= VALUE_CHARS_MAX) return text;
+  return `${text.slice(0, 40)}… #${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;
 }
 
 /** Replaces help texts, and what differs between runs: ids, keys, times, tickets and receipts. */

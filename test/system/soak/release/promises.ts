@@ -1,4 +1,4 @@
-/** Runs the tests of a release against today's program. `release` is the folder of its build. */
+/** Runs the tests of a release against today's program. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -8,8 +8,8 @@ import { scenariosIn } from '../../../scenarios/runner/run.js';
 import { discard, scratch } from '../../../support/device.js';
 import { ROOT } from '../../../support/program.js';
 import { loadWorld, type PlantedFault } from '../../../world/load.js';
-import { isAccepted } from './accepted.js';
-import { compareSteps } from './differences.js';
+import { judgeDifferences, readAccepted } from './accepted.js';
+import { compareSteps, type Difference } from './differences.js';
 import { recordScenario } from './record.js';
 
 const LIBRARY_PAGE = 'docs/reference/library.md';
@@ -22,30 +22,36 @@ const CHANGED_EXIT_CODE: PlantedFault = {
   replacement: 'conflict: 17',
 };
 
+export interface BuiltRelease {
+  readonly commit: string;
+  readonly folder: string;
+}
+
 /** Runs each scenario whose path begins with `prefix` in the simulated worlds of both programs. */
 export async function compareScenarios(
-  release: string,
+  { commit, folder }: BuiltRelease,
   prefix = '',
   fault?: PlantedFault,
 ): Promise<void> {
-  const scenarios = join(release, 'test/scenarios');
-  const loader = pathToFileURL(join(release, 'test/world/load.ts')).href;
+  const scenarios = join(folder, 'test/scenarios');
+  const loader = pathToFileURL(join(folder, 'test/world/load.ts')).href;
   const oldWorld = await ((await import(loader)) as { loadWorld: typeof loadWorld }).loadWorld();
   const paths = scenariosIn('.', scenarios).filter((path) => path.startsWith(prefix));
   assert.ok(paths.length > 0, `no scenario begins with ${prefix}`);
-  const found: string[] = [];
+  const accepted = readAccepted(commit);
+  const found: Difference[] = [];
   for (const path of paths) {
     const old = await recordScenario(oldWorld, scenarios, path);
     for (const { failure } of old)
       assert.ok(failure === null, `the release fails ${path}: ${failure}`);
     const fresh = await recordScenario(await loadWorld(fault), scenarios, path);
-    found.push(...compareSteps(old, fresh).map((difference) => `${path}: ${difference}`));
+    found.push(...compareSteps(path, old, fresh));
   }
-  const broken = found.filter((difference) => !isAccepted(difference));
-  assert.ok(broken.length === 0, `results differ from the release's:\n${broken.join('\n')}`);
+  const report = judgeDifferences(found, accepted, (path) => prefix === '' || paths.includes(path));
+  assert.ok(report === null, `against ${commit}, ${report}`);
 }
 
-export function findPlantedExitCode(release: string): Promise<void> {
+export function findPlantedExitCode(release: BuiltRelease): Promise<void> {
   return assert.rejects(
     compareScenarios(release, 'claims/one-owner', CHANGED_EXIT_CODE),
     /exit: 14 → 17/,
@@ -53,7 +59,7 @@ export function findPlantedExitCode(release: string): Promise<void> {
 }
 
 /** Runs the release's tests and example program in a copy of this checkout. */
-export async function runLibraryTests(release: string): Promise<void> {
+export async function runLibraryTests({ folder }: BuiltRelease): Promise<void> {
   const cwd = scratch();
   try {
     for (const path of [
@@ -66,8 +72,8 @@ export async function runLibraryTests(release: string): Promise<void> {
       'test',
     ])
       cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
-    cpSync(join(release, LIBRARY_PAGE), join(cwd, LIBRARY_PAGE));
-    let tests = readFileSync(join(release, LIBRARY_TESTS), 'utf8');
+    cpSync(join(folder, LIBRARY_PAGE), join(cwd, LIBRARY_PAGE));
+    let tests = readFileSync(join(folder, LIBRARY_TESTS), 'utf8');
     for (const [from, to] of MOVED_MODULES) tests = tests.replaceAll(from, to);
     writeFileSync(join(cwd, LIBRARY_TESTS), tests);
     symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));

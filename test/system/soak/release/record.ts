@@ -1,16 +1,21 @@
 /** Runs a scenario, and records what a script can rely on after each step: exit codes, JSON and files. */
 import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { encodeJson, jsonDocumentOf } from '../../../../src/app/workspace/outcome.js';
 import { parseScript, readScript } from '../../../scenarios/runner/script.js';
 import { Shell } from '../../../scenarios/runner/shell.js';
 import { SimulatedHost } from '../../../scenarios/runner/simulated.js';
+import { discard, scratch } from '../../../support/device.js';
 import type { WorldFactory } from '../../../world/load.js';
 import type { SimCommand, SimWorld } from '../../../world/world.js';
 
 /** Larger files count as binary. Scenarios make sparse files of many gigabytes. */
 const TEXT_BYTES_MAX = 64 * 1024;
+
+/** Replaces `/dev/urandom`, since the bytes of a file decide how many chunks it has. */
+const NOISE = createHash('shake128', { outputLength: 2 * 1024 * 1024 }).digest();
 
 export interface CommandRecord {
   readonly argv: readonly string[];
@@ -39,9 +44,12 @@ export async function recordScenario(
   const shell = new Shell(new SimulatedHost(world), { scenarios, checksHints: false });
   const recorded = new Set<SimCommand>();
   const steps: StepRecord[] = [];
+  const noise = join(scratch(), 'noise');
   try {
+    fs.writeFileSync(noise, NOISE);
     for (const step of parseScript(readScript(path, scenarios))) {
-      const failure = await shell.run(step).then(
+      const line = step.line.replaceAll('/dev/urandom', noise);
+      const failure = await shell.run({ ...step, line }).then(
         () => null,
         (error: Error) => error.message,
       );
@@ -56,6 +64,7 @@ export async function recordScenario(
     }
     return JSON.parse(JSON.stringify(steps).replaceAll(world.root, '[ROOT]')) as StepRecord[];
   } finally {
+    discard(dirname(noise));
     await world.dispose();
   }
 }
