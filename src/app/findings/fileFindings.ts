@@ -103,11 +103,11 @@ function changeFindings({ changes, heldBack }: FilesStatus): readonly CopyFindin
 }
 
 function unwrittenFindings(
-  { waiting, incomplete, inUse = [], denied }: FilesStatus,
+  { waiting, incomplete, inUse = [], keptBack = [], denied }: FilesStatus,
   mayCommit: boolean,
 ): readonly CopyFinding[] {
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
-  const explained = new Set([...denied, ...inUse].map(({ path }) => path));
+  const explained = new Set([...denied, ...inUse, ...keptBack].map(({ path }) => path));
   const unwritten = (path: string): CopyFinding => {
     if (lacking.has(path)) {
       const message = `${path}: its newest content is not here yet`;

@@ -2,6 +2,7 @@
 import { restampFutureCommits } from '../../tree/commit/clockAhead.js';
 import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
+import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
 import type { CommittedSecret } from '../../tree/scan/accidents.js';
 import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
@@ -36,6 +37,7 @@ export async function commitFiles(
   const remade = trustsClock ? await restampFutureCommits(repository.own, true) : 0;
   const committer = await committerOf(context, repository, request);
   const secrets: CommittedSecret[] = [];
+  let unsynced: readonly string[] = [];
   const options = {
     message,
     ...(under && { under }),
@@ -43,6 +45,7 @@ export async function commitFiles(
     named: true,
     unattended: !context.interactive && !allowsMassChange,
     onSecret: (secret: CommittedSecret) => void secrets.push(secret),
+    onUnsynced: (paths: readonly string[]) => void (unsynced = paths),
   };
   const committed = await commitUnlessBranchSwitched(repository, options, committer);
   const { commit } = committed;
@@ -58,7 +61,8 @@ export async function commitFiles(
       clashing,
       overridden,
       secrets,
-      ignored: under ? await ignoredAmong(repository, under) : [],
+      ignored: under ? await ignoredAmong(repository, under, unsynced) : [],
+      keptBack: await takeUntoldKeptBack(repository.replica.ports.storage, under),
     },
   );
 }
@@ -69,13 +73,15 @@ function isSavedAndGone(repository: Repository, argument: string): boolean {
   return path !== '' && replica.view.entry(path) === null && hasOpenSave(replica, path);
 }
 
-/** The named paths that are in no commit, because a rule ignores them. */
+/** The named paths that a rule ignores, and the `unsynced` files in the named folders. */
 async function ignoredAmong(
   { replica, work }: Repository,
   named: readonly string[],
+  unsynced: readonly string[],
 ): Promise<readonly SkippedPath[]> {
-  const left = named.filter(
+  const uncommitted = named.filter(
     (path) => path !== '' && replica.view.entry(path) === null && statOf(work.dir, path) !== null,
   );
+  const left = [...uncommitted, ...(named.includes('') ? [] : unsynced)];
   return left.length === 0 ? [] : explainIgnored(work.dir, await work.treeState(), left);
 }
