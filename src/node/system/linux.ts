@@ -18,7 +18,7 @@ export const LINUX: OperatingSystem = {
     whyNoSocket: (path) => whyTooLongForSocket(path, 107),
   },
   machine: { ...POSIX.machine, plugId: removableDiskSequence },
-  programs: { ...POSIX.programs, hasLiveProcess },
+  programs: { ...POSIX.programs, hasLiveProcess, isRunning },
 };
 
 /**
@@ -104,6 +104,16 @@ export function removableDiskSequence(folder: string, devices = '/sys/dev/block'
   } catch {
     return null; // the folder is on no block device, as with tmpfs or overlayfs
   }
+}
+
+/** With the mount option `hidepid`, a user sees no processes of others, not even the first one. */
+function isRunning(name: string): boolean | null {
+  if (readSystemFile('/proc/1/stat') === '') return null;
+  return fs.readdirSync('/proc').some((pid) => {
+    if (!/^\d+$/.test(pid)) return false;
+    const [, command, state] = /\((.*)\) (\S)/.exec(readSystemFile(`/proc/${pid}/stat`)) ?? [];
+    return command === name && state !== 'Z';
+  });
 }
 
 /** Containers often have no init process that removes zombies. */

@@ -109,6 +109,8 @@ export interface ProgramRules {
   signal(pid: number, signal: NodeJS.Signals | 0): void;
   /** Whether a process group that still takes signals has a process that isn't a zombie. */
   hasLiveProcess(group: number): boolean;
+  /** Whether any user runs a program of this name. Null if the system doesn't show that. */
+  isRunning(name: string): boolean | null;
   /**
    * A command that kills `pid` if its standard input ends without a line. Null if the system
    * itself ends a child with its parent.

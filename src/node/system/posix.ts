@@ -76,6 +76,7 @@ export const POSIX: OperatingSystem = {
     shellVariable: (text) => text,
     signal: (pid, signal) => void process.kill(pid, signal),
     hasLiveProcess: () => true,
+    isRunning: () => null,
     watchdogCommand: (pid) => ['/bin/sh', '-c', 'read line || kill -KILL "$0"', String(pid)],
   },
 };

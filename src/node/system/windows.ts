@@ -69,6 +69,7 @@ export const WINDOWS: OperatingSystem = {
     shellVariable: (text) => text.replaceAll('"', '""'),
     signal: endProcessTree,
     hasLiveProcess: () => true,
+    isRunning: () => null,
     watchdogCommand: () => null,
   },
 };
