@@ -1,5 +1,8 @@
 /** Schedules a workspace's sync by a scheduler of the system. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
+import { checkNewSchedule } from '../app/schedule/newSchedule.js';
+import type { ScheduleObstacle } from '../app/schedule/plan.js';
+import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import {
   listSchedules,
   removeSchedules,
@@ -23,14 +26,20 @@ const NOT_ACTIVE: Readonly<Record<SchedulerName, string>> = {
   schtasks: 'the task is disabled or deleted; to start it, run wn schedule again',
 };
 
-export default class Schedule extends WnCommand<typeof Schedule, ScheduleListResult> {
+interface ScheduleResult extends ScheduleListResult {
+  /** What will keep a new schedule from syncing. */
+  readonly warnings?: readonly ScheduleObstacle[];
+}
+
+export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult> {
   static override readonly summary = 'Sync every few minutes';
   static override readonly purpose = 'sync';
   static override readonly description =
     'Has cron, systemd, launchd or the Task Scheduler of Windows run wn schedule run. It ' +
     'reports only failures, and starts no second run while one is still working. Each workspace ' +
     'has one schedule, and a new one replaces it. Other lines of the crontab stay as they are. ' +
-    'The environment variables for logins are stored in a file that only you can read.';
+    'The environment variables for logins are stored in a file that only you can read.\n\n' +
+    'wn then tries the logins as a run would, and warns if they fail or will end with your login.';
   static override readonly flags = {
     every: Flags.duration({
       default: SCHEDULE_EVERY_MS,
@@ -64,9 +73,9 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleListRes
     'wn schedule --remove',
   ];
   static override readonly result =
-    '{items: [{using, every, jitter, at, active, folder, here, commit, log, variables: {file, names}}], total, next, removed, notKept}';
+    '{items: [{using, every, jitter, at, active, folder, here, commit, log, variables: {file, names}}], total, next, removed, notKept, notes, warnings?: [{message, repair, isAfterLogout?}]}';
 
-  protected async execute(): Promise<ScheduleListResult> {
+  protected async execute(): Promise<ScheduleResult> {
     const {
       every: everyMs,
       jitter,
@@ -79,12 +88,19 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleListRes
     if (list) return listSchedules(this.context);
     if (remove) return removeSchedules(this.context);
     const scheduler: SchedulerName | null = using ?? null;
-    return scheduleSync(this.context, scheduler, {
+    const result = await scheduleSync(this.context, scheduler, {
       everyMs,
       jitterMs: jitter ?? null,
       tolerateMs,
       commit,
     });
+    const warnings = await checkNewSchedule(this.context);
+    const lines = warnings.flatMap(({ message, repair }) => [
+      `warning: ${message}`,
+      `repair: ${repair}`,
+    ]);
+    if (!this.context.json) for (const line of [...result.notes, ...lines]) await this.notice(line);
+    return { ...result, warnings };
   }
 
   protected render({ items, removed, notKept }: ScheduleListResult, out: TextOutput): void {
@@ -110,7 +126,8 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleListRes
         const again = `wn schedule --every ${every}${commit ? ' --commit' : ''}`;
         out.line`${style.yellow('!')} this workspace is no longer there, so the schedule doesn’t sync it; to sync it here: ${again}`;
       }
-      if (!active) out.line`${style.yellow('!')} ${NOT_ACTIVE[using]}`;
+      if (!active)
+        out.line`${style.yellow('!')} ${NOT_ACTIVE[using].replace('FILE', () => shellQuoteIfNeeded(at))}`;
     }
     if (notKept.length > 0) {
       out.line`${style.yellow('!')} the schedule doesn’t keep ${notKept.join(', ')}, because these keys expire; for a bucket, set AWS_PROFILE and run wn schedule again`;

@@ -87,6 +87,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   'restore-backup': () => import('../commands/restore-backup.js'),
   rm: () => import('../commands/rm.js'),
   schedule: () => import('../commands/schedule.js'),
+  'schedule probe': () => import('../commands/schedule/probe.js'),
   'schedule run': () => import('../commands/schedule/run.js'),
   serve: () => import('../commands/serve.js'),
   set: () => import('../commands/set.js'),

@@ -13,11 +13,12 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, problem, type Finding } from './finding.js';
-import { checkDisk, checkSchedule, checkService } from './machineChecks.js';
+import { checkDisk, checkService } from './machineChecks.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
 import { checkQuorum } from './quorumCheck.js';
 import { checkClocks, checkRemotes, checkVersions } from './remoteChecks.js';
 import { checkRights } from './rightsCheck.js';
+import { checkSchedule } from './scheduleCheck.js';
 
 export interface DoctorResult {
   readonly findings: readonly (Finding & { readonly check: string })[];
@@ -38,7 +39,7 @@ export async function runChecks(
     clocks: () => checkClocks(probes),
     versions: () => checkVersions(here, probes),
     rights: () => checkRights(here),
-    schedule: () => checkSchedule(context, here),
+    schedule: () => checkSchedule(context, here, probes, timeoutMs),
     service: () => checkService(here),
     disk: () => checkDisk(here, probes),
     files: () => [

@@ -14,7 +14,12 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { deviceKey, type Repository } from '../workspace/repository.js';
-import { parseAddress, type Address, type RelayAddress } from './connect/address.js';
+import {
+  parseAddress,
+  type Address,
+  type RelayAddress,
+  type SshAddress,
+} from './connect/address.js';
 import { dialSsh } from './connect/dialSsh.js';
 import { createStorageFolder } from './connect/openStorage.js';
 import type { ExchangeContext } from './exchangeContext.js';
@@ -55,6 +60,8 @@ export interface Endpoint {
   readonly workspace: WorkspaceId | null;
   /** Set for a copy on this machine, which this process opens itself. */
   readonly folder: string | null;
+  /** Set for a host on which `ssh` starts `wn`. */
+  readonly ssh: SshAddress | null;
   /** Set for a place that only keeps files. */
   readonly storage: StorageAddress | null;
   /** Set if it is looked for in the local network. `device` is null for any member. */
@@ -91,6 +98,7 @@ const DEFAULTS = {
   isDirect: false,
   workspace: null,
   folder: null,
+  ssh: null,
   storage: null,
   lan: null,
   mailbox: null,
@@ -116,6 +124,7 @@ const KINDS: {
   ssh: (address, remote) =>
     streamRecord(remote, {
       description: 'a host that ssh reaches',
+      ssh: address,
       mayPrompt: true,
       open: (context, config, options) => dialSsh(context, config, remote, address, options),
     }),
@@ -180,7 +189,7 @@ const KINDS: {
 interface StreamKind
   extends
     Pick<Endpoint, 'description' | 'open'>,
-    Partial<Pick<Endpoint, 'device' | 'isDirect' | 'workspace' | 'mailbox'>> {
+    Partial<Pick<Endpoint, 'device' | 'isDirect' | 'workspace' | 'ssh' | 'mailbox'>> {
   /** True if connecting may ask the user for a passphrase. */
   readonly mayPrompt?: boolean;
 }

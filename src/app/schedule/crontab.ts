@@ -3,23 +3,31 @@
  * for byte: reads the table as Latin-1, in which every byte is one character. See crontab(1) and
  * crontab(5).
  */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { WnError, orNull } from '../../core/errors.js';
 import { CRON_LINE_BYTES_MAX } from '../../core/limits.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import {
   jobOfPlan,
+  launchOf,
   showDuration,
+  variablesIn,
+  type ScheduledLaunch,
+  type ScheduleObstacle,
   type SchedulePlan,
   type ScheduleEntry,
   type SchedulerProgram,
 } from './plan.js';
-import { findProgram, type Env } from './systemJob.js';
+import { findProgram, userVariables, type Env } from './systemJob.js';
 import { spawnSync } from '../../node/system/childProcess.js';
+import { SYSTEM } from '../../node/system/current.js';
 
 const CRONTAB_BYTES_MAX = 4 * 1024 * 1024;
 
 const COMMAND_TIMEOUT_MS = 10_000;
 const MARK = /# wn-schedule:([0-9a-f]{16}) every=(\S+) jitter=(\S+)$/;
+const DAEMONS = ['cron', 'crond'];
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
@@ -30,6 +38,8 @@ export const CRON_SCHEDULER: SchedulerProgram = {
   ids: cronIds,
   install: installCron,
   remove: removeCron,
+  launch: cronLaunch,
+  obstacle: stoppedDaemon,
 };
 
 function hasCrontab(env: Env): boolean {
@@ -44,9 +54,44 @@ function cronEntry(env: Env, id: string): ScheduleEntry | null {
     const text = Buffer.from(line, 'latin1').toString('utf8');
     // A line with an unclosed quote runs nothing, so it counts as having no words.
     const words = orNull(() => splitWords(text)) ?? [];
-    return { at: text, every, jitter, active: true, log: null, words };
+    return { at: text, every, jitter, active: !/^\s*#/.test(text), log: null, words };
   }
   return null;
+}
+
+/** Cron sets a few variables itself. A line `NAME = value` sets one for the lines below it. */
+function cronLaunch(env: Env, id: string): ScheduledLaunch | null {
+  const lines = readCrontabLines(env).map((line) => Buffer.from(line, 'latin1').toString('utf8'));
+  const at = lines.findIndex((line) => MARK.exec(line)?.[1] === id);
+  const settings = lines
+    .slice(0, at)
+    .map((line) => line.replace(/^\s*(\w+)\s*=\s*(["']?)(.*?)\2\s*$/, '$1=$3'));
+  const line = lines[at]?.replace(/^\s*(@\w+|(\S+\s+){5})/, '') ?? '';
+  const words = orNull(() => splitWords(line)) ?? [];
+  const start = words.findIndex((word) => !/^\w+=/.test(word));
+  return launchOf(words.slice(start), {
+    ...userVariables(env),
+    SHELL: '/bin/sh',
+    ...variablesIn([...settings, ...words.slice(0, start)]),
+  });
+}
+
+/**
+ * `crontab` accepts a table even if no daemon runs, as is usual in containers and WSL. Looks only
+ * for a daemon that was installed with that `crontab`, because systemd-cron works without any.
+ */
+function stoppedDaemon(env: Env): ScheduleObstacle | null {
+  const crontab = findProgram('crontab', env);
+  if (crontab === null) return null;
+  const pathOf = (name: string): string => join(crontab, '../../sbin', name);
+  const name = DAEMONS.find((each) => existsSync(pathOf(each)));
+  if (name === undefined || DAEMONS.some((each) => SYSTEM.programs.isRunning(each) !== false))
+    return null;
+  const hasSystemd = existsSync('/run/systemd/system');
+  return {
+    message: 'the cron daemon isn’t running, so the schedule doesn’t sync',
+    repair: `sudo ${hasSystemd ? `systemctl enable --now ${name}` : pathOf(name)}`,
+  };
 }
 
 function cronIds(env: Env, folder: string): readonly string[] {

@@ -12,7 +12,9 @@ import { userHomeFolder } from '../../node/home.js';
 import {
   idsOfFiles,
   jobOfPlan,
+  launchOf,
   scheduleName,
+  type ScheduledLaunch,
   showDuration,
   wordAfter,
   type SchedulePlan,
@@ -23,6 +25,7 @@ import {
   findProgram,
   RESTART_SECONDS,
   runTool,
+  userVariables,
   type Env,
   type ServiceManager,
   type SystemJob,
@@ -41,6 +44,7 @@ export const LAUNCHD_SCHEDULER: SchedulerProgram = {
     idsOfFiles(dirname(plistFile(env, '')), (id) => agentWords(env, scheduleName(id)), folder),
   install: installSchedule,
   remove: (env, id) => removeAgent(env, scheduleName(id)),
+  launch: agentLaunch,
 };
 
 export const LAUNCHD_SERVICES: ServiceManager = { start: startService, remove: removeAgent };
@@ -77,6 +81,21 @@ function agentEntry(env: Env, id: string): ScheduleEntry | null {
     log: unescapeXml(valueIn(plist, 'StandardErrorPath')) || null,
     words,
   };
+}
+
+/** launchd gives each job the SSH agent of the current login, as it does to a terminal. */
+function agentLaunch(env: Env, id: string): ScheduledLaunch | null {
+  const name = scheduleName(id);
+  const dict = valueIn(readText(plistFile(env, name)) ?? '', 'EnvironmentVariables');
+  const own = [...dict.matchAll(/<key>(\w+)<\/key>\s*<string>([^<]*)</g)].map(
+    ([, key = '', value = '']) => [key, unescapeXml(value)] as const,
+  );
+  const { SSH_AUTH_SOCK } = env;
+  return launchOf(agentWords(env, name), {
+    ...userVariables(env),
+    ...(SSH_AUTH_SOCK?.includes('com.apple.launchd') && { SSH_AUTH_SOCK }),
+    ...Object.fromEntries(own),
+  });
 }
 
 async function installSchedule(env: Env, plan: SchedulePlan, clock: Clock): Promise<void> {

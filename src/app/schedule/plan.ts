@@ -1,6 +1,7 @@
 /** Builds the scheduled command of a workspace, with its interval and environment. */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { SCHEDULE_EVERY_MS_MAX, SCHEDULE_EVERY_MS_MIN } from '../../core/limits.js';
 import type { Clock } from '../../core/ports.js';
@@ -36,9 +37,31 @@ export interface SchedulerProgram {
    * the same path.
    */
   ids(env: Env, folder: string): readonly string[];
-  install(env: Env, plan: SchedulePlan, clock: Clock): void | Promise<void>;
+  /** Returns a note if it has changed something else that the user should know of. */
+  install(env: Env, plan: SchedulePlan, clock: Clock): InstallNote | Promise<InstallNote>;
   /** Returns false if there was none. */
   remove(env: Env, id: string): boolean;
+  /** How the scheduler starts a schedule. Null if the user has rewritten its command. */
+  launch(env: Env, id: string): ScheduledLaunch | null;
+  /** What keeps the scheduler from running any schedule, now or after a logout. */
+  obstacle?(env: Env): ScheduleObstacle | null;
+}
+
+type InstallNote = string | void;
+
+export interface ScheduledLaunch {
+  /** Node.js and the script of `wn`. */
+  readonly program: readonly string[];
+  /** All variables at the program's start: the scheduler's and the entry's. */
+  readonly env: Env;
+}
+
+/** A reason why scheduled runs don't sync. */
+export interface ScheduleObstacle {
+  readonly message: string;
+  readonly repair: string;
+  /** True if runs work until the user logs out. */
+  readonly isAfterLogout?: boolean;
 }
 
 export interface ScheduleEntry {
@@ -116,6 +139,18 @@ export function jobOfPlan({ id, folder, words, jitterMs, env, log }: SchedulePla
 
 export function wordAfter(flag: string, words: readonly string[]): string | null {
   return (words.includes(flag) ? words[words.indexOf(flag) + 1] : null) ?? null;
+}
+
+/** Null unless the command begins as `buildSchedulePlan` has made it. */
+export function launchOf(command: readonly string[], env: Env): ScheduledLaunch | null {
+  const program = command.slice(0, 2);
+  return command[2] === '-C' && program.every(isAbsolute) ? { program, env } : null;
+}
+
+/** Reads the words of the form `NAME=value`. */
+export function variablesIn(words: readonly string[]): Env {
+  const pairs = words.map((word) => /^(\w+)=([^]*)$/.exec(word)).filter((pair) => pair !== null);
+  return Object.fromEntries(pairs.map(([, name = '', value]) => [name, value]));
 }
 
 /** The ids of the files `wn-sync-ID.*` in `place` whose command syncs `folder`. */

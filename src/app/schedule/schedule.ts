@@ -15,9 +15,17 @@ import {
   wordAfter,
   type SchedulePlanOptions,
   type ScheduleEntry,
+  type ScheduledLaunch,
+  type ScheduleObstacle,
 } from './plan.js';
 import { SYSTEMD_SCHEDULER } from './systemd.js';
-import { expiringVariables, readVariables, storeVariablesFor, variablesFile } from './variables.js';
+import {
+  expiringVariables,
+  readVariables,
+  sshKeyFile,
+  storeVariablesFor,
+  variablesFile,
+} from './variables.js';
 import { WINDOWS_SCHEDULER } from './windowsTask.js';
 
 const SCHEDULERS = {
@@ -47,6 +55,8 @@ export interface ScheduleListResult {
   readonly removed: number;
   /** The variables that a new schedule has left out, because their values expire. */
   readonly notKept: readonly string[];
+  /** What else a new schedule has changed on this machine. */
+  readonly notes: readonly string[];
 }
 
 /** Replaces the previous schedule. Throws `usage`, `no_repository` or `failed`. */
@@ -59,10 +69,17 @@ export async function scheduleSync(
   const location = findRepository(context.cwd, env);
   const chosen = using ?? schedulerHere(context);
   const plan = buildSchedulePlan(context, location, options);
-  await storeVariablesFor(env, plan.id, () => SCHEDULERS[chosen].install(env, plan, context.clock));
+  const note = await storeVariablesFor(env, plan.id, () =>
+    SCHEDULERS[chosen].install(env, plan, context.clock),
+  );
   const others = idsOf(context, location).filter((id) => id !== plan.id);
   const removed = removeFrom(env, [plan.id], (name) => name !== chosen) + removeWhole(env, others);
-  return { ...list(context, location, [plan.id]), removed, notKept: expiringVariables(env) };
+  return {
+    ...list(context, location, [plan.id]),
+    removed,
+    notKept: expiringVariables(env),
+    notes: note ? [note] : [],
+  };
 }
 
 export function listSchedules(context: Context): ScheduleListResult {
@@ -87,11 +104,15 @@ function idsOf({ env }: Context, location: RepositoryLocation): readonly string[
   return [...new Set([scheduleId(location), ...ids])];
 }
 
-/** Also deletes the stored variables, which may hold secrets, and the log. */
+/** Also deletes the log, and what may be secret: the stored variables and the SSH key. */
 function removeWhole(env: Context['env'], ids: readonly string[]): number {
   const removed = removeFrom(env, ids);
-  for (const file of ids.flatMap((id) => [variablesFile(env, id), logFile(env, id)]))
-    rmSync(file, { force: true });
+  for (const id of ids) {
+    const variables = variablesFile(env, id);
+    const key = sshKeyFile(variables);
+    for (const file of [variables, key, `${key}.pub`, logFile(env, id)])
+      rmSync(file, { force: true });
+  }
   return removed;
 }
 
@@ -104,7 +125,35 @@ function removeFrom(
   return ids.flatMap((id) => programs.filter((program) => program.remove(env, id))).length;
 }
 
-export type ScheduleWithCommand = InstalledSchedule & Pick<ScheduleEntry, 'words'>;
+export interface ScheduleWithCommand extends InstalledSchedule, Pick<ScheduleEntry, 'words'> {
+  readonly id: string;
+}
+
+export function launchOfSchedule(
+  { env }: Context,
+  { using, id }: ScheduleWithCommand,
+): ScheduledLaunch | null {
+  return SCHEDULERS[using].launch(env, id);
+}
+
+export function schedulerObstacle(
+  { env }: Context,
+  { using, active }: InstalledSchedule,
+): ScheduleObstacle | null {
+  return (active && SCHEDULERS[using].obstacle?.(env)) || null;
+}
+
+/** The command that makes this schedule again, with the variables and the program of this shell. */
+export function scheduleAgainCommand({
+  using,
+  every,
+  jitter,
+  commit,
+  words,
+}: ScheduleWithCommand): string {
+  const tolerate = wordAfter('--tolerate', words) ?? '0';
+  return `wn schedule --every ${every} --jitter ${jitter} --tolerate ${tolerate} --using ${using}${commit ? ' --commit' : ''}`;
+}
 
 export function readSchedules(
   context: Context,
@@ -116,7 +165,7 @@ export function readSchedules(
       const entry = SCHEDULERS[using].entry(context.env, id);
       if (entry === null) return [];
       const { every, jitter, at, active, log, words } = entry;
-      return [{ using, every, jitter, at, active, log, words, ...ranBy(words, location.root) }];
+      return [{ id, using, every, jitter, at, active, log, words, ...ranBy(words, location.root) }];
     }),
   );
 }
@@ -126,8 +175,10 @@ function list(
   location: RepositoryLocation,
   ids: readonly string[],
 ): ScheduleListResult {
-  const items = readSchedules(context, location, ids).map(({ words: _words, ...item }) => item);
-  return { items, total: items.length, next: null, removed: 0, notKept: [] };
+  const items = readSchedules(context, location, ids).map(
+    ({ id: _id, words: _words, ...item }) => item,
+  );
+  return { items, total: items.length, next: null, removed: 0, notKept: [], notes: [] };
 }
 
 /**

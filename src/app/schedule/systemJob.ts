@@ -6,7 +6,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
-import { deviceHomeFolder } from '../../node/home.js';
+import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
 import { spawnSync } from '../../node/system/childProcess.js';
 import type { Context } from '../workspace/context.js';
 
@@ -72,6 +72,12 @@ export function lastingPath(path: string): string {
     .replace(/(?:node_modules[\\/])?\.pnpm[\\/][^\\/]+[\\/](?=node_modules)/, '')
     .replace(/\/snap\/([^/]+)\/\d+\//, '/snap/$1/current/');
   return existsSync(linked) && realpathSync(linked) === real ? linked : path;
+}
+
+/** The least that cron, systemd and launchd set for a job of this user. */
+export function userVariables(env: Env): Env {
+  const user = env['LOGNAME'] ?? env['USER'];
+  return { HOME: userHomeFolder(env), PATH: '/usr/bin:/bin', LOGNAME: user, USER: user };
 }
 
 /** Node.js reads its own variables only at its start, so they can't come from a file. */

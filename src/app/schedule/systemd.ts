@@ -9,8 +9,12 @@ import { userConfigDir } from '../../node/home.js';
 import {
   idsOfFiles,
   jobOfPlan,
+  launchOf,
   scheduleName,
   showDuration,
+  variablesIn,
+  type ScheduledLaunch,
+  type ScheduleObstacle,
   type SchedulePlan,
   type ScheduleEntry,
   type SchedulerProgram,
@@ -19,6 +23,7 @@ import {
   findProgram,
   RESTART_SECONDS,
   runTool,
+  userVariables,
   type Env,
   type ServiceManager,
   type SystemJob,
@@ -34,6 +39,8 @@ export const SYSTEMD_SCHEDULER: SchedulerProgram = {
     idsOfFiles(dirname(unitFile(env, 'any')), (id) => serviceWords(env, id), folder),
   install: installTimer,
   remove: (env, id) => removeUnits(env, `${scheduleName(id)}.timer`, `${scheduleName(id)}.service`),
+  launch: timerLaunch,
+  obstacle: endsAtLogout,
 };
 
 export const SYSTEMD_SERVICES: ServiceManager = {
@@ -56,12 +63,28 @@ function serviceWords(env: Env, id: string): readonly string[] {
   return wordsIn(readText(unitFile(env, `${scheduleName(id)}.service`)) ?? '');
 }
 
+/** A service inherits the variables of the user's systemd, to which a desktop adds its agent. */
+function timerLaunch(env: Env, id: string): ScheduledLaunch | null {
+  const lines = readText(unitFile(env, `${scheduleName(id)}.service`))?.split('\n') ?? [];
+  const setting = (name: string): readonly string[] =>
+    lines.filter((line) => line.startsWith(`${name}=`)).flatMap(wordsIn);
+  const { stdout } = runTool(env, 'systemctl', ['--user', 'show-environment']);
+  // A value with special characters is shown as `$'…'`.
+  const inherited = (stdout ?? '')
+    .split('\n')
+    .map((line) =>
+      line.replace(/=\$'(.*)'$/, (_, text: string) => `=${text.replace(/\\(['\\])/g, '$1')}`),
+    );
+  const variables = variablesIn([...inherited, ...setting('Environment')]);
+  return launchOf(setting('ExecStart'), { ...userVariables(env), ...variables });
+}
+
 /** Writes the units. Starts the timer if systemd is running. */
-async function installTimer(env: Env, plan: SchedulePlan): Promise<void> {
+async function installTimer(env: Env, plan: SchedulePlan): Promise<string | undefined> {
   const name = scheduleName(plan.id);
   await writeIfChanged(unitFile(env, `${name}.service`), serviceUnit(plan));
   await writeIfChanged(unitFile(env, `${name}.timer`), timerUnit(plan));
-  enableUnit(env, `${name}.timer`, 'restart');
+  return enableUnit(env, `${name}.timer`, 'restart') ? lingerIfHeadless(env) : undefined;
 }
 
 /** Containers and WSL often have `systemctl`, but no systemd that runs for the user. */
@@ -69,28 +92,41 @@ async function startService(env: Env, job: SystemJob): ReturnType<ServiceManager
   if (!systemctl(env, 'show-environment')) return null;
   const unit = `${job.name}.service`;
   const isNew = await writeIfChanged(unitFile(env, unit), lastingServiceUnit(job));
-  if (enableUnit(env, unit, isNew ? 'restart' : 'start')) return lingerIfHeadless(env);
-  removeUnits(env, unit);
-  return null;
+  if (!enableUnit(env, unit, isNew ? 'restart' : 'start')) {
+    removeUnits(env, unit);
+    return null;
+  }
+  const lingers = lingerIfHeadless(env);
+  const obstacle = lingers === undefined ? endsAtLogout(env) : null;
+  const note = obstacle ? `${obstacle.message}; to change that: ${obstacle.repair}` : lingers;
+  return note === undefined ? {} : { note };
 }
 
 /**
  * A user's systemd runs only while the user is logged in, unless the user "lingers" (loginctl(1)).
  * That suits a desktop, whose login also unlocks the keys. On a server, syncing would end with SSH.
  */
-function lingerIfHeadless(env: Env): { readonly note?: string } {
-  if ((env['DISPLAY'] || env['WAYLAND_DISPLAY']) && !env['SSH_CONNECTION']) return {};
-  const user = String(process.getuid?.());
-  const { stdout } = runTool(env, 'loginctl', ['show-user', user, '--property=Linger']);
-  if (/^Linger=yes$/m.test(stdout ?? '')) return {};
-  const { status } = runTool(env, 'loginctl', ['--no-ask-password', 'enable-linger', user]);
+function endsAtLogout(env: Env): ScheduleObstacle | null {
+  if ((env['DISPLAY'] || env['WAYLAND_DISPLAY']) && !env['SSH_CONNECTION']) return null;
+  const { stdout } = runTool(env, 'loginctl', ['show-user', userId(), '--property=Linger']);
+  if (/^Linger=yes$/m.test(stdout ?? '')) return null;
   return {
-    note:
-      status === 0
-        ? 'your services now also run while you are logged out; to undo that: loginctl disable-linger'
-        : `it syncs only while you are logged in; to change that: sudo loginctl enable-linger ${user}`,
+    message: 'it syncs only while you are logged in',
+    repair: `sudo loginctl enable-linger ${userId()}`,
+    isAfterLogout: true,
   };
 }
+
+/** Returns a note if it has turned lingering on. Some systems allow that only to root. */
+function lingerIfHeadless(env: Env): string | undefined {
+  if (endsAtLogout(env) === null) return undefined;
+  const { status } = runTool(env, 'loginctl', ['--no-ask-password', 'enable-linger', userId()]);
+  return status === 0
+    ? 'your services now also run while you are logged out; to undo that: loginctl disable-linger'
+    : undefined;
+}
+
+const userId = (): string => String(process.getuid?.());
 
 function enableUnit(env: Env, unit: string, verb: 'start' | 'restart'): boolean {
   if (!systemctl(env, 'daemon-reload')) return false;

@@ -42,11 +42,17 @@ export function expiringVariables(env: Env): readonly string[] {
   return env['AWS_SESSION_TOKEN'] ? AWS_KEYS.filter((name) => env[name]) : [];
 }
 
+const isForLogins = (name: string): boolean =>
+  [PATHS, PROGRAMS, OTHERS].some((names) => names.test(name));
+
+export function withoutLoginVariables(env: Env): Env {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !isForLogins(name)));
+}
+
 function loginVariables(env: Env): Variables {
   const expiring = expiringVariables(env);
   const kept = Object.entries(env).flatMap(([name, value]) => {
-    if (value === undefined || expiring.includes(name)) return [];
-    if (![PATHS, PROGRAMS, OTHERS].some((names) => names.test(name))) return [];
+    if (value === undefined || expiring.includes(name) || !isForLogins(name)) return [];
     const isPath = PATHS.test(name) || (PROGRAMS.test(name) && /[\\/]/.test(value));
     // The programs that read `~` replace it themselves.
     return [[name, isPath && /^[^~]/.test(value) ? resolve(value) : value] as const];
@@ -61,21 +67,26 @@ export function variablesFile(env: Env, id: string): string {
   return join(deviceHomeFolder(env), 'schedules', `${id}.json`);
 }
 
+/** The SSH key that the user may make for a schedule, so that its runs need no agent. */
+export function sshKeyFile(variablesPath: string): string {
+  return `${variablesPath.replace(/\.json$/, '')}.key`;
+}
+
 export async function storeVariables(env: Env, file: string): Promise<void> {
   await writePrivateFile(file, utf8(`${JSON.stringify(loginVariables(env), null, 2)}\n`));
 }
 
 /** Stores the variables and calls `install`. If that fails, the earlier schedule keeps its own. */
-export async function storeVariablesFor(
+export async function storeVariablesFor<Result>(
   env: Env,
   id: string,
-  install: () => void | Promise<void>,
-): Promise<void> {
+  install: () => Result | Promise<Result>,
+): Promise<Result> {
   const file = variablesFile(env, id);
   const before = readText(file);
   await storeVariables(env, file);
   try {
-    await install();
+    return await install();
   } catch (error) {
     if (before === null) rmSync(file, { force: true });
     else await writePrivateFile(file, utf8(before));
@@ -127,7 +138,9 @@ export function withStoredVariables(context: Context, file: string): Context {
   const variables = withoutEndedAgent(stored);
   // Connections look for their proxy there.
   Object.assign(process.env, variables);
-  return { ...context, env: { ...context.env, ...variables } };
+  const keyFile = sshKeyFile(resolve(context.cwd, file));
+  const env = { ...context.env, ...variables };
+  return { ...context, env, ...(existsSync(keyFile) && { sshLogin: { keyFile } }) };
 }
 
 export function withoutEndedAgent(stored: Variables): Variables {

@@ -20,7 +20,9 @@ import {
 import {
   idsOfFiles,
   jobOfPlan,
+  launchOf,
   scheduleName,
+  type ScheduledLaunch,
   showDuration,
   type SchedulePlan,
   type ScheduleEntry,
@@ -33,7 +35,12 @@ import {
   type ServiceManager,
   type SystemJob,
 } from './systemJob.js';
-import { parseJsonOrNull, writeIfChanged, writePrivateFile } from './variables.js';
+import {
+  parseJsonOrNull,
+  withoutLoginVariables,
+  writeIfChanged,
+  writePrivateFile,
+} from './variables.js';
 import { escapeXml } from './xml.js';
 
 const FIRST_RUN_AFTER_MS = 60_000;
@@ -45,6 +52,7 @@ export const WINDOWS_SCHEDULER: SchedulerProgram = {
     idsOfFiles(dirname(scriptFile(env, '')), (id) => readScript(env, id)?.words ?? [], folder),
   install: installSchedule,
   remove: (env, id) => removeTask(env, scheduleName(id)),
+  launch: taskLaunch,
 };
 
 export const WINDOWS_SERVICES: ServiceManager = {
@@ -61,7 +69,7 @@ function scriptFile(env: Env, name: string): string {
   return join(userConfigDir(env), 'wn/tasks', `${name}.cjs`);
 }
 
-function readScript(env: Env, id: string): Partial<ScheduleEntry> | null {
+function readScript(env: Env, id: string): Partial<ScheduleEntry & Pick<SystemJob, 'env'>> | null {
   const script = readText(scriptFile(env, scheduleName(id)));
   if (script === null) return null;
   const json = /\nconst task = ([^\n]*);\r?\n/.exec(script)?.[1] ?? '';
@@ -76,6 +84,12 @@ function taskEntry(env: Env, id: string): ScheduleEntry | null {
   const { status, stdout } = schtasks(env, '/query', '/tn', scheduleName(id), '/xml');
   const active = status === 0 && !stdout.replaceAll('\0', '').includes('<Enabled>false<');
   return { at: scheduleName(id), every, jitter, active, log, words };
+}
+
+/** A task has the user's lasting variables, which can't be told apart from those of this shell. */
+function taskLaunch(env: Env, id: string): ScheduledLaunch | null {
+  const script = readScript(env, id);
+  return launchOf(script?.words ?? [], { ...withoutLoginVariables(env), ...script?.env });
 }
 
 /** Runs may overlap, because only the later one can report that the earlier hangs. */

@@ -90,6 +90,8 @@ export interface Context extends World {
   readonly progress?: ProgressPort;
   /** The login that `connect/earlyLogin.ts` started before the program was loaded. */
   readonly earlyLogin?: PrestartedSsh | null;
+  /** How a scheduled run logs in by SSH, beyond what the user's settings say. */
+  readonly sshLogin?: { readonly keyFile?: string; readonly isFresh?: boolean };
   /** The time after which an unused connection is closed, if not the usual half minute. */
   readonly linkIdleMs?: number;
   /** Set in the process of `wn up`. */

@@ -9,6 +9,7 @@ import type { Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import { ASKPASS_MS } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { FramedChannel } from '../net/framing.js';
 import type { Connection } from '../net/connection.js';
 import { nodeClock } from '../clock.js';
@@ -67,6 +68,10 @@ export interface SystemSshSettings {
   readonly askpassMs?: number;
   /** Seconds for which a login stays open for reuse (ControlPersist). 0 turns sharing off. */
   readonly keepSeconds: number;
+  /** A private key to offer. */
+  readonly keyFile?: string;
+  /** True to use no open login, even if the user's configuration shares logins. */
+  readonly isFresh?: boolean;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
@@ -94,7 +99,7 @@ export function buildSshSpawnOptions(
   remoteLine: string,
   more: readonly string[] = [],
 ): SshSpawnOptions {
-  const { words, unattended, connectMs, keepSeconds, env, cwd } = settings;
+  const { words, unattended, connectMs, keepSeconds, keyFile, isFresh, env, cwd } = settings;
   const [program = 'ssh', ...given] = words;
   const variant = settings.variant ?? sshVariantOf(program);
   const options = [...given, ...(variant === 'simple' ? [] : ['-T']), ...more];
@@ -107,7 +112,10 @@ export function buildSshSpawnOptions(
   if (openSsh && connectMs !== undefined) {
     options.push('-o', `ConnectTimeout=${Math.ceil(connectMs / 1000)}`);
   }
-  const sharing = openSsh ? controlMasterOptions(words, env, keepSeconds, target.host) : [];
+  if (openSsh && keyFile !== undefined) options.push('-i', keyFile);
+  if (openSsh && isFresh) options.push('-o', 'ControlPath=none');
+  const sharing =
+    openSsh && !isFresh ? controlMasterOptions(words, env, keepSeconds, target.host) : [];
   options.push(...sharing);
   if (target.port !== null) options.push(isPlink ? '-P' : '-p', String(target.port));
   const host = target.user === null ? target.host : `${target.user}@${target.host}`;
@@ -318,13 +326,15 @@ export function unansweredPromptError(target: SshTarget): WnError {
 
 /** Returns the hint for a rejected host key: remove a changed key, or verify a new host by hand. */
 function hostKeyHint(target: SshTarget, stderr: string): string {
+  // `ssh` names the host as `known_hosts` has it, which an alias or a port changes.
+  const known = /Host key for (\S+) has changed/.exec(stderr)?.[1] ?? target.host;
   return /changed|revoked/i.test(stderr)
-    ? 'nothing was exchanged; if the host’s key was changed by its owner, remove the old one: ssh-keygen -R HOST'
+    ? `nothing was exchanged; if the host’s key was changed by its owner, remove the old one: ssh-keygen -R ${shellQuoteIfNeeded(known)}`
     : `nothing was exchanged; this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`;
 }
 
 /** The line that a user types to log in there. */
-export function byHand({ user, host, port }: SshTarget, program: 'ssh' | 'sftp' = 'ssh'): string {
-  const portOption = port === null ? '' : `${program === 'ssh' ? '-p' : '-P'} ${port} `;
+export function byHand({ user, host, port }: SshTarget, program = 'ssh'): string {
+  const portOption = port === null ? '' : `${program === 'sftp' ? '-P' : '-p'} ${port} `;
   return `${program} ${portOption}${user === null ? '' : `${user}@`}${host}`;
 }

@@ -56,6 +56,8 @@ class Box {
     fs.mkdirSync(this.bin);
     fs.mkdirSync(this.folder);
     fs.writeFileSync(join(this.folder, 'a.md'), 'one\n');
+    // The real one would turn on lingering for the user who runs the tests.
+    this.has('loginctl', '#!/bin/sh\necho Linger=yes\n');
   }
 
   has(program: string, text: string): this {

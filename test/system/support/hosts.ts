@@ -5,7 +5,6 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { ROOT } from '../../support/program.js';
 import { whyNo } from '../../support/skip.js';
 import { type Network, whyNoNamespaces, type Node } from './namespaces.js';
@@ -23,6 +22,12 @@ exec "$@"`;
 export function whyNoHosts(): string | null {
   const noCron = fs.existsSync('/usr/sbin/cron') ? null : 'no cron here: install cron';
   return whyNoNamespaces() ?? whyNoSshd() ?? noCron ?? whyNo('faketime', '--version', 'faketime');
+}
+
+export interface Ending {
+  readonly exit: number;
+  readonly stdout: string;
+  readonly stderr: string;
 }
 
 export class Host {
@@ -43,7 +48,13 @@ export class Host {
   install(hostsFile: string): void {
     const key = (name: string): string => fs.readFileSync(join(this.top, name), 'utf8');
     const others = fs.readFileSync('/etc/passwd', 'utf8').replace(/^root:.*\n/m, '');
-    for (const path of ['etc/cron.d', 'var/spool/cron/crontabs', 'run/sshd', 'home/.ssh']) {
+    for (const path of [
+      'etc/cron.d',
+      'var/spool/cron/crontabs',
+      'run/sshd',
+      'run/user',
+      'home/.ssh',
+    ]) {
       fs.mkdirSync(join(this.folder, path), { recursive: true });
     }
     const files = {
@@ -61,12 +72,18 @@ export class Host {
 
   /** Returns the script's output. Throws if one of its commands fails. */
   async run(script: string, variables: Readonly<Record<string, string>> = {}): Promise<string> {
-    try {
-      return (await promisify(execFile)(...this.invocation(script, variables))).stdout;
-    } catch (error) {
-      const { code, stdout, stderr } = error as Record<string, string>;
-      throw new Error(`${this.name}$ ${script}\nended with ${code}\n${stdout}${stderr}`);
-    }
+    const { exit, stdout, stderr } = await this.attempt(script, variables);
+    if (exit === 0) return stdout;
+    throw new Error(`${this.name}$ ${script}\nended with ${exit}\n${stdout}${stderr}`);
+  }
+
+  /** Runs the script until one of its commands fails. */
+  attempt(script: string, variables: Readonly<Record<string, string>> = {}): Promise<Ending> {
+    return new Promise((resolve) => {
+      execFile(...this.invocation(script, variables), (error, stdout, stderr) =>
+        resolve({ exit: error === null ? 0 : Number(error.code ?? -1), stdout, stderr }),
+      );
+    });
   }
 
   /** Starts a server, and resolves once it has printed `ready`, with the match. */
@@ -83,14 +100,14 @@ export class Host {
     });
   }
 
-  async startSshd(): Promise<void> {
-    const options = `-h ${this.top}/host-key -o StrictModes=no -o SetEnv=PATH=${this.path}`;
+  async startSshd(port = 22): Promise<void> {
+    const options = `-p ${port} -h ${this.top}/host-key -o StrictModes=no -o SetEnv=PATH=${this.path}`;
     await this.start(`/usr/sbin/sshd -D -e -f /dev/null ${options}`, /Server listening/);
   }
 
-  /** A minute lasts ten seconds for cron. Its jobs don't inherit that, and see the real time. */
-  startCron(): void {
-    spawn(...this.invocation(`exec faketime -f '+0 x6' cron -f > /dev/null 2>&1`, {}));
+  /** Cron's clock runs `speed` times as fast. Its jobs don't inherit that, and see the real time. */
+  startCron(speed = 6): void {
+    spawn(...this.invocation(`exec faketime -f '+0 x${speed}' cron -f > /dev/null 2>&1`, {}));
   }
 
   private invocation(script: string, variables: Readonly<Record<string, string>>) {
@@ -99,7 +116,8 @@ export class Host {
       ...['unshare', '--mount', '--uts', 'sh', '-ec', ENTER_HOST, this.folder, this.name],
       ...['bash', '-eo', 'pipefail', '-c', script],
     ];
-    const env = { PATH: this.path, HOME: this.home, ...variables };
+    // Otherwise the hosts of all tests would share their open SSH logins, in /tmp.
+    const env = { PATH: this.path, HOME: this.home, XDG_RUNTIME_DIR: '/run/user', ...variables };
     return [command, args, { cwd: env.HOME, env }] as const;
   }
 }

@@ -59,6 +59,11 @@ export async function recordRefusedLogin(
   await writeJsonCache(storage, file, { count, lastMs: clock.wallMs(), message: error.message });
 }
 
+/** Lets the next background sync log in at once. */
+export async function endLoginPause(storage: Storage, remote: string): Promise<void> {
+  await storage.remove(remoteStatePath(remote, 'logins'));
+}
+
 /** Runs logins that may prompt the user one at a time, because there is only one terminal. */
 export class LoginQueue {
   private last: Promise<void> = Promise.resolve();

@@ -21,7 +21,7 @@ const SLOW_ROUTE_OPTIONS = 'ConnectTimeout|Proxy(Command|Jump)';
  * Throws `usage` for commands with an open quote. `config` is null if there is no repository yet.
  */
 export function sshAndRemoteCommands(
-  context: Pick<Context, 'env' | 'interactive'>,
+  context: Pick<Context, 'env' | 'interactive' | 'sshLogin'>,
   config: Config | null,
   { servePath = 'wn' }: Pick<Remote, 'servePath'>,
   { path }: SshAddress,
@@ -36,7 +36,7 @@ export function sshAndRemoteCommands(
  * does.
  */
 export function sshCommand(
-  { env, interactive }: Pick<Context, 'env' | 'interactive'>,
+  { env, interactive, sshLogin }: Pick<Context, 'env' | 'interactive' | 'sshLogin'>,
   config: Config | null,
   dialOptions?: DialOptions,
 ): SystemSshSettings {
@@ -53,5 +53,6 @@ export function sshCommand(
     env,
     connectMs: dialOptions?.connectMs ?? (soon ? CONNECT_MS : undefined),
     keepSeconds: settingOf(set, 'core.sshPersist'),
+    ...sshLogin,
   };
 }

@@ -1,0 +1,114 @@
+/** Finds out whether a new schedule will sync, also after a logout, while its user is still there. */
+import { existsSync } from 'node:fs';
+import { CONNECT_MS } from '../../core/limits.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { byHand } from '../../node/ssh/systemSsh.js';
+import { repairOf } from '../findings/finding.js';
+import { endLoginPause } from '../remotes/connect/logins.js';
+import { endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { openCurrentRepository, type Repository } from '../workspace/repository.js';
+import type { ScheduleObstacle } from './plan.js';
+import { probeSchedule, type FailedRemote } from './probe.js';
+import {
+  readSchedules,
+  scheduleAgainCommand,
+  schedulerObstacle,
+  type ScheduleWithCommand,
+} from './schedule.js';
+import { sshKeyFile, variablesFile } from './variables.js';
+
+const PROBE_LIMIT_MS = 2 * CONNECT_MS;
+
+/** A host that is away now is no obstacle, since laptops are often offline. */
+export async function checkNewSchedule(context: Context): Promise<readonly ScheduleObstacle[]> {
+  let here: Repository;
+  try {
+    here = await openCurrentRepository(context);
+  } catch (thrown) {
+    const error = rethrowIfBug(thrown);
+    const message = `scheduled runs can’t open this copy: ${error.message}`;
+    return [{ message, repair: repairOf(error, 'wn doctor') }];
+  }
+  const { location, replica } = here;
+  const [schedule] = readSchedules(context, location);
+  if (schedule === undefined) return [];
+  const logins = replica.config.remotes
+    .flatMap((remote) => endpointOrNull(remote, location.root) ?? [])
+    .filter(({ ssh, storage }) => ssh !== null || (storage && storage.kind !== 'folder'));
+  // The new variables may work where the old ones were refused.
+  for (const { remote } of logins) await endLoginPause(replica.ports.storage, remote.name);
+  const obstacle = schedulerObstacle(context, schedule);
+  return [...(obstacle ? [obstacle] : []), ...(await loginObstacles(context, schedule, logins))];
+}
+
+async function loginObstacles(
+  context: Context,
+  schedule: ScheduleWithCommand,
+  logins: readonly Endpoint[],
+): Promise<readonly ScheduleObstacle[]> {
+  const refusedAmong = async (
+    remotes: readonly string[],
+    withoutAgent: boolean,
+  ): Promise<readonly FailedRemote[]> => {
+    if (remotes.length === 0) return [];
+    const options = { remotes, withoutAgent, timeoutMs: CONNECT_MS, limitMs: PROBE_LIMIT_MS };
+    const probe = await probeSchedule(context, schedule, options);
+    return probe.kind === 'tried' ? probe.failed.filter(({ isLogin }) => isLogin) : [];
+  };
+  // launchd and Windows run a schedule only during a login, and so with that login's agent.
+  const mayLoseAgent =
+    Boolean(context.env['SSH_AUTH_SOCK']) && ['cron', 'systemd'].includes(schedule.using);
+  const later = await refusedAmong(
+    logins.map(({ remote }) => remote.name),
+    mayLoseAgent,
+  );
+  const now = mayLoseAgent
+    ? await refusedAmong(
+        later.map(({ name }) => name),
+        false,
+      )
+    : later;
+  const bySsh = logins.filter(isBySsh);
+  const ownKey = ownKeyRepair(context, schedule, bySsh);
+  const obstacles = now.map(({ name, message, hint, isRefused }): ScheduleObstacle => {
+    const needsKey = isRefused && bySsh.some(({ remote }) => remote.name === name);
+    const remedy = `${repairOf({ hint }, 'correct the login')}; then: ${scheduleAgainCommand(schedule)}`;
+    return {
+      message: `scheduled runs can’t log in at ${name}: ${message}`,
+      repair: needsKey ? ownKey : remedy,
+    };
+  });
+  const byAgent = later
+    .map(({ name }) => name)
+    .filter((name) => !now.some((each) => each.name === name));
+  if (byAgent.length === 0) return obstacles;
+  const message = `scheduled runs log in at ${byAgent.join(', ')} only through your ssh agent, so they will fail when the agent ends, as after a logout`;
+  return [...obstacles, { message, repair: ownKey, isAfterLogout: true }];
+}
+
+function isBySsh({ ssh, storage }: Endpoint): boolean {
+  return ssh !== null || (storage !== null && 'host' in storage);
+}
+
+/** Names every SSH remote, because `ssh` doesn't try its default key files once it is given a key. */
+function ownKeyRepair(
+  { env }: Context,
+  schedule: ScheduleWithCommand,
+  remotes: readonly Endpoint[],
+): string {
+  const file = sshKeyFile(variablesFile(env, schedule.id));
+  const key = shellQuoteIfNeeded(file);
+  const copies = remotes.flatMap(({ ssh }) => (ssh ? byHand(ssh, `ssh-copy-id -f -i ${key}`) : []));
+  const commands = [
+    ...(existsSync(file) ? [] : [`ssh-keygen -q -t ed25519 -N '' -f ${key}`]),
+    ...new Set(copies),
+  ];
+  const storages = remotes.flatMap(({ storage, remote }) => (storage ? remote.name : []));
+  const again = scheduleAgainCommand(schedule);
+  const lead = 'give the schedule a key of its own, without a passphrase';
+  if (storages.length === 0) return `${lead}: ${[...commands, again].join(' && ')}`;
+  const first = commands.length === 0 ? '' : `${commands.join(' && ')}; `;
+  return `${lead}: ${first}add ${file}.pub at ${storages.join(', ')} as a key that may write; then: ${again}`;
+}
