@@ -13,7 +13,8 @@ import { withoutNewColons } from '../scan/colons.js';
 import { markReportedRenames, withoutLeftOutDeletes, type Findings } from '../scan/leftOut.js';
 import { findMoves, type DetectedMoves } from '../scan/moves.js';
 import { scanWithoutPrivate } from '../private/privateScan.js';
-import type { PrivateRecord } from '../private/record.js';
+import { exposedByMoves } from '../private/movedFolders.js';
+import type { KeptPath, PrivateRecord } from '../private/record.js';
 import type { ScanResult } from '../scan/scan.js';
 import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
@@ -30,21 +31,25 @@ export function findChanges(
   places: Places,
   selection: ChangeSelection,
   leavesNewUnread = false,
+  exposed: readonly KeptPath[] = [],
 ): Findings & { readonly unsynced: readonly string[]; readonly privateRecord: PrivateRecord } {
   const { replica, dir, state } = places;
   const { under, force = false, allowed } = selection;
-  const { found: scanned, record } = scanWithoutPrivate(places, selection, {
+  const options = {
     nowMs: replica.ports.clock.wallMs(),
     ...(under && { under }),
     leavesNewUnread,
-    progress: (files) => replica.progress.show('looking', files),
-  });
+    progress: (files: number) => replica.progress.show('looking', files),
+  };
+  const { found: scanned, record } = scanWithoutPrivate(places, selection, options, exposed);
   const isUnsynced = unsyncedTest(dir);
   const isNamed = namedPathTest(selection, (path) => isUnsynced({ path, type: 'folder' }));
   const isMeant = (path: string): boolean => allowed?.has(path) === true || isNamed(path);
   const own = withoutVersionCopies(replica, withoutCaseCollisions(places, scanned));
   const all = withoutUnsynced(dir, state, withoutOmitted(replica, own), isMeant);
   const paired = { found: all, moves: movesIn(places, all) };
+  const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, all, paired.moves, selection);
+  if (toKeep.length > 0) return findChanges(places, selection, leavesNewUnread, toKeep);
   const { found, moves } = force ? paired : withoutNewColons(all, paired.moves, allowed);
   const taken = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
   const findings = withoutLeftOutDeletes(places, taken, (rest) => movesIn(places, rest));

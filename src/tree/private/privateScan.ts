@@ -16,16 +16,19 @@ export interface PrivateScan {
   readonly record: PrivateRecord;
 }
 
+/** `exposed` are further paths to keep, which an earlier scan has found. */
 export function scanWithoutPrivate(
   input: ReviewInput,
   selection: ChangeSelection,
   options: ScanOptions,
+  exposed: readonly KeptPath[],
 ): PrivateScan {
   const { replica, dir, state } = input;
   const released = selection.named === true && selection.force === true ? selection.under : [];
   const scanWith = ({ kept }: PrivateRecord): ScanResult =>
     scan(dir, state, { ...options, isKept: keptUnlessReleased(kept, released ?? []) });
-  const known = readPrivateRecord(replica.ports.storage);
+  const stored = readPrivateRecord(replica.ports.storage);
+  const known: PrivateRecord = { ...stored, kept: [...stored.kept, ...exposed] };
   let [record, found] = [known, scanWith(known)];
   if (haveRulesChanged(dir, known.rules, found, options.under) || isStale(input, known, found)) {
     record = review(input, known);

@@ -1,0 +1,90 @@
+/**
+ * Finds the ignored paths that the user's move of a folder has taken away from their rule. A rule
+ * such as `/site/keys` stops matching when `site` gets another name, and nobody meant to sync them.
+ */
+import { orNull } from '../../core/errors.js';
+import { baseName, joinPath, parentPath } from '../paths/names.js';
+import { IgnoreRules } from '../scan/ignore.js';
+import type { DetectedMoves } from '../scan/moves.js';
+import { readRuleFile } from '../scan/ruleFiles.js';
+import type { ScanResult } from '../scan/scan.js';
+import type { ChangeSelection } from '../scan/selection.js';
+import { readPrivateRecord, type KeptPath } from './record.js';
+import { inodeAt, type ReviewInput } from './review.js';
+import { RuleVersion } from './ruleVersions.js';
+
+/** A path that the user has named isn't among them. */
+export function exposedByMoves(
+  input: ReviewInput,
+  { added }: ScanResult,
+  moves: DetectedMoves,
+  { under, named }: ChangeSelection,
+): readonly KeptPath[] {
+  const { dir, state } = input;
+  const origins = formerFolderPaths(input, added, moves, under !== undefined);
+  if (origins.size === 0) return [];
+  const rules = rulesBeforeMoves(input, origins);
+  const exposed: KeptPath[] = [];
+  // A scan lists a folder before its content.
+  for (const item of added) {
+    const { path, type } = item;
+    const folder = origins.get(parentPath(path));
+    if (folder === undefined || (named === true && under?.includes(path) === true)) continue;
+    const former = joinPath(folder, baseName(path));
+    const entry = state.entries.get(former);
+    const wasPrivate =
+      entry === undefined
+        ? !moves.moved.has(path) && rules.ignores(former, type === 'folder')
+        : type !== 'folder' && rules.isUnsynced(entry) && item.hash !== entry.hash;
+    if (wasPrivate) exposed.push({ path, ...inodeAt(dir, path) });
+    else if (type === 'folder' && !origins.has(path)) origins.set(path, former);
+  }
+  return exposed;
+}
+
+/** Maps the new path of each moved folder to its old one. */
+function formerFolderPaths(
+  { state: { entries } }: ReviewInput,
+  added: ScanResult['added'],
+  { moved }: DetectedMoves,
+  isPartial: boolean,
+): Map<string, string> {
+  const origins = new Map<string, string>();
+  const unpaired = new Map<string, string>();
+  for (const { path, type, stat } of added) {
+    if (type !== 'folder') continue;
+    const from = moved.get(path);
+    if (from !== undefined) origins.set(path, from.path);
+    else if (stat.birthtimeMs > 0) unpaired.set(`${stat.ino} ${stat.birthtimeMs}`, path);
+  }
+  if (!isPartial || unpaired.size === 0) return origins;
+  // A scan of the new path alone doesn't see that the old one has gone.
+  for (const number of entries.numbers()) {
+    if (entries.typeAt(number) !== 'folder') continue;
+    const { path, stamp } = entries.at(number);
+    const to = stamp === null ? undefined : unpaired.get(`${stamp.ino} ${stamp.birthtimeMs}`);
+    if (to !== undefined) origins.set(to, path);
+  }
+  return origins;
+}
+
+/** Today's ignore files at their old paths. One that has gone with its folder still counts. */
+function rulesBeforeMoves(
+  { replica, dir }: ReviewInput,
+  origins: ReadonlyMap<string, string>,
+): RuleVersion {
+  const known = new Map(readPrivateRecord(replica.ports.storage).rules?.texts);
+  const destinations = new Map([...origins].map(([to, from]) => [from, to]));
+  const whereNow = (path: string): string =>
+    path === ''
+      ? path
+      : (destinations.get(path) ?? joinPath(whereNow(parentPath(path)), baseName(path)));
+  const read = (path: string): string | undefined => {
+    const file = whereNow(path);
+    const hasFolder = orNull(() => dir.stat(parentPath(file))) !== null;
+    return hasFolder ? orNull(() => readRuleFile(dir, file))?.text : known.get(path);
+  };
+  const root = (): IgnoreRules =>
+    IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, dir.outerRules());
+  return new RuleVersion(dir, read, root);
+}
