@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { JOB_SOURCE_BYTES_MAX } from '../../src/jobs/model/limits.js';
 import { MODULE_FILES_BYTES_MAX } from '../../src/jobs/engine/limits.js';
 import { Machine, workspaceOfOne } from '../commands/machine.js';
 import { appendingModule, moduleOf } from '../engine/modules.js';
@@ -136,6 +137,22 @@ describe('a job with a compiled module', function () {
     assert.match(notices, /build\/in\.txt is ignored, but every member can read it/);
     await desk.ok('worker', '--once');
     assert.equal(desk.read('out.txt'), 'built!');
+  });
+
+  it('gets no private file or edit with a folder that it names', async () => {
+    desk.write('in/.gitignore', 'kept.txt\n');
+    desk.write('in/own.txt', 'the committed version');
+    await desk.ok('commit');
+    desk.write('.wnignore', '.env\nown.txt\n');
+    desk.write('in/own.txt', 'a private edit');
+    desk.write('in/kept.txt', 'a private file');
+    await desk.ok('rm', 'in/.gitignore');
+    // Large inputs go into a file of their own, uncompressed.
+    desk.write('in/large.txt', 'x'.repeat(JOB_SOURCE_BYTES_MAX));
+    await submit('folder', 'append.wasm', 'a.txt', 'out.txt', 'in');
+    const sent = desk.read('jobs/folder.in');
+    assert.match(sent, /the committed version/);
+    assert.doesNotMatch(sent, /a private/);
   });
 
   it('is refused with a file that it may not or could not get', async () => {

@@ -10,7 +10,7 @@ import type { WorkDir } from '../../core/ports.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import type { Replica } from '../../repo/replica.js';
 import { joinPath, parentPath, whyUnsafePath } from '../../tree/paths/names.js';
-import { isIgnored } from '../../tree/scan/ruleFiles.js';
+import { LocalPaths } from '../../tree/private/localPaths.js';
 import { describeLikelySecret } from '../../tree/scan/secrets.js';
 import { hashOfFile, readFileBytes } from '../../tree/text/fileBytes.js';
 import { renderNode } from '../../tree/text/renderFile.js';
@@ -86,12 +86,18 @@ export function readSavedInputs(
         hint: `nothing was submitted; a module may get ${limits}: split the work into several jobs`,
       }),
   );
+  const local = new LocalPaths(replica.ports.storage, dir);
+  const hasLocalEdits = (path: string): boolean =>
+    dir.stat(path)?.kind === 'file' &&
+    local.hasEditsOf(path) &&
+    committedHash(replica, path) !== hashOfFile(dir, path);
   const add = (path: string, isNamed: boolean): void => {
     const whole = inWorkspace(call, path);
     const stat = dir.stat(whole);
     const isCommitted = whole === '' || replica.view.entry(whole) !== null;
     if (stat === null || (!isNamed && whole === JOBS_FOLDER)) return;
-    const isLocal = !isCommitted && isIgnored(dir, whole, stat.kind === 'folder');
+    const isLocal = isCommitted ? hasLocalEdits(whole) : local.has(whole, stat.kind === 'folder');
+    if (isLocal && !isNamed && !call.isAfterOthers) addCommitted(inputs, replica, path, whole);
     if (isLocal && (!isNamed || stat.kind === 'folder')) return;
     if (stat.kind === 'folder') {
       inputs.addFolder(path);
@@ -175,14 +181,19 @@ export function withCommittedInputs(
       for (const child of children) if (child.path !== JOBS_FOLDER) add(joinPath(path, child.name));
       return;
     }
-    const entry = replica.view.entry(whole);
-    if (entry?.type !== 'file' || !mayRead(whole)) return;
-    const rendered = renderNode(replica, entry.node, whole);
-    if (rendered?.type !== 'file') throw new WnError('unreachable', `${whole} has not arrived yet`);
-    inputs.add(path, rendered.size, () => ({ byteLength: rendered.size, pieces: rendered.pieces }));
+    if (mayRead(whole)) addCommitted(inputs, replica, path, whole);
   };
   for (const path of possiblePaths(call.args).map(pathInModule)) if (path !== null) add(path);
   return inputs.files;
+}
+
+/** Adds nothing unless a file is committed at `whole`, its path in the workspace. */
+function addCommitted(inputs: InputFiles, replica: Replica, path: string, whole: string): void {
+  const entry = replica.view.entry(whole);
+  if (entry?.type !== 'file') return;
+  const rendered = renderNode(replica, entry.node, whole);
+  if (rendered?.type !== 'file') throw new WnError('unreachable', `${whole} has not arrived yet`);
+  inputs.add(path, rendered.size, () => ({ byteLength: rendered.size, pieces: rendered.pieces }));
 }
 
 function notShared(path: string, why: string): WnError {

@@ -8,7 +8,7 @@ import {
   whyBadPath,
   type SkippedPath,
 } from '../../tree/paths/names.js';
-import { isIgnored } from '../../tree/scan/ruleFiles.js';
+import { LocalPaths } from '../../tree/private/localPaths.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { renderNode } from '../../tree/text/renderFile.js';
@@ -143,7 +143,8 @@ function whyWorkWouldBeLost(
   submittedMs: number,
 ): string | null {
   const committed = committedHash(replica, path);
-  if (committed === null && isIgnored(dir, path, false)) return 'that path is ignored';
+  if (committed === null && new LocalPaths(replica.ports.storage, dir).has(path, false))
+    return 'that path is ignored';
   const saved = hashOfFile(dir, path);
   if (saved === null && committed === null && !isEdit) return null;
   const known = [input === undefined ? null : hashOfContent(input), hashOfContent(data)];
