@@ -8,6 +8,7 @@ import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { lacksChunks, pathsInUse, unwrittenPaths } from '../../tree/write/upToDate.js';
 import { countWithNoun } from '../results/counted.js';
+import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
 import { readHeldBackCommit } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, findingFromText, type CopyFinding, type FindingKind } from './finding.js';
@@ -20,6 +21,8 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly incomplete: readonly string[];
   /** The part of `waiting` that a program is using. Absent if there is none. */
   readonly inUse?: readonly SkippedPath[];
+  /** The part of `waiting` whose place an ignored file takes. Absent if there is none. */
+  readonly blocked?: readonly BlockedPath[];
   /** Why wn doesn't commit the changes by itself. Absent unless it has held a commit back. */
   readonly heldBack?: string;
   /** Changes that an ordinary commit leaves out. Absent if there are none. */
@@ -28,9 +31,10 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
 
 /** Scans the paths `under`, or all. */
 export async function readFilesStatus(
-  { replica, work }: Repository,
+  repository: Repository,
   under?: readonly string[],
 ): Promise<FilesStatus> {
+  const { replica, work } = repository;
   const state = await work.treeStateForScan(under);
   const { files: _files, bytes: _bytes, ...tree } = await work.status(under, state);
   const findUnwritten = (): readonly string[] => unwrittenPaths(replica, state, work.dir);
@@ -39,6 +43,7 @@ export async function readFilesStatus(
   const unwritten = isLong ? await replica.progress.interruptible(findUnwritten) : findUnwritten();
   const waiting = unwritten.filter((path) => matchesPathFilter(path, under));
   const inUse = pathsInUse(replica, state, work.dir, waiting);
+  const blocked = blockedByIgnored(repository, state, waiting);
   const clean = tree.changes.length === 0;
   const heldBack = clean ? null : readHeldBackCommit(replica);
   const needStrong = clean ? [] : changesNeedingStrong(work, state, tree.changes);
@@ -48,6 +53,7 @@ export async function readFilesStatus(
     waiting,
     incomplete: waiting.filter((path) => lacksChunks(replica, path)),
     ...(inUse.length > 0 && { inUse }),
+    ...(blocked.length > 0 && { blocked }),
     ...(heldBack !== null && { heldBack }),
     ...(needStrong.length > 0 && { needStrong }),
   };
@@ -103,11 +109,13 @@ function changeFindings({ changes, heldBack }: FilesStatus): readonly CopyFindin
 }
 
 function unwrittenFindings(
-  { waiting, incomplete, inUse = [], keptBack = [], denied }: FilesStatus,
+  { waiting, incomplete, inUse = [], keptBack = [], blocked = [], denied }: FilesStatus,
   mayCommit: boolean,
 ): readonly CopyFinding[] {
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
-  const explained = new Set([...denied, ...inUse, ...keptBack].map(({ path }) => path));
+  const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
+  const keptEdits = keptBack.filter(({ path }) => !hints.has(path));
+  const explained = new Set([...denied, ...inUse, ...keptEdits].map(({ path }) => path));
   const unwritten = (path: string): CopyFinding => {
     if (lacking.has(path)) {
       const message = `${path}: its newest content is not here yet`;
@@ -115,7 +123,8 @@ function unwrittenFindings(
       return finding('missing_content', { subject: path, message, repair });
     }
     const message = `${path}: received changes are not in the file yet`;
-    const repair = mayCommit ? 'wn commit tries again' : discardHint(path, false);
+    const repair =
+      hints.get(path) ?? (mayCommit ? 'wn commit tries again' : discardHint(path, false));
     return finding('unwritten', { subject: path, message, repair });
   };
   return [

@@ -1,17 +1,53 @@
-/** Explains received changes that wait behind a local change which this device may not commit. */
+/** Explains received changes that wait for a local file which no commit will take. */
 import { type Repository } from '../workspace/repository.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { parentPath } from '../../tree/paths/names.js';
+import { LocalPaths } from '../../tree/private/localPaths.js';
+import type { TreeState } from '../../tree/snapshot/state.js';
+import { blockingPath } from '../../tree/write/onDisk.js';
+import { orNull } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
 
 export interface BlockedPath {
   readonly path: string;
   readonly hint: string;
+  /** True if the local file is ignored or kept back. Otherwise this device may not commit it. */
+  readonly ignored?: true;
+}
+
+export async function blockedAmong(
+  repository: Repository,
+  waiting: readonly string[],
+): Promise<readonly BlockedPath[]> {
+  if (waiting.length === 0) return [];
+  const ignored = blockedByIgnored(repository, await repository.work.treeState(), waiting);
+  const explained = new Set(ignored.map(({ path }) => path));
+  const rest = waiting.filter((path) => !explained.has(path));
+  return [...ignored, ...(await blockedByDenied(repository, rest))];
+}
+
+/** Finds the waiting paths whose place is taken by files that stay on this device. */
+export function blockedByIgnored(
+  { replica, work: { dir } }: Repository,
+  { entries }: TreeState,
+  waiting: readonly string[],
+): readonly BlockedPath[] {
+  if (waiting.length === 0) return [];
+  const local = new LocalPaths(replica.ports.storage, dir);
+  return [...new Set(waiting)].flatMap((path) => {
+    const type = replica.view.entry(path)?.type;
+    const at = type === undefined ? null : orNull(() => blockingPath(dir, path, type));
+    if (at === null || (entries.get(at)?.type ?? 'folder') !== 'folder') return [];
+    if (orNull(() => local.hasAllOf(at)) !== true) return [];
+    // Under another name in the workspace, the file might no longer be ignored.
+    const hint = `move your ${pathAsShellArgument(at)} out of the workspace, then run: wn sync`;
+    return [{ path, hint, ignored: true }];
+  });
 }
 
 /** Finds the waiting paths that are blocked by a local change which this device may not commit. */
-export async function blockedAmong(
+async function blockedByDenied(
   { replica, work }: Repository,
   waiting: readonly string[],
 ): Promise<readonly BlockedPath[]> {

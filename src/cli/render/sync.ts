@@ -120,11 +120,15 @@ function renderWaiting(
     const did = here === 'gone' ? 'deleted or moved' : 'changed';
     out.line`${mark} ${path} was ${elsewhere} elsewhere, and you have ${did} it: ${nextFor(crossing)}`;
   }
-  const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
+  const hints = new Map(
+    blocked.map(({ path, hint, ignored }) => [
+      path,
+      `, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
+    ]),
+  );
   for (const path of waiting) {
     if (crossed.has(path) || isBelowAnyFolder(path, crossed)) continue;
-    const hint = hints.get(path);
-    const next = hint === undefined ? ': wn commit' : `, which this device may not commit; ${hint}`;
+    const next = hints.get(path) ?? ': wn commit';
     out.line`${mark} ${path} has arrived, but a file of yours stands there${next}`;
   }
 }

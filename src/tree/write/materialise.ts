@@ -37,6 +37,7 @@ import { hidesWaitingFiles, moveLocalFiles, planLocalFileMoves } from './localFi
 import { mayChangeRules } from '../private/incoming.js';
 import { keepingPrivate } from '../private/review.js';
 import { isUpToDate } from './upToDate.js';
+import { namedAfterWriting } from './withheld.js';
 import { removeFiles, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
@@ -264,8 +265,9 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
 
 /** Stops tracking the files that belong to this device alone. */
 async function forget(pass: Pass): Promise<void> {
-  const { replica, state, forgotten, settled, unsynced, isUnsynced } = pass;
+  const { replica, state, forgotten, settled, unsynced } = pass;
   if (forgotten.length === 0) return;
+  const isUnsynced = namedAfterWriting(pass);
   await replica.flush(null, [
     state.record({ put: [], removed: forgotten.map(({ path }) => path) }, null),
   ]);

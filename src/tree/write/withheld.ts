@@ -14,12 +14,9 @@ import type { WriteTargets } from './targets.js';
 
 type Places = Omit<WritePlanInput, 'schema'>;
 
-/**
- * Judges by the ignore files as they will be once the view is written. A file with edits that stay
- * private counts too, or an incoming change would be merged into them.
- */
-export function unsyncedAfterWriting({ replica, dir, state }: Places): UnsyncedTest {
-  const isNamed = unsyncedTest(dir, (path) => {
+/** Judges by the ignore files as they will be once the view is written. */
+export function namedAfterWriting({ replica, dir, state }: Places): UnsyncedTest {
+  return unsyncedTest(dir, (path) => {
     const [{ text, linked }, known] = [readRuleFile(dir, path), state.entries.get(path)];
     const incoming = committedFile(replica, path);
     if (incoming?.hash === known?.hash || (linked && incoming === null)) return text;
@@ -27,6 +24,12 @@ export function unsyncedAfterWriting({ replica, dir, state }: Places): UnsyncedT
     const isEdited = bytes !== null && fileHash(bytes) !== known?.hash;
     return [textOf(incoming), isEdited ? text : ''].join('\n');
   });
+}
+
+/** A file with edits that are kept back counts too, or an incoming change would be merged into them. */
+export function unsyncedAfterWriting(places: Places): UnsyncedTest {
+  const { replica, state } = places;
+  const isNamed = namedAfterWriting(places);
   const nodes = [...keptNodes(readPrivateRecord(replica.ports.storage).kept)];
   const kept = new Set(nodes.flatMap((node) => [state.pathOf(node), replica.view.pathOf(node)]));
   return (item) => kept.has(item.path) || isNamed(item);
