@@ -14,8 +14,8 @@ import { recordScenario } from './record.js';
 
 const LIBRARY_PAGE = 'docs/reference/library.md';
 const LIBRARY_TESTS = 'test/smoke/library.test.ts';
-/** Internal modules that the release's tests import, with their paths of today. */
-const MOVED_MODULES = [['src/node/disk/keyValue.js', 'src/node/index/keyValue.js']] as const;
+/** One of the release's tests calls an internal module, which programs can't rely on. */
+const INTERNAL_TEST = { title: 'own lmdb', importLine: /^import .*\/keyValue\.js';$/m };
 const CHANGED_EXIT_CODE: PlantedFault = {
   file: 'core/errors.ts',
   pattern: 'conflict: 14',
@@ -73,11 +73,11 @@ export async function runLibraryTests({ folder }: BuiltRelease): Promise<void> {
     ])
       cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
     cpSync(join(folder, LIBRARY_PAGE), join(cwd, LIBRARY_PAGE));
-    let tests = readFileSync(join(folder, LIBRARY_TESTS), 'utf8');
-    for (const [from, to] of MOVED_MODULES) tests = tests.replaceAll(from, to);
-    writeFileSync(join(cwd, LIBRARY_TESTS), tests);
+    const tests = readFileSync(join(folder, LIBRARY_TESTS), 'utf8');
+    writeFileSync(join(cwd, LIBRARY_TESTS), tests.replace(INTERNAL_TEST.importLine, ''));
     symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
-    execFileSync(process.execPath, ['node_modules/mocha/bin/mocha.js', LIBRARY_TESTS], {
+    const chosen = [LIBRARY_TESTS, '--invert', '--grep', INTERNAL_TEST.title];
+    execFileSync(process.execPath, ['node_modules/mocha/bin/mocha.js', ...chosen], {
       cwd,
       stdio: 'inherit',
     });
