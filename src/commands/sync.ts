@@ -50,7 +50,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
   static override readonly reports = true;
   static override readonly result =
     '{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?}], applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], ' +
-    'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint}], overridden?: [{path, kind, wanted, by, byName, hint}], ' +
+    'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], overridden?: [{path, kind, wanted, by, byName, hint}], ' +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ` +
     'with --follow a line each time: {remote, error, sent, received, applied, conflicts, unwritten?, unsynced?, overridden?}';
 
