@@ -57,6 +57,8 @@ import {
 } from '../test/world/simulation/plantedFaults.js';
 import { operatedShapeOf, runApplication, shapeOf } from '../test/world/simulation/run.js';
 import { runAccidents } from '../test/world/folders/accidents.js';
+import { findUndoneRepair, UNDONE_REPAIRS } from '../test/world/together/plantedFaults.js';
+import { runTogether } from '../test/world/together/run.js';
 
 /** Stops after this many failures. */
 const FAILURES_MAX = 20;
@@ -86,6 +88,8 @@ function measuredTests(): string[] {
 }
 
 const PLANTED = Object.entries({ ...COMMON_FAULTS, ...RARE_FAULTS, ...OPERATOR_FAULTS });
+const UNDONE = Object.entries(UNDONE_REPAIRS);
+let timesAllOk = 0;
 const kills = runKills();
 const ctrlC = runCtrlC();
 const claims = runClaims();
@@ -179,6 +183,19 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     run: async (number) => {
       const [name, fault] = PLANTED[number - 1] ?? assert.fail(`there is no bug ${number}`);
       console.log(`${name}: ${await findFault(fault, 1000)}`);
+    },
+  },
+  together: {
+    what: 'people’s commands beside pairs of wn up, schedules, left-out folders, ignore files and revocations',
+    n: 300,
+    run: async (seed) => `every doctor said ok ${(timesAllOk += await runTogether(seed))} times`,
+  },
+  'together-faults': {
+    what: 'repairs that are undone, each of which that simulation must notice',
+    n: UNDONE.length,
+    run: async (number) => {
+      const [name, fault] = UNDONE[number - 1] ?? assert.fail(`there is no repair ${number}`);
+      console.log(`${name}: ${await findUndoneRepair(fault, 300)}`);
     },
   },
   model: {

@@ -84,6 +84,9 @@ export class SimWorld {
 export class SimMachine extends Machine {
   /** `clock.jump` sets this machine's wall clock wrong. */
   readonly clock: SimClock;
+  /** If true, processes hear of what `write` and `remove` do. They find other changes by polling. */
+  reportsSaves = false;
+  readonly #watchers = new Set<(path: string) => void>();
   #observer: CopyObserver | null = null;
 
   constructor(
@@ -109,11 +112,29 @@ export class SimMachine extends Machine {
       clock: process.clock,
       rng: new SimRng(random.fork()),
       network: world.network.of(process),
-      // As on a disk that reports no changes, `wn` has to poll.
-      watchFolders: () => ({ isWhole: false, follow: () => undefined, close: () => undefined }),
+      watchFolders: (root, changed) => {
+        const watcher = (path: string): void => void process.clock.after(0, () => changed(path));
+        if (root === this.folder) this.#watchers.add(watcher);
+        const close = (): void => void this.#watchers.delete(watcher);
+        return { isWhole: false, follow: () => undefined, close };
+      },
       ...more,
     });
     return { process, context };
+  }
+
+  override write(path: string, content: string | Uint8Array): void {
+    super.write(path, content);
+    this.#report(path);
+  }
+
+  override remove(path: string): void {
+    super.remove(path);
+    this.#report(path);
+  }
+
+  #report(path: string): void {
+    if (this.reportsSaves) for (const watcher of this.#watchers) watcher(path);
   }
 
   /** The state of the copy in this machine's folder. Reading it doesn't influence the run. */

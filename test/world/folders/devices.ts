@@ -23,7 +23,8 @@ export async function shareFolder(
 
 export async function joinAt(address: string, machine: SimMachine): Promise<void> {
   const desk = machine.world.machine('desk');
-  await desk.ok('invite', '--act', 'write,strong', '--via', address, '--out', '../ticket');
+  const right = ['--act', 'write,strong', '--expires', '365d'];
+  await desk.ok('invite', ...right, '--via', address, '--out', '../ticket');
   await desk.run('sync');
   await machine.ok('join', '../ticket', '.');
   machine.remove('../ticket');
