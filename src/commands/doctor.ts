@@ -1,6 +1,7 @@
 /** Looks for what keeps this copy from syncing and deciding, and names the repairs. */
 import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
 import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
+import { hasSeriousWarning } from '../app/doctor/strictness.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderFindingTable } from '../cli/render/findings.js';
 
@@ -18,7 +19,10 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
     'wn exits with 4 if there is a problem. With --quiet it prints nothing otherwise, so cron ' +
     'sends mail only if you need to act. To check the stored data, run wn fsck.';
   static override readonly flags = {
-    strict: Flags.boolean({ description: 'Exit with 4 for warnings, too.' }),
+    strict: Flags.boolean({
+      description:
+        'Exit with 4 for warnings, too, unless work only waits for the next commit or sync.',
+    }),
     timeout: Flags.duration({
       default: ANSWER_MS,
       description: 'Wait this long for each anchor or device (15s).',
@@ -30,9 +34,11 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
     '{findings: [{check, level: ok|warning|problem, message, repair?, kind?, subject?}], problems, warnings}';
 
   protected async execute(): Promise<DoctorResult | ResultWithExitCode<DoctorResult>> {
-    const result = await runChecks(this.context, await this.repository(), this.flags.timeout);
-    const { problems, warnings } = result;
-    if (problems === 0 && (warnings === 0 || !this.flags.strict)) return result;
+    const repository = await this.repository();
+    const result = await runChecks(this.context, repository, this.flags.timeout);
+    const { findings, problems, warnings } = result;
+    const isSerious = this.flags.strict && (await hasSeriousWarning(repository.replica, findings));
+    if (problems === 0 && !isSerious) return result;
     const message = `found ${countWithNoun(problems, 'problem')} and ${countWithNoun(warnings, 'warning')}`;
     return new ResultWithExitCode(result, EXIT.conditionNotMet, message);
   }

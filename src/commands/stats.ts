@@ -1,6 +1,8 @@
 /** Shows statistics of this copy. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
+import { countByCheck, type CopyFinding } from '../app/findings/finding.js';
+import { listFindings } from '../app/findings/listFindings.js';
 import { collectAdvice, type Advice } from '../app/stats/advice.js';
 import { collectStats, type Stats as Counts } from '../app/stats/statistics.js';
 import { renderAdvice } from '../cli/render/advice.js';
@@ -11,6 +13,8 @@ import { sizeText } from '../core/text/sizes.js';
 interface StatsResult extends Counts {
   readonly largeFiles: SpaceByVersions;
   readonly advice?: Advice;
+  /** Present with `--prometheus`. */
+  readonly findings?: readonly CopyFinding[];
 }
 
 export default class Stats extends WnCommand<typeof Stats, StatsResult> {
@@ -30,7 +34,8 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
       exclusive: ['prometheus'],
     }),
     prometheus: Flags.boolean({
-      description: 'Print metrics in the text format of Prometheus (0.0.4).',
+      description:
+        'Print metrics in the text format of Prometheus (0.0.4), with the findings of wn status.',
     }),
   };
   static override readonly examples = [
@@ -39,7 +44,7 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
     'wn stats --prometheus > /var/lib/node_exporter/wn.prom',
   ];
   static override readonly result =
-    '{commits, pending, held, ops: {local, eventual, strong}, levels: {alone, merged, decided, mergedInOneFile, shares}, logs, devices, worknodes: {files, folders, symlinks, hidden}, conflicts, bytes: {logs, blobs, index, tree}, largeFiles: {current, oldVersions, olderThan30Days, versionsNotHere, files: [{path, deleted, current, oldVersions}]}, advice?: {fields, unclear, uncontested, schema, conversions}}';
+    '{commits, pending, held, ops: {local, eventual, strong}, levels: {alone, merged, decided, mergedInOneFile, shares}, logs, devices, worknodes: {files, folders, symlinks, hidden}, conflicts, bytes: {logs, blobs, index, tree}, largeFiles: {current, oldVersions, olderThan30Days, versionsNotHere, files: [{path, deleted, current, oldVersions}]}, advice?: {fields, unclear, uncontested, schema, conversions}, findings?}';
 
   protected async execute(): Promise<StatsResult> {
     const repository = await this.repository();
@@ -47,6 +52,7 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
     const { replica } = repository;
     const largeFiles = await measureSpace(replica, this.context.clock.wallMs());
     const counts = { ...(await collectStats(replica)), largeFiles };
+    if (this.flags.prometheus) return { ...counts, findings: await listFindings(repository) };
     if (!this.flags.advice) return counts;
     return { ...counts, advice: await collectAdvice(replica, repository.work.schemaText()) };
   }
@@ -134,4 +140,17 @@ function renderPrometheus(stats: StatsResult, out: TextOutput): void {
   gauge('wn_worknodes', 'Worknodes by type.', { ...stats.worknodes }, 'type');
   gauge('wn_conflicts', 'Worknodes with open conflicts.', stats.conflicts);
   gauge('wn_bytes', 'Bytes on disk.', { ...stats.bytes }, 'kind');
+  const { findings = [] } = stats;
+  gauge(
+    'wn_problems',
+    'Problems that wn status finds.',
+    countByCheck(findings, 'problem'),
+    'check',
+  );
+  gauge(
+    'wn_warnings',
+    'Warnings that wn status finds.',
+    countByCheck(findings, 'warning'),
+    'check',
+  );
 }

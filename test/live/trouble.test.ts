@@ -150,7 +150,8 @@ describe('trouble of scheduled runs', () => {
         notify: async () => void shown++,
       });
       const options = { jitterMs: 0, commit: false, tolerateMs: 0, variablesFile: null };
-      await assert.rejects(runScheduledSync(context, options), { code: 'unreachable' });
+      const { ending } = await runScheduledSync(context, options);
+      assert.equal((ending as WnError).code, 'unreachable');
       await closeRepositorySession(context);
       counts.push(shown);
     }

@@ -9,9 +9,15 @@ import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { lacksChunks, pathsInUse, unwrittenPaths } from '../../tree/write/upToDate.js';
 import { countWithNoun } from '../results/counted.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
-import { readHeldBackCommit } from '../workspace/heldBack.js';
+import { readFailedCommit, readHeldBackCommit } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
-import { finding, findingFromText, type CopyFinding, type FindingKind } from './finding.js';
+import {
+  finding,
+  findingFromText,
+  repairOf,
+  type CopyFinding,
+  type FindingKind,
+} from './finding.js';
 
 export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly clean: boolean;
@@ -61,10 +67,12 @@ export async function readFilesStatus(
 
 export function fileFindings({ replica }: Repository, files: FilesStatus): readonly CopyFinding[] {
   const { changes, denied, refused, needStrong = [], ambiguous, invalid, skippedPatterns } = files;
+  const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
   const hasRight = replica.author.held.length > 0;
   return [
     ...(changes.length > 0 ? changeFindings(files) : []),
+    ...(failure === null ? [] : [failedCommitFinding(failure)]),
     ...(hasRight ? denied : []).map(({ path, why }) =>
       findingFromText('denied', `${path} can’t be committed: ${why}`, 'wn request', path),
     ),
@@ -96,6 +104,13 @@ export function invalidFinding({ path, code, why }: FileWithInvalidFields): Copy
   return pathFinding('invalid', { path, why: `${code}: ${why}` }, repair);
 }
 
+function failedCommitFinding(failure: string): CopyFinding {
+  const found = findingFromText('commit_failed', failure, '');
+  const message = `the last automatic commit failed: ${found.message}`;
+  const repair = repairOf({ hint: found.repair }, 'to try it by hand: wn commit');
+  return finding('commit_failed', { message, repair });
+}
+
 function changeFindings({ changes, heldBack }: FilesStatus): readonly CopyFinding[] {
   const uncommitted = finding('uncommitted', {
     message: `${countWithNoun(changes.length, 'change')} not committed`,
@@ -106,6 +121,12 @@ function changeFindings({ changes, heldBack }: FilesStatus): readonly CopyFindin
   const message = `wn doesn’t commit this by itself: ${heldBack}`;
   const repair = `if you meant it, run: ${CONFIRM_MASS_CHANGE}`;
   return [uncommitted, finding('held_back', { message, repair })];
+}
+
+function inUseFinding({ path, why }: SkippedPath): CopyFinding {
+  const waits = { path, why: `received changes wait, because ${why}` };
+  const found = pathFinding('in_use', waits, 'close the file in that program');
+  return { ...found, repair: `${found.repair}, then run: wn sync` };
 }
 
 function unwrittenFindings(
@@ -128,13 +149,7 @@ function unwrittenFindings(
     return finding('unwritten', { subject: path, message, repair });
   };
   return [
-    ...inUse.map(({ path, why }) =>
-      pathFinding(
-        'in_use',
-        { path, why: `received changes wait, because ${why}` },
-        'close the file in that program, then run: wn sync',
-      ),
-    ),
+    ...inUse.map(inUseFinding),
     ...waiting
       .filter((path) => !isBelowAnyFolder(path, all) && !explained.has(path))
       .map(unwritten),

@@ -55,6 +55,18 @@ const KINDS = {
 
 export type FindingKind = keyof typeof KINDS;
 
+/** For metrics. Has every check, so that a number goes back to 0 and doesn't vanish. */
+export function countByCheck(
+  findings: readonly CopyFinding[],
+  level: KindRules['level'],
+): Readonly<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  for (const { check } of Object.values(KINDS)) counts[check] = 0;
+  for (const each of findings)
+    if (each.level === level) counts[each.check] = (counts[each.check] ?? 0) + 1;
+  return counts;
+}
+
 export interface CopyFinding extends KindRules {
   readonly kind: FindingKind;
   /** The path, remote or device that it concerns. Empty if it concerns the whole copy. */

@@ -8,14 +8,13 @@ import { hlcFromMs, hlcMs, showTime } from '../../core/model/hlc.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
 import type { Replica } from '../../repo/replica.js';
 import { countPendingRequests, localGroupSummary, type GroupSummary } from '../group/summary.js';
+import { commitWaits, type CommitWait } from '../remotes/waitingCommits.js';
 import { shortTime } from '../results/authorship.js';
 import { showTimeOrNull } from '../results/capabilities.js';
-import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
+import { commitsWaitingForTime } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
-import { entryWaitWarnings } from '../results/entryWait.js';
 import { countRecentQuarantine, quarantineText } from '../results/quarantined.js';
 import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
-import { waitingMoveWarnings } from '../results/waitingMoves.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
 
 /** The subject of findings about this device's own right. */
@@ -64,13 +63,11 @@ export async function readHistoryStatus(replica: Replica): Promise<HistoryStatus
 function waitingIn(replica: Replica): Pick<HistoryStatus, 'pending' | 'held' | 'early'> {
   const { pending, held } = replica.view.waiting();
   if (pending === 0) return { pending, held };
-  const { early, remade } = commitsWaitingForTime(replica);
-  const warnings = [...futureCommitWarnings(replica, early), ...otherWaitWarnings(replica)];
-  return { pending: pending - remade, held, ...(warnings.length > 0 && { early: warnings }) };
-}
-
-function otherWaitWarnings(replica: Replica): readonly string[] {
-  return [...entryWaitWarnings(replica), ...waitingMoveWarnings(replica)];
+  const early = commitWaits(replica)
+    .filter(({ kind, isUnexplained }) => kind !== 'needs_newer_wn' && isUnexplained !== true)
+    .map(({ text }) => text);
+  const { remade } = commitsWaitingForTime(replica);
+  return { pending: pending - remade, held, ...(early.length > 0 && { early }) };
 }
 
 /** The latest expiry of these capabilities. Null if one never expires, or the list is empty. */
@@ -85,7 +82,7 @@ export function historyFindings(
   status: HistoryStatus,
   showTimeAs: (iso: string) => string = shortTime,
 ): readonly CopyFinding[] {
-  const { incompleteCommits, group, held, unsettled } = status;
+  const { incompleteCommits, group, unsettled } = status;
   const found = [...rightFindings(replica, status, showTimeAs)];
   if (group === null) {
     const message = 'the history of the workspace hasn’t arrived yet';
@@ -100,11 +97,7 @@ export function historyFindings(
       finding('rightless_voter', { subject, message, repair, line: `${message}: ${repair}` }),
     );
   }
-  found.push(...pendingFindings(replica, status), ...clockFindings(replica, showTimeAs));
-  if (held > 0) {
-    const message = `${countWithNoun(held, 'commit')} can’t be read by this version of wn`;
-    found.push(finding('needs_newer_wn', { message, repair: 'update it (see wn help update)' }));
-  }
+  found.push(...commitWaits(replica).map(waitFinding), ...clockFindings(replica, showTimeAs));
   if (unsettled > 0) {
     const message = `${countWithNoun(unsettled, 'strong request')} without an answer`;
     const repair = 'wn commit --resume';
@@ -141,25 +134,19 @@ function rightFindings(
   return [finding('right_ends', { subject, message, repair })];
 }
 
-function pendingFindings(
-  replica: Replica,
-  { pending, early }: HistoryStatus,
-): readonly CopyFinding[] {
-  if (early === undefined) {
-    if (pending <= 0) return [];
-    const message = `${countWithNoun(pending, 'commit')} waiting for earlier commits, or for their time to come`;
-    const repair = 'run wn sync on the other devices, then here';
-    return [finding('pending', { message, repair, line: message })];
-  }
-  const devices = commitsWaitingForTime(replica).early;
-  return [
-    ...futureCommitWarnings(replica, devices).map((line, index) => {
-      const { name, commits } = devices[index]!;
-      const message = `${name} made ${countWithNoun(commits, 'commit')} with a time that is still in the future here`;
-      return finding('future_commits', { subject: name, message, repair: CORRECT_CLOCK, line });
-    }),
-    ...otherWaitWarnings(replica).map((text) => findingFromText('pending', text, 'wn sync')),
-  ];
+function waitFinding({ kind, text, author, isUnexplained, isAbandoned }: CommitWait): CopyFinding {
+  const found = findingFromText(kind, text, 'wn sync');
+  const byAuthor = author && {
+    subject: author.name,
+    message: `${author.name} made ${countWithNoun(author.commits, 'commit')} with a time that is still in the future here`,
+    repair: CORRECT_CLOCK,
+  };
+  return {
+    ...found,
+    ...byAuthor,
+    ...(isUnexplained && { line: found.message }),
+    ...(isAbandoned && { level: 'warning' }),
+  };
 }
 
 /** No commit can follow one of this copy's own that is dated in the future. */

@@ -1,9 +1,10 @@
 /**
- * The one list of findings, for `wn status`, `wn doctor`, scheduled runs and the board. It comes
+ * The one list of findings, for `wn status`, `wn doctor`, scheduled runs, the board and the metrics. It comes
  * from this copy alone, and takes no lock. Anything new that can hold work up belongs in it: give
  * it a kind in `finding.ts`, and find it in the file for its source.
  */
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
 import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
@@ -35,6 +36,14 @@ export async function listFindings(repository: Repository): Promise<readonly Cop
   return findingsIn(repository, files, await readStoredStatus(repository));
 }
 
+/** For a process that keeps the workspace open. Its own problems stand in for a scan. */
+export async function liveFindings(live: LiveWorkspace): Promise<readonly CopyFinding[]> {
+  const { repository, problems } = live;
+  return await live.read(async () =>
+    findingsIn(repository, null, await readStoredStatus(repository), { problems: problems.all }),
+  );
+}
+
 export async function readStoredStatus(repository: Repository): Promise<StoredStatus> {
   const { replica } = repository;
   return {
@@ -57,8 +66,11 @@ export function findingsIn(
   const recorded = [...problems, ...stored.problems]
     .filter(({ kind }) => files === null || (kind !== 'held_back' && kind !== 'left_out'))
     .map(problemFinding);
+  // A live workspace has its own record of a commit that failed.
+  const isRecorded = stored.problems.some(({ kind }) => kind === 'commit');
+  const ofFiles = files === null ? [] : fileFindings(repository, files);
   return [
-    ...(files === null ? [] : fileFindings(repository, files)),
+    ...ofFiles.filter(({ kind }) => !(isRecorded && kind === 'commit_failed')),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(

@@ -25,8 +25,9 @@ export function remoteFindings(
   const working = all
     .filter(({ found }) => !found.some(({ holdsWork }) => holdsWork))
     .map(({ remote }) => remote.name);
-  return all.flatMap(({ remote: { name, lastOkAt, behind, refusedAt }, found }) => {
-    const remote = { name, wasEverReached: lastOkAt !== null, isRefusal: refusedAt !== undefined };
+  return all.flatMap(({ remote: { name, lastOkAt, behind, refusedAt, failure }, found }) => {
+    const isRefusal = refusedAt !== undefined || failure?.refusal === true;
+    const remote = { name, wasEverReached: lastOkAt !== null, isRefusal };
     if (behind > 0 || coveringRemote(config, remote, working) === undefined) return found;
     return found
       .filter(({ kind }) => kind !== 'unsynced')

@@ -10,7 +10,7 @@ import type { Remote } from '../../repo/config/configFiles.js';
 import { deleteRemoteState } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug, toWnError } from '../workspace/failure.js';
-import { RemoteFollower, type FollowerOptions, type FollowReport } from './follower.js';
+import { RemoteFollower, type FollowerOptions, type FollowListener } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { RemotePoller } from './poller.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
@@ -47,7 +47,7 @@ export function followRemotes(
   context: Context,
   live: LiveWorkspace,
   remotes: () => Promise<readonly Remote[]>,
-  report: (report: FollowReport) => Promise<void>,
+  report: FollowListener,
   options: FollowOptions = {},
 ): Promise<void> {
   return new RemoteSupervisor(context, live, remotes, report, options).run();
@@ -72,7 +72,7 @@ class RemoteSupervisor {
     private readonly context: Context,
     private readonly live: LiveWorkspace,
     private readonly remotes: () => Promise<readonly Remote[]>,
-    private readonly report: (report: FollowReport) => Promise<void>,
+    private readonly report: FollowListener,
     private readonly options: FollowOptions,
   ) {}
 
@@ -205,9 +205,9 @@ class RemoteSupervisor {
       const { message, hint = 'see: wn sync' } = failure;
       if (this.hasAlternative(name)) {
         this.retryAtMs.set(follower, this.context.clock.monotonicMs() + REFUSED_ANCHOR_PAUSE_MS);
-        return follower.reportProblem(message);
+        return follower.reportProblem(message, failure);
       }
-      await follower.reportProblem(`${message}; wn doesn’t try it again: ${hint}`);
+      await follower.reportProblem(`${message}; wn doesn’t try it again: ${hint}`, failure);
     }
   }
 

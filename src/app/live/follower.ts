@@ -79,6 +79,9 @@ export interface FollowReport {
   readonly claimed?: readonly ClaimedFile[];
 }
 
+/** `cause` is the error behind `report.error`, if the remote has caused it. */
+export type FollowListener = (report: FollowReport, cause?: WnError) => Promise<void>;
+
 export interface FollowerOptions {
   /**
    * Tries again, less and less often, if the remote refuses this device. A `wn up` there also refuses
@@ -116,7 +119,7 @@ export class RemoteFollower {
     private readonly context: Context,
     private readonly live: LiveWorkspace,
     readonly remote: Remote,
-    private readonly report: (report: FollowReport) => Promise<void>,
+    private readonly report: FollowListener,
     private readonly options: FollowerOptions = {},
   ) {
     const { storage } = live.repository.replica.ports;
@@ -189,9 +192,9 @@ export class RemoteFollower {
   }
 
   /** Reports why there is no connection: once, not at each attempt. */
-  async reportProblem(error: string): Promise<void> {
+  async reportProblem(error: string, cause?: WnError): Promise<void> {
     if (!this.problems.isChange('connection', error)) return;
-    await this.report({ remote: this.remote.name, ...NO_CHANGES, error });
+    await this.report({ remote: this.remote.name, ...NO_CHANGES, error }, cause);
   }
 
   /**
@@ -212,7 +215,7 @@ export class RemoteFollower {
     logDebug(context, 'retry', () => `following ${remote.name} again in ${Math.round(delayMs)} ms`);
     const untilMs = clock.monotonicMs() + delayMs;
     for (let leftMs = delayMs; leftMs > 0 && !signal.aborted;) {
-      await this.reportProblem(await this.leaveMail(error));
+      await this.reportProblem(await this.leaveMail(error), error ?? undefined);
       const unmailed = isDeviceUnavailableError(error) ? [this.unmailed.signal] : [];
       await sleep(clock, leftMs, AbortSignal.any([signal, ...unmailed]));
       if (unmailed.some(({ aborted }) => aborted)) await sleep(clock, MAIL_DELAY_MS, signal);
@@ -415,7 +418,11 @@ export class RemoteFollower {
     );
     const error = this.unreportedRefusal;
     this.unreportedRefusal = null;
-    if (error !== null) await this.report({ remote: this.remote.name, ...NO_CHANGES, error });
+    if (error === null) return;
+    await this.report(
+      { remote: this.remote.name, ...NO_CHANGES, error },
+      new WnError('partly', error),
+    );
   }
 
   private async updateFiles(): Promise<

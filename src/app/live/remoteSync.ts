@@ -15,7 +15,7 @@ import type { LiveWorkspace } from './liveWorkspace.js';
 import { ProblemDeduplicator } from './problemFilter.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
-import { coveringRemote } from '../remotes/failover.js';
+import { coveringRemote, judgeFailure } from '../remotes/failover.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 
 /** The pause after an error of this copy has ended the supervisor, as with a full disk. */
@@ -28,6 +28,8 @@ export class BackgroundRemoteSync {
   private readonly problems = new ProblemDeduplicator();
   /** The outcome of the last contact with each remote: an error, or null. */
   private readonly errors = new Map<string, string | null>();
+  /** The remotes whose error is a refusal, for which no other remote makes up. */
+  private readonly refusing = new Set<string>();
   private hasPolled = false;
 
   constructor(
@@ -59,7 +61,7 @@ export class BackgroundRemoteSync {
         context,
         live,
         remotes,
-        ({ remote, error }) => this.report(remote, error),
+        ({ remote, error }, cause) => this.report(remote, error, cause),
         { ...this.options, poll },
       ).catch(rethrowIfBug);
       return RESTART_MS;
@@ -104,7 +106,8 @@ export class BackgroundRemoteSync {
       // Another process of this copy is doing the same exchange.
       if (end.error?.code === 'busy' && this.hasPolled) continue;
       const refused = refusedCommitsText(refusedInExchange(repository.replica, end.name, end));
-      await this.report(end.name, end.error?.message ?? refused);
+      const error = end.error ?? (refused === null ? undefined : new WnError('partly', refused));
+      await this.report(end.name, error?.message ?? null, error);
     }
     return result.ends.filter(({ error }) => error === null).map(({ name }) => name);
   }
@@ -116,7 +119,7 @@ export class BackgroundRemoteSync {
     return [...all.filter(({ url }) => !meansAllLanMembers(url)), ...(isListed ? [] : [storage])];
   }
 
-  /** A removed remote has no problem, and neither has an anchor while another one answers. */
+  /** A removed remote has no problem, and neither has an anchor that is away while another one answers. */
   private showProblems(remotes: readonly Remote[]): void {
     const { errors, live } = this;
     for (const name of errors.keys()) {
@@ -127,16 +130,22 @@ export class BackgroundRemoteSync {
     const { config, ports } = live.repository.replica;
     const working = remotes.map(({ name }) => name).filter((name) => errors.get(name) === null);
     for (const [name, error] of errors) {
-      const failed = { name, wasEverReached: lastDeviceAtRemote(ports.storage, name) !== null };
+      const wasEverReached = lastDeviceAtRemote(ports.storage, name) !== null;
+      const failed = { name, wasEverReached, isRefusal: this.refusing.has(name) };
       const isFine =
         error === null || coveringRemote({ ...config, remotes }, failed, working) !== undefined;
       live.problems.set('remote', name, isFine ? null : new WnError('failed', error));
     }
   }
 
-  private async report(remote: string, error: string | null): Promise<void> {
+  private async report(remote: string, error: string | null, cause?: WnError): Promise<void> {
     const isChange = this.errors.get(remote) !== error;
     this.errors.set(remote, error);
+    const { repository } = this.live;
+    const known = repository.replica.config.remotes.find(({ name }) => name === remote);
+    const failed = known && cause && (await judgeFailure(repository, known, cause));
+    if (failed?.isRefusal === true) this.refusing.add(remote);
+    else this.refusing.delete(remote);
     // Reads the remotes again, because a follower makes its last report after its removal.
     if (isChange) await this.remotes().then((all) => this.showProblems(all), rethrowIfBug);
     if (error === null) this.problems.clear(remote);

@@ -15,12 +15,7 @@ import type { Context } from '../workspace/context.js';
 import { FileUpdater, type FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
 import { mapConcurrent } from '../../core/pool.js';
-import {
-  countMissingCommits,
-  loadMissingKeySince,
-  loadRemoteState,
-  readConfiguredRemotes,
-} from './remotes.js';
+import { countMissingCommits, loadMissingKeySince, readConfiguredRemotes } from './remotes.js';
 import {
   sumRemoteOutcomes,
   ExchangeContext,
@@ -42,7 +37,7 @@ import {
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
 import { currentRemotes, formerAnchorRemotes, remotesNotIn } from './learnedRemotes.js';
-import { coveringRemote, isRefusal } from './failover.js';
+import { coveringRemote, judgeFailure } from './failover.js';
 import {
   gapsOfCopy,
   gapsOfRight,
@@ -52,7 +47,6 @@ import {
   type Gap,
   type WithGaps,
 } from './gaps.js';
-import { hasLeftGroup } from './refusals.js';
 import { SharedReplica } from '../../sync/shared.js';
 
 /**
@@ -260,19 +254,13 @@ async function markCovered(
   remotes: readonly Remote[],
   ends: readonly RemoteOutcome[],
 ): Promise<readonly RemoteOutcome[]> {
-  const { config, ports } = here.replica;
+  const { config } = here.replica;
   const working = ends.filter(({ error }) => error === null).map(({ name }) => name);
   const marked = ends.map(async (end) => {
     const { name, error } = end;
-    if (error === null) return end;
-    const wasEverReached = (await loadRemoteState(ports.storage, name)) !== null;
     const remote = remotes.find((each) => each.name === name);
-    const isExcused = error.code === 'denied' && remote !== undefined && hasLeftGroup(here, remote);
-    const failed = {
-      name,
-      wasEverReached,
-      isRefusal: !isExcused && isRefusal(error, wasEverReached),
-    };
+    if (error === null || remote === undefined) return end;
+    const failed = await judgeFailure(here, remote, error);
     const coveredBy = coveringRemote({ ...config, remotes }, failed, working);
     return coveredBy === undefined ? end : { ...end, coveredBy };
   });

@@ -22,6 +22,7 @@ import {
   type ExchangeContext,
   type RemoteOutcome,
 } from './exchangeContext.js';
+import { judgeFailure } from './failover.js';
 import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox.js';
 import { explainDenial, isRefusedByRemote } from './refusals.js';
 import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from './remotes.js';
@@ -49,7 +50,8 @@ export async function exchangeOne(
 ): Promise<RemoteOutcome> {
   const outcome = await exchangeWithRetries(exchange, remote, mode);
   const failure = outcome.error ?? undoneIn(exchange, outcome);
-  await saveSyncFailure(exchange.here.replica, remote.name, failure);
+  const judged = failure && (await judgeFailure(exchange.here, remote, failure));
+  await saveSyncFailure(exchange.here.replica, remote.name, failure, judged?.isRefusal);
   return outcome;
 }
 

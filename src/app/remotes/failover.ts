@@ -6,11 +6,16 @@ import { onFirstFrame, overrideChannel } from '../../core/channels.js';
 import { givenUpError } from '../../core/firstConnection.js';
 import type { WnError } from '../../core/errors.js';
 import { isRefusedLogin } from './connect/logins.js';
-import { isDeviceRefused, REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
+import type { Repository } from '../workspace/repository.js';
+import { loadRemoteState } from './remotes.js';
+import { hasLeftGroup, isDeviceRefused, REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 import type { Clock } from '../../core/ports.js';
 
 /** After an exchange with one learned remote, the others have this long to answer. */
 const GRACE_MS = 800;
+
+/** `partly` means that the connection worked, but commits were refused or couldn't be read. */
+const REFUSAL_CODES: ReadonlySet<WnError['code']> = new Set(['invalid', 'damage', 'partly']);
 
 interface FailedRemote {
   readonly name: string;
@@ -26,11 +31,23 @@ interface FailedRemote {
  */
 export function isRefusal(error: WnError, wasEverReached: boolean): boolean {
   const { code, details, message } = error;
-  if (code === 'invalid' || code === 'damage' || isDeviceRefused(error)) return true;
+  if (REFUSAL_CODES.has(code) || isDeviceRefused(error)) return true;
   if (details['refusal'] === 'version') return true;
   const isLogin =
     isRefusedLogin(error) || (code === 'denied' && message !== REMOTE_LACKS_RIGHT_TEXT);
   return isLogin && wasEverReached;
+}
+
+/** Judges a remote's error for `coveringRemote`. */
+export async function judgeFailure(
+  here: Repository,
+  remote: Remote,
+  error: WnError,
+): Promise<Required<FailedRemote>> {
+  const { name } = remote;
+  const wasEverReached = (await loadRemoteState(here.replica.ports.storage, name)) !== null;
+  const isExcused = error.code === 'denied' && hasLeftGroup(here, remote);
+  return { name, wasEverReached, isRefusal: !isExcused && isRefusal(error, wasEverReached) };
 }
 
 /**

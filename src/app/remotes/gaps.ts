@@ -13,11 +13,10 @@ import { quarantineOf } from '../../tree/history/adoptions.js';
 import { capsEverGranted, whyNotInForce } from '../results/capabilities.js';
 import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
-import { entryWaitWarnings } from '../results/entryWait.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
-import { waitingMoveWarnings } from '../results/waitingMoves.js';
 import { MISSING_KEY_HINT } from './lag.js';
-import { isDeviceRefused, wasDeviceRevoked } from './refusals.js';
+import { isDeviceRefused } from './refusals.js';
+import { commitWaits } from './waitingCommits.js';
 
 export type GapKind =
   /** Files of a storage are damaged, or need others that are missing. */
@@ -133,16 +132,22 @@ export function gapOfLag(remote: string, commits: number): Gap {
 
 /** What this copy stores but can't show. `incomplete` has the paths whose content is missing. */
 export function gapsOfCopy(replica: Replica, incomplete?: readonly string[]): readonly Gap[] {
-  const { pending, held } = replica.view.waiting();
-  const tooNew = `this wn can’t read ${countWithNoun(held, 'commit')}; update wn on this machine (see wn help update)`;
-  const isEmpty = replica.genesis === null && pending === 0;
+  const isEmpty = replica.genesis === null && replica.view.waiting().pending === 0;
   return [
     ...gapsOfKind('commits', isEmpty ? [NO_HISTORY] : []),
-    ...(pending > 0 ? gapsOfPendingCommits(replica) : []),
-    ...gapsOfKind('version', held > 0 ? [tooNew] : []),
+    // Otherwise a revoked device that is gone could fail every sync.
+    ...commitWaits(replica)
+      .filter(({ isAbandoned }) => !isAbandoned)
+      .map(({ kind, text }) => ({ kind: GAP_OF_WAIT[kind], message: text })),
     ...gapsOfKind('content', missingContentNotes(replica, incomplete)),
   ];
 }
+
+const GAP_OF_WAIT = {
+  future_commits: 'clock',
+  pending: 'commits',
+  needs_newer_wn: 'version',
+} as const;
 
 /** This device's commits that no exchange sends, because their time hasn't come. */
 export function gapsOfUnsentCommits(replica: Replica): readonly Gap[] {
@@ -150,23 +155,6 @@ export function gapsOfUnsentCommits(replica: Replica): readonly Gap[] {
     ({ device }) => device === replica.device,
   );
   return gapsOfKind('clock', futureCommitWarnings(replica, own));
-}
-
-/** Leaves out the commits of revoked devices, so that a device that is gone can't fail every sync. */
-function gapsOfPendingCommits(replica: Replica): readonly Gap[] {
-  const { history } = replica;
-  const counts = ({ dev }: { readonly dev: string }): boolean => !wasDeviceRevoked(replica, dev);
-  const logs = [...history.allLogs()].filter((log) => log.folded < log.stored.seq && counts(log));
-  const pending = logs.reduce((sum, { stored, folded }) => sum + stored.seq - folded, 0);
-  const { early: all, remade } = commitsWaitingForTime(replica);
-  const early = all.filter(({ device }) => counts({ dev: device }));
-  if (early.length === 0 && pending <= remade) return [];
-  const explained = [
-    ...gapsOfKind('clock', futureCommitWarnings(replica, early)),
-    ...gapsOfKind('commits', [...entryWaitWarnings(replica), ...waitingMoveWarnings(replica)]),
-  ];
-  const unexplained = `${countWithNoun(pending - remade, 'commit')} can’t show, because earlier commits or decisions are missing; ${SYNC_ELSEWHERE}`;
-  return explained.length > 0 ? explained : gapsOfKind('commits', [unexplained]);
 }
 
 /** Call this before the new device's first commit, which carries the ticket's capability too. */

@@ -10,6 +10,8 @@ export interface SyncFailure {
   readonly code: ErrorCode;
   readonly message: string;
   readonly hint?: string;
+  /** Present if the remote has answered, and refused this device, its login or its commits. */
+  readonly refusal?: true;
 }
 
 /** Stores the error of an exchange. With null, removes an earlier one. */
@@ -17,6 +19,7 @@ export async function saveSyncFailure(
   { config, ports: { storage, clock } }: Replica,
   remote: string,
   error: WnError | null,
+  isRefusal = false,
 ): Promise<void> {
   // The user has ended the exchange, or another process is doing it.
   if (error?.code === 'interrupted' || error?.code === 'busy') return;
@@ -27,6 +30,7 @@ export async function saveSyncFailure(
     code: error.code,
     message: error.message,
     ...(error.hint !== undefined && { hint: error.hint }),
+    ...(isRefusal && { refusal: true }),
   };
   // An error of this disk must not hide the result of the exchange.
   await (failure ? writeJsonCache(storage, path, failure) : storage.remove(path)).catch(

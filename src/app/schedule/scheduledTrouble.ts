@@ -1,13 +1,20 @@
 /** Makes the trouble of a scheduled run visible, since nobody may ever read its output. */
 import { WnError } from '../../core/errors.js';
+import { readFilesStatus } from '../findings/fileFindings.js';
+import type { CopyFinding, FindingKind } from '../findings/finding.js';
+import { findingsIn, readStoredStatus } from '../findings/listFindings.js';
 import type { LiveProblem } from '../live/problems.js';
-import { readConfiguredRemotes } from '../remotes/remotes.js';
 import type { SyncResult } from '../sync/types.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { updateConflictsFile } from '../trouble/conflictsFile.js';
 import { notifyOfConflicts, notifyOfProblems } from '../trouble/notifications.js';
+
+export interface RunProblem extends CopyFinding {
+  /** Tells a remote's kinds of failure apart. Unlike the message, it has no numbers or times. */
+  readonly cause: string;
+}
 
 /**
  * Call this before the run, whose commit may close conflicts and whose exchange sends the user's
@@ -20,39 +27,57 @@ export async function showConflicts(context: Context, repository: Repository): P
   return update.fresh.length;
 }
 
+/** The problems in the list of findings after a run. Also records them, and shows them on the desktop. */
 export async function showProblemsOfRun(
   context: Context,
   repository: Repository,
   ending: SyncResult | WnError,
-): Promise<void> {
-  if (ending instanceof WnError && ending.code === 'interrupted') return;
-  const sinceMs = context.clock.wallMs();
-  const problem = (
-    kind: LiveProblem['kind'],
-    subject: string,
-    { message, hint }: { readonly message: string; readonly hint?: string | undefined },
-  ): LiveProblem => ({ kind, subject, message, ...(hint && { hint }), sinceMs });
+): Promise<readonly RunProblem[]> {
   const error = ending instanceof WnError ? ending : null;
+  if (error?.code === 'interrupted') return [];
   const result = ending instanceof WnError ? (ending.result as SyncResult | undefined) : ending;
-  const problems = [
-    ...(result?.remotes ?? []).flatMap(({ name, error, coveredBy }) =>
-      error && coveredBy === undefined ? problem('remote', name, error) : [],
-    ),
-    ...(result?.refused ?? []).map(({ path, why }) =>
-      problem('left_out', path, { message: `left out ${path}: ${why}` }),
-    ),
-    ...(result?.unwritten ?? []).map(({ path, why }) =>
-      problem('files', path, { message: `${path}: ${why}` }),
-    ),
-  ];
-  if (error?.code === 'mass_change') problems.push(problem('held_back', '', error));
-  else if (error !== null && result === undefined) {
-    const [only, other] = await readConfiguredRemotes(repository.replica);
-    const isRemote = only !== undefined && other === undefined && REMOTE_CODES.has(error.code);
-    problems.push(isRemote ? problem('remote', only.name, error) : problem('commit', '', error));
+  const files = await readFilesStatus(repository);
+  const stored = await readStoredStatus(repository);
+  const failureOf = (name: string) => stored.remotes.find((each) => each.name === name)?.failure;
+  // The recorded problems are those of the previous run, or of a process that reports its own.
+  const found = findingsIn(repository, files, { ...stored, problems: [] }).filter(
+    ({ level, kind }) => level === 'problem' || kind === 'in_use',
+  );
+  const sinceMs = context.clock.wallMs();
+  const notified = new Map<string, LiveProblem>();
+  const note = (kind: LiveProblem['kind'], subject: string, { message, hint }: Advice): void => {
+    const problem = { kind, subject, message, ...(hint && { hint }), sinceMs };
+    notified.set(`${kind} ${subject}`, problem);
+  };
+  for (const { kind, check, subject, message, repair, line, holdsWork } of found) {
+    const failure = check === 'remotes' ? failureOf(subject) : undefined;
+    if (check === 'remotes') note('remote', subject, failure ?? { message, hint: repair });
+    else if (kind === 'left_out') note(kind, subject, { message: `left out ${line}` });
+    else if (holdsWork) note(PROBLEM_OF_KIND[kind] ?? 'files', subject, { message, hint: repair });
   }
-  await notifyOfProblems(context, repository, 'schedule', problems);
+  if (error !== null && notified.size === 0) note('commit', '', error);
+  await notifyOfProblems(context, repository, 'schedule', [...notified.values()]);
+  const isTolerated = (name: string): boolean =>
+    result?.remotes.some((each) => each.name === name && each.toleratedMs !== undefined) === true;
+  return found.flatMap((each) => {
+    if (each.check !== 'remotes') return { ...each, cause: '' };
+    const { code = '', refusal = false } = failureOf(each.subject) ?? {};
+    return isTolerated(each.subject) ? [] : { ...each, cause: `${code} ${refusal}` };
+  });
 }
 
-/** A sync throws the error of its only remote. With these codes, that remote is the cause. */
-const REMOTE_CODES: ReadonlySet<WnError['code']> = new Set(['unreachable', 'denied']);
+interface Advice {
+  readonly message: string;
+  readonly hint?: string | undefined;
+}
+
+/** All other findings that hold work keep received changes from the files. */
+const PROBLEM_OF_KIND: Partial<Record<FindingKind, LiveProblem['kind']>> = {
+  held_back: 'held_back',
+  left_out: 'left_out',
+  denied: 'left_out',
+  needs_strong: 'left_out',
+  commit_failed: 'commit',
+  clock_behind: 'commit',
+  right_ended: 'commit',
+};

@@ -3,7 +3,7 @@
  * still running. A lock detects that, and the system releases it if its process dies.
  */
 import { utf8 } from '../../core/bytes.js';
-import { EXIT, WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { SCHEDULE_RUN_OVERDUE_MS } from '../../core/limits.js';
 import type { Clock, Storage } from '../../core/ports.js';
 import { randomBelow, sleep } from '../../core/retry.js';
@@ -11,13 +11,11 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
-import { showConflicts, showProblemsOfRun } from './scheduledTrouble.js';
+import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
 import { createDiskPorts, openCurrentRepository } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
-import { isMissingKeyTolerated } from '../remotes/lag.js';
-import { loadMissingKeySince } from '../remotes/remotes.js';
 import { withStoredVariables } from './variables.js';
 
 const LOCK_PATH = 'schedule.lock';
@@ -36,7 +34,7 @@ export interface ScheduledSyncOptions {
   readonly variablesFile: string | null;
 }
 
-interface ScheduledSyncResult extends SyncResult {
+export interface ScheduledSyncResult extends SyncResult {
   /** The conflicts that no earlier run has reported. Absent if there are none. */
   readonly newConflicts?: number;
 }
@@ -46,17 +44,33 @@ export interface SkippedSyncResult {
   readonly skipped: true;
 }
 
-/** If the only remote fails, throws its error. Throws `busy` if the previous run seems to hang. */
+export interface ScheduledRun {
+  /** The error is that of the only remote, or `busy` if the previous run seems to hang. */
+  readonly ending:
+    ScheduledSyncResult | SkippedSyncResult | ResultWithExitCode<ScheduledSyncResult> | WnError;
+  /** Null if the run didn't get as far as the list of findings. */
+  readonly problems: readonly RunProblem[] | null;
+  readonly hasNewConflicts?: boolean;
+}
+
 export async function runScheduledSync(
+  context: Context,
+  options: ScheduledSyncOptions,
+): Promise<ScheduledRun> {
+  const run = await runUnlessRunning(context, options).catch(rethrowIfBug);
+  return run instanceof WnError ? { ending: run, problems: null } : run;
+}
+
+async function runUnlessRunning(
   given: Context,
   { jitterMs, commit, tolerateMs, variablesFile }: ScheduledSyncOptions,
-): Promise<SyncResult | SkippedSyncResult | ResultWithExitCode<SyncResult>> {
+): Promise<ScheduledRun> {
   const context = variablesFile === null ? given : withStoredVariables(given, variablesFile);
   const { storage } = createDiskPorts(context, findRepository(context.cwd, context.env));
   const release = await storage.lock(LOCK_PATH);
   if (release === null) {
     await checkBegun(storage, context.clock);
-    return { skipped: true };
+    return { ending: { skipped: true }, problems: null };
   }
   try {
     const waitMs = randomBelow(context.rng, jitterMs);
@@ -75,9 +89,7 @@ export async function runScheduledSync(
       backOffAfterRefusedLogin: true,
       skipsConflictsFile: true,
     };
-    const result = await syncAndShowTrouble({ ...context, interactive: false }, options);
-    if (result instanceof ResultWithExitCode) return result;
-    return await checkReadable(storage, context.clock, result, tolerateMs);
+    return await syncAndShowTrouble({ ...context, interactive: false }, options);
   } finally {
     release();
   }
@@ -86,39 +98,18 @@ export async function runScheduledSync(
 async function syncAndShowTrouble(
   context: Context,
   options: SynchroniseOptions,
-): Promise<ScheduledSyncResult | ResultWithExitCode<SyncResult>> {
+): Promise<ScheduledRun> {
   const repository = await openCurrentRepository(context);
   const earlier = await showConflicts(context, repository);
   const ending = await synchronise(context, options).catch(rethrowIfBug);
   const newConflicts = earlier + (await showConflicts(context, repository));
   const result = ending instanceof ResultWithExitCode ? ending.result : ending;
-  await showProblemsOfRun(context, repository, result).catch(rethrowIfBug);
-  if (ending instanceof WnError) throw ending;
-  return ending instanceof ResultWithExitCode || newConflicts === 0
-    ? ending
-    : { ...ending, newConflicts };
-}
-
-/**
- * Fails the run if this device has long lacked a key for a storage. Otherwise a revoked device
- * would go on syncing in silence.
- */
-async function checkReadable(
-  storage: Storage,
-  clock: Clock,
-  result: SyncResult,
-  tolerateMs: number,
-): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
-  for (const { name, ok } of result.remotes) {
-    const lockedAt = ok ? await loadMissingKeySince(storage, name) : null;
-    if (lockedAt === null || isMissingKeyTolerated(lockedAt, clock.wallMs(), tolerateMs)) continue;
-    return new ResultWithExitCode(
-      result,
-      EXIT.partly,
-      `this device can’t read part of ${name}; the rest is done`,
-    );
-  }
-  return result;
+  const found = await showProblemsOfRun(context, repository, result).catch(rethrowIfBug);
+  const problems = found instanceof WnError ? null : found;
+  const hasNewConflicts = newConflicts > 0;
+  if (ending instanceof WnError || ending instanceof ResultWithExitCode || !hasNewConflicts)
+    return { ending, problems, hasNewConflicts };
+  return { ending: { ...ending, newConflicts }, problems, hasNewConflicts };
 }
 
 /**
@@ -144,13 +135,4 @@ export async function checkNoRunHangs(storage: Storage, clock: Clock): Promise<v
   const release = await storage.lock(LOCK_PATH);
   if (release === null) await checkBegun(storage, clock);
   else release();
-}
-
-/** A run reports failures, new conflicts, and files in which it has restored overwritten changes. */
-export function hasNothingToReport(
-  result: SyncResult | SkippedSyncResult | ResultWithExitCode<SyncResult>,
-): boolean {
-  if (!(result instanceof ResultWithExitCode))
-    return !('late' in result || 'newConflicts' in result);
-  return result.exit === EXIT.done && hasNothingToReport(result.result);
 }

@@ -5,18 +5,20 @@
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { every } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
 import type { DhtListenOptions } from '../../node/dht/dht.js';
 import type { CallerHandlers } from '../../node/net/acceptedCallers.js';
 import {
   createAnchorMetrics,
+  metricLabel,
   type AnchorMetrics,
   type QueueGauges,
 } from '../../node/net/metrics.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
+import { historyFindings, readHistoryStatus } from '../findings/historyFindings.js';
 import {
   isWildcardAddress,
   ANCHOR_ADDRESS_HINT,
@@ -24,6 +26,7 @@ import {
 } from '../remotes/connect/address.js';
 import { allowedDht } from '../remotes/connect/discovery.js';
 import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import { readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
 import { AnchorFolder } from './anchorFolder.js';
 import { AnchorHost } from './anchorHost.js';
@@ -100,6 +103,7 @@ export async function runAnchor(
     groups: () => host.voters.gauges(),
     replication: () => host.peers.gauges(),
     queues: () => queueGauges(host, options.jobs),
+    findings: () => findingGauges(host),
   });
   const host: AnchorHost = new AnchorHost(asAnchor, folder, key, config, metrics, options.jobs);
   const { log, callers, voters, peers, workspaces } = host;
@@ -190,6 +194,26 @@ async function queueGauges(
   for (const [label, workspace] of host.voters.byLabel())
     queues.set(label, await jobs.queues(workspace));
   return queues;
+}
+
+/** Looks only at open workspaces, since a host may have thousands. */
+async function findingGauges({ workspaces }: AnchorHost): Promise<Map<string, readonly string[]>> {
+  const kinds = new Map<string, readonly string[]>();
+  for (const location of workspaces.pool.locations) {
+    // The log has the error of a workspace that can't be opened.
+    const hosted = await workspaces.pool.acquire(location).catch(rethrowIfBug);
+    if (hosted instanceof WnError) continue;
+    const { shared, release } = hosted;
+    const { replica } = shared;
+    const found = await shared
+      .read(async () => historyFindings(replica, await readHistoryStatus(replica)))
+      .finally(release);
+    kinds.set(
+      metricLabel(showId(replica.ws)),
+      found.map(({ kind }) => kind),
+    );
+  }
+  return kinds;
 }
 
 function callerHandlers(host: AnchorHost): CallerHandlers {

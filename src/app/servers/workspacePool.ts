@@ -52,6 +52,10 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
     return slot?.location ?? null;
   }
 
+  get locations(): readonly RepositoryLocation[] {
+    return [...this.slots.values()].map(({ location }) => location);
+  }
+
   /** Opens the workspace unless it is open. Throws if that fails. */
   async acquire(location: RepositoryLocation): Promise<AcquiredWorkspace<Workspace>> {
     const key = location.data;

@@ -34,6 +34,7 @@ const NOTICES = 'purges/notices';
 /** Caches and messages that may name any file. Each is written again when it is next needed. */
 const NOTES_WITH_PATHS = [
   'held-back',
+  'commit-failed',
   'holds.json',
   'up.json',
   'problems-up.json',

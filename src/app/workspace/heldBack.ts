@@ -13,11 +13,15 @@ import type { HeldChange } from '../../tree/scan/massChange.js';
 import { readJsonList, writeJsonList } from '../../tree/snapshot/jsonList.js';
 
 const HELD_BACK_PATH = 'held-back';
+const FAILED_PATH = 'commit-failed';
 const MESSAGE_BYTES_MAX = 8_192;
 const HOLDS_PATH = 'holds.json';
 const EXAMPLES_MAX = 10;
 /** Further files get their turn when these are decided. */
 const FILE_HOLDS_MAX = 50;
+
+/** Errors that end by themselves, or whose cause `wn status` finds without a note. */
+const PASSING: ReadonlySet<WnError['code']> = new Set(['interrupted', 'busy', 'clock', 'denied']);
 
 export interface ChangeHold {
   readonly guard: HeldChange['cause'];
@@ -60,11 +64,16 @@ export async function notingHeldBackCommit(
     const isWhole = options.under === undefined;
     if (outcome.heldBack !== undefined) await note(outcome.heldBack.error);
     else if (isWhole && readHeldBackCommit(replica) !== null) await storage.remove(HELD_BACK_PATH);
+    if (isWhole && readFailedCommit(replica) !== null) await storage.remove(FAILED_PATH);
     if (isWhole || outcome.refused.length > 0)
       await noteHolds(replica, options, outcome).catch(rethrowIfBug);
     return outcome;
   } catch (error) {
     if (error instanceof WnError && error.code === 'mass_change') await note(error);
+    else if (error instanceof WnError && options.automatic === true && !PASSING.has(error.code)) {
+      const text = [error.message, error.hint ?? []].flat().join('; ');
+      await storage.replace(FAILED_PATH, utf8(text), false).catch(rethrowIfBug);
+    }
     throw error;
   }
 }
@@ -89,7 +98,16 @@ async function noteHolds(
 }
 
 /** The reason why the last such commit was held back. Null if none is. */
-export function readHeldBackCommit({ ports }: Replica): string | null {
-  const bytes = ports.storage.readSync(HELD_BACK_PATH, 0, MESSAGE_BYTES_MAX);
+export function readHeldBackCommit(replica: Replica): string | null {
+  return readNote(replica, HELD_BACK_PATH);
+}
+
+/** The error and hint of the last automatic commit. Null if a commit has worked since. */
+export function readFailedCommit(replica: Replica): string | null {
+  return readNote(replica, FAILED_PATH);
+}
+
+function readNote({ ports }: Replica, path: string): string | null {
+  const bytes = ports.storage.readSync(path, 0, MESSAGE_BYTES_MAX);
   return bytes === null ? null : Buffer.from(bytes).toString('utf8');
 }

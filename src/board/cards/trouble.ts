@@ -1,9 +1,9 @@
 /** What the board shows above all views: open conflicts, and what doesn't sync. */
-import { countWithNoun } from '../../app/results/counted.js';
-import { backgroundStatus } from '../../app/findings/backgroundStatus.js';
+import { liveFindings } from '../../app/findings/listFindings.js';
+import { mergeEqual } from '../../app/findings/mergeEqual.js';
+import type { CopyFinding } from '../../app/findings/finding.js';
 import { showId } from '../../core/model/ids.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
-import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import { catchInvalidSchema } from '../../tree/text/invalid.js';
 import type { Trouble, TroubleItem } from './types.js';
 import { answerQuestion } from '../../app/trouble/answers.js';
@@ -16,7 +16,7 @@ const ITEMS_MAX = 50;
 
 export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble> {
   const { replica } = live.repository;
-  const { up, problems, typedOver } = await live.read(() => backgroundStatus(live.repository));
+  const findings = await liveFindings(live);
   const conflicts = await live.read(() =>
     listConflicts(replica).map(({ node, path }): TroubleItem => {
       const isCard = replica.view.entryOf(node)?.type === 'file';
@@ -27,18 +27,10 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
   const questions = isGuest ? [] : await live.read(() => listQuestions(live.repository));
   const texts = [
     ...schema.map(({ why }) => why),
-    ...(up === 'stopped'
-      ? ['Syncing in the background has stopped; to start it again: wn up']
-      : []),
-    ...[...live.problems.all, ...problems].map(({ kind, subject, message, hint }) =>
-      [kind === 'remote' ? `${subject}: ${message}` : message, hint ?? []].flat().join('; '),
-    ),
+    ...mergeEqual(findings.filter(isInBar)).map(({ message, repair }) => `${message}; ${repair}`),
     ...questions
       .filter(isAboutSave)
       .map(({ title }) => `You saved ${title} without changes of another device`),
-    ...(typedOver > 0
-      ? [`${CONFLICTS_FILE} has the text that lost in ${countWithNoun(typedOver, 'conflict')}`]
-      : []),
   ];
   // The board and `wn up` may have the same problem, and a file may have several conflicts.
   const all: readonly TroubleItem[] = [...texts.map((text) => ({ text })), ...conflicts];
@@ -49,6 +41,12 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
     conflicts: conflicts.length,
     questions: questions.slice(0, ITEMS_MAX).map(({ subject: _, ...shown }) => shown),
   };
+}
+
+/** Conflicts and stale saves have items of their own, and the board sends new commits by itself. */
+function isInBar({ kind, check, level }: CopyFinding): boolean {
+  if (check === 'remotes') return level === 'problem';
+  return kind !== 'conflicts' && kind !== 'stale_save';
 }
 
 export async function answerOnBoard(

@@ -1,23 +1,30 @@
 /** Runs one scheduled sync. The system's scheduler calls this command. */
-import { Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../../cli/command.js';
 import {
-  hasNothingToReport,
-  runScheduledSync,
-  type SkippedSyncResult,
-} from '../../app/schedule/unattended.js';
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  WnError,
+  type TextOutput,
+} from '../../cli/command.js';
+import type { CopyFinding } from '../../app/findings/finding.js';
+import { mergeEqual } from '../../app/findings/mergeEqual.js';
+import { hasOneTimeNews, takeRunReport } from '../../app/schedule/runReport.js';
+import { runScheduledSync, type SkippedSyncResult } from '../../app/schedule/unattended.js';
 import type { SyncResult } from '../../app/sync/types.js';
+import type { CommandEnding } from '../../app/workspace/outcome.js';
 import { renderSync } from '../../cli/render/sync.js';
 
-export default class ScheduleRun extends WnCommand<
-  typeof ScheduleRun,
-  SyncResult | SkippedSyncResult
-> {
+type RunResult = (SyncResult & { readonly findings?: readonly CopyFinding[] }) | SkippedSyncResult;
+
+export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult> {
   static override readonly summary = 'Sync once, as wn schedule does';
   static override readonly purpose = 'sync';
   static override readonly description =
     'The schedule runs this command, which syncs with all remotes. If the previous run is still ' +
     'working, it does nothing. If that has worked for an hour, it fails with exit 11. With ' +
-    '--quiet it reports only failures, new conflicts, and files in which it restored overwritten changes.';
+    '--quiet it reports only failures, the problems that wn status finds, new conflicts, and files ' +
+    'in which it restored overwritten changes. Unless the output is a terminal or JSON, it reports a ' +
+    'failure that lasts only once. The exit code shows it at each run.';
   static override readonly flags = {
     jitter: Flags.duration({
       default: 0,
@@ -38,18 +45,35 @@ export default class ScheduleRun extends WnCommand<
   static override readonly result =
     '{remotes: [{name, ok, sent, received, bytes, ms, error?}], applied, conflicts, newConflicts?, refused} or {skipped}';
 
-  protected async execute(): Promise<
-    SyncResult | SkippedSyncResult | ResultWithExitCode<SyncResult | SkippedSyncResult> | undefined
-  > {
-    const { jitter: jitterMs, commit, tolerate: tolerateMs, variables } = this.flags;
-    const options = { jitterMs, commit, tolerateMs, variablesFile: variables ?? null };
-    const result = await runScheduledSync(this.context, options);
-    const { quiet, json } = this.context;
-    return quiet && !json && hasNothingToReport(result) ? undefined : result;
+  #isSilent = false;
+
+  override async run(): Promise<CommandEnding<RunResult>> {
+    const ending = await super.run();
+    return this.#isSilent ? { exit: ending.exit } : ending;
   }
 
-  protected render(result: SyncResult | SkippedSyncResult, out: TextOutput): void {
-    if ('skipped' in result) out.line('the previous run is still working; nothing was done');
-    else renderSync(result, out);
+  protected async execute(): Promise<RunResult | ResultWithExitCode<RunResult> | undefined> {
+    const { jitter: jitterMs, commit, tolerate: tolerateMs, variables } = this.flags;
+    const options = { jitterMs, commit, tolerateMs, variablesFile: variables ?? null };
+    const run = await runScheduledSync(this.context, options);
+    const { quiet, json, stdout, inBatch } = this.context;
+    const isMailed = quiet && !json && !stdout.isTty && !inBatch;
+    const report = isMailed ? await takeRunReport(this.context, run) : null;
+    this.#isSilent = report?.isNews === false;
+    const { ending } = run;
+    if (ending instanceof WnError) throw ending;
+    if (ending instanceof ResultWithExitCode) return ending;
+    if (report?.findings.length) return { ...ending, findings: report.findings };
+    return quiet && !json && !hasOneTimeNews(run) ? undefined : ending;
+  }
+
+  protected render(result: RunResult, out: TextOutput): void {
+    if ('skipped' in result) {
+      out.line('the previous run is still working; nothing was done');
+      return;
+    }
+    renderSync(result, out);
+    for (const { message, repair } of mergeEqual(result.findings ?? []))
+      out.line`! ${message}; ${repair}`;
   }
 }

@@ -17,6 +17,8 @@ import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { createWorkerMetrics, type WorkerMetrics } from '../../node/net/workerMetrics.js';
 import { chooseEngine } from '../engineServer/chooseEngine.js';
+import { countByCheck } from '../../app/findings/finding.js';
+import { liveFindings } from '../../app/findings/listFindings.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -161,6 +163,7 @@ export class Worker {
       slots: () => this.options.slots,
       due: () => this.link.connection?.status.due ?? this.queue.dueCount,
       waiting: () => this.link.connection?.status.waiting ?? this.queue.waitingCount,
+      problems: async () => countByCheck(await liveFindings(this.live), 'problem'),
     });
     this.metrics = metrics;
     const text = (status: number, body: string): StatusResponse => ({

@@ -25,6 +25,8 @@ export interface AnchorGauges {
   readonly replication: () => Promise<readonly ReplicationGauges[]>;
   /** The queues of jobs, by the label of their workspace. */
   readonly queues: () => Promise<ReadonlyMap<string, readonly QueueGauges[]>>;
+  /** The kind of each finding, by the label of its workspace. */
+  readonly findings: () => Promise<ReadonlyMap<string, readonly string[]>>;
 }
 
 /** A workspace that other anchors have, too. */
@@ -126,6 +128,12 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
   );
   const updateQueues = createQueueGauges(prometheus, registers);
   const updateReplication = createReplicationGauges(prometheus, registers);
+  const findings = new prometheus.Gauge({
+    name: 'wn_anchor_findings',
+    help: 'What keeps commits from counting in a workspace, by kind.',
+    registers,
+    labelNames: ['workspace', 'kind'],
+  });
   const known = new Set<string>();
   const timed = (name: string, help: string): AnchorMetrics['decided'] => {
     const buckets = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
@@ -151,6 +159,10 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
     async text() {
       updateQueues(await gauges.queues());
       updateReplication(await gauges.replication());
+      const found = [...(await gauges.findings())].slice(0, ANCHOR_GROUP_LABELS_MAX);
+      findings.reset();
+      for (const [workspace, kinds] of found)
+        for (const kind of kinds) findings.inc({ workspace, kind });
       return text();
     },
   };

@@ -8,6 +8,8 @@ export interface WorkerGauges {
   readonly due: () => number;
   /** Scripts that wait for an event, without a worker. */
   readonly waiting: () => number;
+  /** The number of problems under each check of `wn doctor`. */
+  readonly problems: () => Promise<Readonly<Record<string, number>>>;
 }
 
 export interface WorkerMetrics {
@@ -19,11 +21,21 @@ export interface WorkerMetrics {
 const SECONDS = [0.001, 0.005, 0.02, 0.1, 0.5, 2, 10, 60, 600, 3_600];
 
 export async function createWorkerMetrics(gauges: WorkerGauges): Promise<WorkerMetrics> {
-  const { gauge, timer, text } = await createMetricsRegistry();
+  const { prometheus, registers, gauge, timer, text } = await createMetricsRegistry();
   gauge('wn_worker_jobs_running', 'Jobs that run now.', gauges.running);
   gauge('wn_worker_slots', 'Jobs that can run at a time.', gauges.slots);
   gauge('wn_worker_jobs_due', 'Jobs that wait for a worker.', gauges.due);
   gauge('wn_worker_jobs_waiting', 'Scripts that wait for an event.', gauges.waiting);
+  new prometheus.Gauge({
+    name: 'wn_worker_problems',
+    help: 'What keeps this copy’s work from being sent or accepted.',
+    registers,
+    labelNames: ['check'],
+    async collect() {
+      for (const [check, count] of Object.entries(await gauges.problems()))
+        this.set({ check }, count);
+    },
+  });
   const help = 'Time on this worker, by how it ended.';
   const jobs = timer('wn_worker_job_seconds', help, SECONDS, 'state');
   const steps = timer('wn_worker_step_seconds', 'Steps of scripts, by kind.', SECONDS, 'call');

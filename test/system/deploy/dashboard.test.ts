@@ -35,6 +35,7 @@ async function exported(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
     queues: async () =>
       new Map([['w', [{ queue: 'default', due: 0, oldestDueMs: 0, running: 0 }]]]),
     groups: () => [group],
+    findings: async () => new Map([['w', ['pending']]]),
   });
   metrics.decided('w', 1);
   metrics.synced('w', 1);
