@@ -17,6 +17,7 @@ import {
   schedulerObstacle,
   type ScheduleWithCommand,
 } from './schedule.js';
+import { isGoneAfterLogout, wnProgram } from './systemJob.js';
 import { sshKeyFile, variablesFile } from './variables.js';
 
 const PROBE_LIMIT_MS = 2 * CONNECT_MS;
@@ -39,8 +40,24 @@ export async function checkNewSchedule(context: Context): Promise<readonly Sched
     .filter(({ ssh, storage }) => ssh !== null || (storage && storage.kind !== 'folder'));
   // The new variables may work where the old ones were refused.
   for (const { remote } of logins) await endLoginPause(replica.ports.storage, remote.name);
-  const obstacle = schedulerObstacle(context, schedule);
-  return [...(obstacle ? [obstacle] : []), ...(await loginObstacles(context, schedule, logins))];
+  return [
+    schedulerObstacle(context, schedule),
+    temporaryProgram(context, schedule),
+    ...(await loginObstacles(context, schedule, logins)),
+  ].filter((obstacle) => obstacle !== null);
+}
+
+function temporaryProgram(
+  { env }: Context,
+  schedule: ScheduleWithCommand,
+): ScheduleObstacle | null {
+  const path = wnProgram(env).find((each) => isGoneAfterLogout(each, env));
+  if (path === undefined) return null;
+  return {
+    message: `scheduled runs need ${path}, which the system removes when you log out`,
+    repair: `install it in a folder that stays, then: ${scheduleAgainCommand(schedule)}`,
+    isAfterLogout: true,
+  };
 }
 
 async function loginObstacles(

@@ -100,7 +100,7 @@ export function buildSchedulePlan(
   const id = scheduleId(location);
   const variables = ['--variables', variablesFile(context.env, id)];
   const words = [
-    ...wnProgram(),
+    ...wnProgram(context.env),
     ...line,
     ...tolerate,
     ...(commit ? ['--commit'] : []),

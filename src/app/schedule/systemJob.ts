@@ -3,7 +3,7 @@
  * `wn up`. The system reads no shell's settings, and may not even set HOME. So all paths are absolute.
  */
 import { existsSync, realpathSync, statSync } from 'node:fs';
-import { delimiter, isAbsolute, join, resolve } from 'node:path';
+import { delimiter, isAbsolute, join, resolve, sep } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
 import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
@@ -55,8 +55,15 @@ export function findProgram(name: string, env: Env): string | null {
 }
 
 /** The words that start this program. */
-export function wnProgram(): readonly string[] {
-  return [process.execPath, resolve(process.argv[1] ?? '')].map(lastingPath);
+export function wnProgram(env: Env): readonly string[] {
+  return [process.execPath, resolve(process.argv[1] ?? '')].map((path) =>
+    lastingPath(isGoneAfterLogout(path, env) && existsSync(path) ? realpathSync(path) : path),
+  );
+}
+
+/** The system empties the user's runtime folder at the last logout, or else at a restart. */
+export function isGoneAfterLogout(path: string, { XDG_RUNTIME_DIR: folder }: Env): boolean {
+  return folder !== undefined && isAbsolute(folder) && path.startsWith(join(folder, sep));
 }
 
 /**

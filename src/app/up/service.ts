@@ -60,7 +60,7 @@ export async function installService({ env, clock }: Context): Promise<Installed
   const job: SystemJob = {
     name: serviceName(env),
     description: 'wn up: syncs workspaces in the background',
-    words: [...wnProgram(), 'up', '--service'],
+    words: [...wnProgram(env), 'up', '--service'],
     env: startVariables(env),
     log: upLogFile(env),
   };

@@ -79,6 +79,20 @@ describe('a schedule on a host', function () {
     assert.deepEqual(fs.readdirSync(join(desk.home, '.config/wn/schedules')), []);
   });
 
+  it('gets a key for a Git host too, which the user adds there', async () => {
+    await server.run('git init -q --bare hub.git');
+    await type('wn remote remove origin; wn remote add hub root@server:hub.git');
+    const logOut = await logIn('monday');
+    const { stderr } = await attempt(SCHEDULE);
+    const [, keygen, key, again] =
+      /passphrase: (.*); add (\S+) at hub .*then: (.*)/.exec(stderr) ?? [];
+    await type(`${keygen}; ssh server 'cat >> .ssh/authorized_keys' < ${key}`);
+    assert.doesNotMatch((await attempt(again!)).stderr, /warning:/);
+    await logOut();
+    await type(`echo new > hub.md; ${CRON_RUN}`);
+    assert.notEqual(await server.run('git -C hub.git branch'), '');
+  });
+
   it('is reported once its agent has ended, though a sync by hand works, and the repair ends the pause', async () => {
     const logOut = await logIn('monday');
     await type(SCHEDULE);

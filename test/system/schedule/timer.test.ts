@@ -61,6 +61,26 @@ describe('a schedule by systemd', function () {
     assert.equal((await diagnosis()).level, 'ok');
   });
 
+  it('outlives a link in the login’s folder, and warns of a program that is there', async () => {
+    const XDG_RUNTIME_DIR = join(root, 'run');
+    const [link, copy] = [join(XDG_RUNTIME_DIR, 'link.js'), join(XDG_RUNTIME_DIR, 'copy.mjs')];
+    fs.mkdirSync(XDG_RUNTIME_DIR);
+    fs.symlinkSync(join(ROOT, 'bin/wn.js'), link);
+    fs.writeFileSync(copy, `import '${ROOT}/bin/wn.js';`);
+    const scheduleBy = (program: string): { repair: string }[] => {
+      const line = [program, '-C', join(root, 'notes'), 'schedule', '--using', 'systemd', '--json'];
+      const env = { ...variables(), XDG_RUNTIME_DIR, MAY_LINGER: '1' };
+      return JSON.parse(execFileSync(process.execPath, line, { env }).toString()).result.warnings;
+    };
+    assert.match(
+      scheduleBy(copy)[0]!.repair,
+      /^install it in a folder that stays, then: wn schedule/,
+    );
+    assert.deepEqual(scheduleBy(link), []);
+    removeFolder(XDG_RUNTIME_DIR);
+    assert.equal((await diagnosis()).level, 'ok');
+  });
+
   it('is tried with the variables of systemd, not with those of the terminal', async () => {
     assert.equal((await type(`clone . server:${root}/server`)).status, 0);
     await type('schedule --using systemd', { MAY_LINGER: '1' });
