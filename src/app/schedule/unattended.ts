@@ -82,7 +82,7 @@ async function runUnlessRunning(
       mode: 'sync',
       remotes: null,
       lan: false,
-      commit: commit ? { message: null } : null,
+      commit: commit ? { message: null, isScheduled: true } : null,
       failOnConflict: false,
       retryMs: 0,
       tolerateMs,

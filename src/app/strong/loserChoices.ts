@@ -4,7 +4,7 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { marksPlaceholderId, namePlaceholderId } from '../../core/model/strong.js';
 import type { Replica } from '../../repo/replica.js';
-import { lostRaceHint, type LostFile } from '../../tree/commit/lostRace.js';
+import { LostRaceError, type LostFile } from '../../tree/commit/lostRace.js';
 import type { TakenSaves } from './savedEdits.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
@@ -37,8 +37,7 @@ export function withChoices(
     saves.files.find(({ node }) => hasLost(node) || failed.has(nameHolderOf(replica, node))) ??
     guarded.actions.flatMap((action) => lostFileOf(replica, action, hasLost))[0];
   if (lost === undefined) return error;
-  const { code, message, details } = error;
-  return new WnError(code, message, { hint: lostRaceHint(replica, lost), details, cause: error });
+  return new LostRaceError(replica, lost, error.message, { details: error.details, cause: error });
 }
 
 function nameHolderOf({ view }: Replica, node: NodeId): NodeId {

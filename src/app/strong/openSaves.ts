@@ -17,6 +17,7 @@ import { joinPath, matchesPathFilter } from '../../tree/paths/names.js';
 import {
   lastOwnSeq,
   readSaveRecord,
+  type OpenSince,
   type SaveKind,
   type SaveRecord,
 } from '../../tree/commit/saveRecord.js';
@@ -43,13 +44,16 @@ export interface SavedFile {
 
 export interface ChosenSaves {
   readonly taken: readonly SavedFile[];
-  /** Files with automatic saves that are too old to be taken without being named. */
+  /** Files with saves that are too old to be taken without being named. */
   readonly older: readonly SavedFile[];
+  /** All files of which no save is taken, newest first. */
+  readonly passedOver: readonly OpenSince[];
 }
 
 /**
  * `under` is undefined if the user named no path. A sync that the user typed may well have been meant
- * as an ordinary commit, so its changes count only if nothing else was changed after it.
+ * as an ordinary commit, so its changes count only if nothing else was changed after it. At named
+ * paths, the syncs of the last minutes count as one.
  */
 export function chooseSaves(
   replica: Replica,
@@ -62,17 +66,18 @@ export function chooseSaves(
   const files = savedFiles(replica, record, under, isNamed ? 0 : nowMs - MENTIONED_SAVE_MS);
   const newest = files.reduce((seq, { saves }) => Math.max(seq, saves.at(-1)?.seq ?? -1), -1);
   const lastTyped = record.listed.find(([, last]) => last === newest && !hasUncommitted);
-  const isTaken = ({ kind, seq, timeMs }: Save): boolean =>
-    (isNamed || timeMs > nowMs - RECENT_SAVE_MS) &&
-    (kind === 'automatic' || seq >= (lastTyped?.[0] ?? Infinity));
-  const isMentioned = ({ kind }: Save): boolean => kind === 'automatic';
-  return {
-    taken: withSaves(files, isTaken),
-    older: withSaves(
-      files.filter(({ saves }) => !saves.some(isTaken)),
-      isMentioned,
-    ),
-  };
+  const isRecent = ({ timeMs }: Save): boolean => timeMs > nowMs - RECENT_SAVE_MS;
+  const counts = (save: Save): boolean =>
+    save.kind === 'automatic' ||
+    save.seq >= (lastTyped?.[0] ?? Infinity) ||
+    (isNamed && !hasUncommitted && isRecent(save));
+  const isTaken = (save: Save): boolean => counts(save) && (isNamed || isRecent(save));
+  const taken = withSaves(files, isTaken);
+  const others = files.filter(({ saves }) => !saves.some(isTaken));
+  const passedOver = new Map(others.map(({ node, saves }) => [node, saves[0]?.seq ?? 0]));
+  for (const [node, seq] of record.passedOver?.files ?? []) passedOver.set(node, seq);
+  for (const { node } of taken) passedOver.delete(node);
+  return { taken, older: withSaves(others, counts), passedOver: [...passedOver] };
 }
 
 /** Whether a path has an open save. If an autosave has deleted the file, nothing else knows the path. */
@@ -95,8 +100,11 @@ function savedFiles(
   sinceMs: number,
 ): readonly SavedFile[] {
   const savesByNode = new Map<NodeId, Save[]>();
+  const { upTo = -1, files = [] } = record.passedOver ?? {};
+  const stillOpen = new Map(under === undefined ? [] : files);
   for (const [save, nodes] of savesNewestFirst(replica, record, sinceMs)) {
     for (const node of nodes) {
+      if (save.seq < (stillOpen.get(node) ?? upTo + 1)) continue;
       if (!savesByNode.has(node)) savesByNode.set(node, []);
       savesByNode.get(node)?.push(save);
     }

@@ -29,7 +29,7 @@ import {
   refuseManyUnnamed,
   type SavedFile,
 } from './openSaves.js';
-import { readSaveRecord, type SaveRecord } from '../../tree/commit/saveRecord.js';
+import { readSaveRecord, type OpenSince, type SaveRecord } from '../../tree/commit/saveRecord.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 
 /** What the saves of one file did. */
@@ -49,6 +49,8 @@ interface SavedField {
 export interface TakenSaves {
   /** The paths of older saves, which stay ordinary commits. */
   readonly older: readonly string[];
+  /** The saves that a later commit can still take, if it names their file. */
+  readonly passedOver: readonly OpenSince[];
   /** The values that a saved field had before the saves. Null if no taken save wrote it. */
   valuesBefore(node: NodeId, path: FieldPath): readonly (Value | undefined)[] | null;
   readonly files: readonly SavedFile[];
@@ -56,6 +58,7 @@ export interface TakenSaves {
 
 export const NO_SAVES: TakenSaves = {
   older: [],
+  passedOver: [],
   valuesBefore: () => null,
   files: [],
 };
@@ -75,7 +78,7 @@ export async function addSavesToDraft(
   const record = readSaveRecord(replica);
   if (record === null) return NO_SAVES;
   const under = paths?.includes('') === true ? undefined : paths;
-  const { taken, older } = chooseSaves(replica, record, under, draft.size > 0);
+  const { taken, older, passedOver } = chooseSaves(replica, record, under, draft.size > 0);
   const edits = editsOf(replica, taken);
   if (under === undefined) refuseManyUnnamed(edits);
   if (!force) refuseOvertaken(replica, draft, record, under, edits);
@@ -84,6 +87,7 @@ export async function addSavesToDraft(
   if (draft.size === 0 && left.length > 0) throw onlyOlderSavesError(left);
   return {
     older: left.map(({ path }) => path),
+    passedOver: passedOver.filter(([node]) => !draft.writesTo(node) && !draft.isDeleted(node)),
     files: edits,
     valuesBefore(node, path) {
       const { fields = [] } = edits.find((edit) => edit.node === node) ?? {};

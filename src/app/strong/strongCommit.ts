@@ -28,6 +28,7 @@ import {
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
+import { LostRaceError } from '../../tree/commit/lostRace.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, lastOwnSeq, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { withChoices } from './loserChoices.js';
@@ -96,10 +97,13 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       });
       if (readSaveRecord(replica) !== null)
         await this.group.write(() =>
-          own.transact(() => closeSaves(replica, options.under, lastSeq)),
+          own.transact(() => closeSaves(replica, options.under, lastSeq, saves.passedOver)),
         );
       const { strong } = outcome;
       return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
+    } catch (error) {
+      if (!(error instanceof LostRaceError)) throw error;
+      throw error.inFolder(orNull(() => this.group.repository.path('.')) ?? '');
     } finally {
       endDeciding?.();
     }

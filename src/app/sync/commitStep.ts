@@ -83,10 +83,11 @@ function waitingFor(error: unknown): string {
 async function commitAll(
   context: Context,
   repository: Repository,
-  { message, token }: NonNullable<SynchroniseOptions['commit']>,
+  { message, token, isScheduled = false }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
   const unattended = !context.interactive;
   const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
   const committer = await committerOf(context, repository, { token });
-  return commitUnlessBranchSwitched(repository, { ...commitOptions, save: 'typed' }, committer);
+  const save = isScheduled ? 'automatic' : 'typed';
+  return commitUnlessBranchSwitched(repository, { ...commitOptions, save }, committer);
 }

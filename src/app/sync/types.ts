@@ -18,7 +18,12 @@ export interface SynchroniseOptions {
   /** Also exchange with members in the local network. */
   readonly lan: boolean;
   /** Commit local changes first, under a claim if `token` is given. Null for no commit. */
-  readonly commit: { readonly message: string | null; readonly token?: number | undefined } | null;
+  readonly commit: {
+    readonly message: string | null;
+    readonly token?: number | undefined;
+    /** Nobody typed this sync, so its commit is like an autosave. */
+    readonly isScheduled?: boolean;
+  } | null;
   readonly failOnConflict: boolean;
   /** Set by a caller that updates the file of conflicts itself, to announce the new ones. */
   readonly skipsConflictsFile?: boolean;

@@ -4,7 +4,6 @@
  * author saw, whatever has arrived since.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { WnError } from '../../core/errors.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
 import { forEachInSteps } from '../../core/progress.js';
@@ -25,14 +24,20 @@ import {
   addConflictingDeletesAndMoves,
   nodesUnitedWithEntry,
 } from '../write/conflictingDeletes.js';
+import { editsOwnedField } from '../text/editedFields.js';
 import { editedVersion, textOfEntry } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
-import { lostRaceChoices, lostRaceHint, nameTakenError } from './lostRace.js';
+import {
+  changedMeanwhileError,
+  lostRaceChoices,
+  refuseUnseen,
+  lostToNewestError,
+} from './lostRace.js';
 import type { FieldOfNode } from './strongDraft.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import { newTextOps } from '../text/newText.js';
-import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
+import { fileHashOfBodyValue } from '../write/upToDate.js';
 import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
 import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
 import { isDatabaseFile } from '../text/fileBytes.js';
@@ -82,6 +87,8 @@ export interface ScanToDraftInput {
   readonly consent: NewFileConsent;
   /** Whether an editor saved the files a moment ago. */
   readonly isJustSaved?: boolean;
+  /** Whether the user may still want a strong commit of these changes (`saveRecord.ts`). */
+  readonly isSave?: boolean;
   /** Fields whose edits stay uncommitted. */
   readonly fieldsLeftOut: readonly FieldOfNode[];
 }
@@ -229,7 +236,7 @@ async function recordOverDecided(
     const why = `the group has accepted another file of that name; ${lostRaceChoices(replica, { node, path })}`;
     return void recording.refused.push({ path, why });
   }
-  if (!literal) throw nameTakenError(replica, { node, path });
+  if (!literal) throw lostToNewestError(replica, { node, path });
   const content = await readScannedContent(recording, item, node);
   const isText = replica.view.content(node).kind === 'text';
   const base = isText ? packBase(currentBase(replica, node)) : null;
@@ -302,6 +309,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   // The file counts as new if the strong log deleted its worknode, since that is final. The same
   // goes for a worknode whose creating commit is pending because its time is in the future.
   const { strong, created } = recording.replica.view.record(node);
+  if (strong?.deleted === true && refusesEditOfDeleted(recording, entry)) return;
   if (strong?.deleted === true || created === null) return recordNew(recording, item);
   if (recording.draft.whole && !recording.literal) refuseUnseen(recording.replica, entry);
   if (refusesFormerText(recording, entry, path)) return;
@@ -315,38 +323,35 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
 }
 
 /**
- * Throws `conflict` if the file on disk lacks changes that are in the view by now. A strong commit
- * replaces the whole file, so it would revert those changes.
+ * The edit has lost a race against a strong delete, so a strong commit throws `conflict`. A save
+ * leaves out an edit that needed a strong commit: as a new file, the edit would win after all.
  */
-function refuseUnseen(replica: Replica, entry: TreeEntry): void {
-  if (isUpToDate(replica, entry)) return;
-  const { node, path } = entry;
-  const yours = `to keep yours: wn commit --strong --force ${pathAsShellArgument(path)}`;
-  if (renderNode(replica, node, path) === null) {
-    throw new WnError(
-      'conflict',
-      `${path}: somebody else’s version was accepted, but isn’t here yet`,
-      {
-        hint: `nothing was changed; fetch it with wn sync, here or on the device that wrote it; ${yours}`,
-      },
-    );
-  }
-  throw new WnError(
-    'conflict',
-    `${path}: somebody else’s version was accepted, and wn can’t merge yours with it`,
-    { hint: lostRaceHint(replica, entry) },
-  );
+function refusesEditOfDeleted(recording: RecordState, entry: TreeEntry): boolean {
+  const { replica, draft, literal, isSave = false } = recording;
+  const [newest] = replica.strong.history.commits({ node: entry.node });
+  if (literal || newest?.author === replica.device) return false;
+  if (draft.whole) throw lostToNewestError(replica, entry);
+  if (!isSave || !editsOwnedField(recording, entry)) return false;
+  const why = `a strong commit has deleted it; ${lostRaceChoices(replica, entry)}`;
+  recording.refused.push({ path: entry.path, why });
+  return true;
 }
 
 /** Records a vanished file. `stays` means that others changed it meanwhile, so it is revived. */
 function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean): void {
-  const { replica, draft, refused, removed } = recording;
+  const { replica, draft, refused, removed, literal, isSave = false } = recording;
   const { shown, strong } = replica.view.record(entry.node);
   // The user didn't see an omitted folder, so the folders above it stay.
   const holdsOmitted =
     entry.type === 'folder' && new OmittedFolders(replica).below(entry.path) !== null;
-  const isMeant = shown && !holdsOmitted && hadSeenCurrentVersion(recording, entry);
-  const why = draft.whole || !isMeant ? null : whyDeleteIgnored(strong);
+  const hadSeen = shown && !holdsOmitted && hadSeenCurrentVersion(recording, entry);
+  const hasLost =
+    !hadSeen && entry.type !== 'folder' && replica.view.pathOf(entry.node) === entry.path;
+  if (hasLost && draft.whole && !literal) throw changedMeanwhileError(replica, entry);
+  const isMeant = hadSeen || (hasLost && draft.whole);
+  // If a save brought the file back, the user's strong commit would find nothing to do, and succeed.
+  const needsGroup = !draft.whole && (isMeant || (hasLost && isSave));
+  const why = needsGroup ? whyDeleteIgnored(strong) : null;
   if (why !== null) {
     refused.push({ path: entry.path, why: `${why}; ${COMMIT_STRONGLY}` });
     return;

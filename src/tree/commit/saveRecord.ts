@@ -29,6 +29,9 @@ export interface OvertakenEdit {
   readonly timeMs: number;
 }
 
+/** A worknode, and the seq of its first open save. */
+export type OpenSince = readonly [NodeId, number];
+
 export interface SaveRecord {
   readonly log: LogId | null;
   /** No commit before this seq is an open save. */
@@ -38,6 +41,11 @@ export interface SaveRecord {
   /** The saves at and below a path are closed up to a seq. */
   readonly closed: readonly (readonly [string, number])[];
   readonly overtaken: readonly OvertakenEdit[];
+  /**
+   * A strong commit without a path has closed the saves up to `upTo`. Those that it didn't take stay
+   * open for a commit that names their file.
+   */
+  readonly passedOver?: { readonly upTo: number; readonly files: readonly OpenSince[] };
 }
 
 /** Null if no save is open. A torn record counts as none. */
@@ -93,18 +101,26 @@ export async function noteOvertakenEdits(
   await writeSaveRecord(replica, { ...record, overtaken: [...others, ...edits].slice(-ITEMS_MAX) });
 }
 
-/** Closes the saves at and below the paths `under`, or all, up to a seq. */
+/** Closes the saves at and below the paths `under`, or all but `passedOver`, up to a seq. */
 export async function closeSaves(
   replica: Replica,
   under: readonly string[] | undefined,
   upTo = lastOwnSeq(replica),
+  passedOver: readonly OpenSince[] = [],
 ): Promise<void> {
   const record = readSaveRecord(replica);
   if (record === null) return;
   if (under === undefined || under.includes('')) {
-    if (upTo >= lastOwnSeq(replica)) return replica.ports.storage.remove(SAVE_RECORD_PATH);
-    const since = Math.max(record.since, upTo + 1);
-    return writeSaveRecord(replica, { ...record, since, overtaken: [] });
+    const files = passedOver.slice(0, ITEMS_MAX);
+    if (files.length === 0 && upTo >= lastOwnSeq(replica))
+      return replica.ports.storage.remove(SAVE_RECORD_PATH);
+    const since = Math.max(record.since, Math.min(upTo + 1, ...files.map(([, seq]) => seq)));
+    return writeSaveRecord(replica, {
+      ...record,
+      since,
+      overtaken: [],
+      passedOver: { upTo, files },
+    });
   }
   const closed = [
     ...record.closed.filter(([path]) => !matchesPathFilter(path, under)),

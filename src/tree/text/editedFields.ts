@@ -51,6 +51,16 @@ export function editedFields(
   return read.docText === text ? paths : [BODY_FIELD_PATH, ...paths];
 }
 
+/** Whether the uncommitted edit of a file changes something that only a strong commit can change. */
+export function editsOwnedField(
+  files: Files & { readonly schema: Schema },
+  known: TreeEntry,
+): boolean {
+  const { strong } = files.replica.view.record(known.node);
+  const edited = editedFields(files, files.schema, known, { path: known.path, change: 'modified' });
+  return edited.some((field) => isOwned(strong, field));
+}
+
 /**
  * Whether an arrival must stay out of an edited file until its next commit, where each save is
  * committed. No autosave takes an edit of something that the group owns, so arrivals merge into such
