@@ -165,11 +165,12 @@ describe('text in files that the group decides over', function () {
     assert.equal((await lap.ok('status')).clean, true);
   });
 
-  it('so it does where the group takes it as one', async () => {
+  it('a strong commit of such an edit has lost, and makes the new file only with --force', async () => {
     lap.write('a.md', 'one\ntwo\nlocal\n');
     await desk.ok('rm', 'a.md', '--strong');
     assert.deepEqual((await lap.ok('sync')).waiting, ['a.md']);
-    await lap.ok('commit', '--strong');
+    assert.equal((await lap.run('commit', '--strong')).exit, 14);
+    await lap.ok('commit', '--strong', '--force', 'a.md');
     assert.deepEqual((await lap.ok('sync')).waiting, []);
     assert.equal((await lap.ok('status')).clean, true);
     assert.equal(desk.read('a.md'), 'one\ntwo\nlocal\n');

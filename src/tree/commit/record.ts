@@ -34,6 +34,7 @@ import {
   refuseUnseen,
   lostToNewestError,
 } from './lostRace.js';
+import type { SaveKind } from './saveRecord.js';
 import type { FieldOfNode } from './strongDraft.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import { newTextOps } from '../text/newText.js';
@@ -84,11 +85,10 @@ export interface ScanToDraftInput {
   readonly nowMs: number;
   /** Whether to take files literally: text that they lack was deleted on purpose. */
   readonly literal: boolean;
-  readonly consent: NewFileConsent;
+  /** After a `save`, the user may still want a strong commit of the same changes. */
+  readonly consent: NewFileConsent & { readonly save?: SaveKind };
   /** Whether an editor saved the files a moment ago. */
   readonly isJustSaved?: boolean;
-  /** Whether the user may still want a strong commit of these changes (`saveRecord.ts`). */
-  readonly isSave?: boolean;
   /** Fields whose edits stay uncommitted. */
   readonly fieldsLeftOut: readonly FieldOfNode[];
 }
@@ -127,6 +127,7 @@ function begin(input: ScanToDraftInput, replaced: ReplacedVersionsByNode, found:
   return {
     ...input,
     replaced,
+    isSave: input.consent.save !== undefined,
     namesTimes: input.replica.author.mayNameTimes && !isOneFreshEdit(found, input.nowMs),
     refused: [...found.refused],
     /** Folders by path, as they are after this draft. */
@@ -327,7 +328,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
  * leaves out an edit that needed a strong commit: as a new file, the edit would win after all.
  */
 function refusesEditOfDeleted(recording: RecordState, entry: TreeEntry): boolean {
-  const { replica, draft, literal, isSave = false } = recording;
+  const { replica, draft, literal, isSave } = recording;
   const [newest] = replica.strong.history.commits({ node: entry.node });
   if (literal || newest?.author === replica.device) return false;
   if (draft.whole) throw lostToNewestError(replica, entry);
@@ -339,7 +340,7 @@ function refusesEditOfDeleted(recording: RecordState, entry: TreeEntry): boolean
 
 /** Records a vanished file. `stays` means that others changed it meanwhile, so it is revived. */
 function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean): void {
-  const { replica, draft, refused, removed, literal, isSave = false } = recording;
+  const { replica, draft, refused, removed, literal, isSave } = recording;
   const { shown, strong } = replica.view.record(entry.node);
   // The user didn't see an omitted folder, so the folders above it stay.
   const holdsOmitted =

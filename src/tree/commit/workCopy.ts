@@ -446,7 +446,7 @@ export class WorkCopy {
     const input = { replica, dir, state, schema, draft, nowMs: this.now(), literal, fieldsLeftOut };
     const isJustSaved = this.commitsEachSave;
     const recorded = await addScanToDraft(
-      { ...input, consent: options, isJustSaved, isSave: options.save !== undefined },
+      { ...input, consent: options, isJustSaved },
       taken.found,
       taken.moves,
     );
