@@ -1,5 +1,4 @@
 /** The errors of a strong commit that has lost a race. Each names one command for each choice. */
-import { posix } from 'node:path';
 import { WnError, type WnErrorOptions } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type NodeId } from '../../core/model/ids.js';
@@ -7,6 +6,7 @@ import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQu
 import type { CommitRef } from '../../repo/history/history.js';
 import type { Replica } from '../../repo/replica.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
+import { parentPath } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { renderNode } from '../text/renderFile.js';
 import { isUpToDate } from '../write/upToDate.js';
@@ -101,8 +101,7 @@ function choicesOf(
   folder: string,
 ): readonly [mine: string, theirs: string] {
   const { view, history } = replica;
-  const argumentFor = (target: string): string =>
-    pathAsShellArgument(posix.relative(`/${folder}`, `/${target}`) || '.');
+  const argumentFor = (target: string): string => pathAsShellArgument(pathFrom(folder, target));
   const path = argumentFor(file.path);
   const force = `wn commit --strong --force ${path}`;
   const last = file.saves?.at(-1);
@@ -120,4 +119,10 @@ function choicesOf(
   const [name] = overruled.length === 1 ? (overruled[0]?.path ?? []) : [];
   const field = typeof name === 'string' ? ` --field ${shellQuoteIfNeeded(name)}` : '';
   return [force, `wn conflicts ${path}${field} --resolve theirs --strong`];
+}
+
+function pathFrom(folder: string, path: string): string {
+  if (folder === '') return path;
+  if (path.startsWith(`${folder}/`)) return path.slice(folder.length + 1);
+  return `../${pathFrom(parentPath(folder), path)}`;
 }
