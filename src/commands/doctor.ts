@@ -4,6 +4,7 @@ import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
 import { hasSeriousWarning } from '../app/doctor/strictness.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderFindingTable } from '../cli/render/findings.js';
+import { openRepositoryToHeal } from '../app/workspace/repository.js';
 
 /** Long enough to find a device in the DHT. */
 const ANSWER_MS = 15_000;
@@ -34,7 +35,7 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
     '{findings: [{check, level: ok|warning|problem, message, repair?, kind?, subject?}], problems, warnings}';
 
   protected async execute(): Promise<DoctorResult | ResultWithExitCode<DoctorResult>> {
-    const repository = await this.repository();
+    const repository = await openRepositoryToHeal(this.context);
     const result = await runChecks(this.context, repository, this.flags.timeout);
     const { findings, problems, warnings } = result;
     const isSerious = this.flags.strict && (await hasSeriousWarning(repository.replica, findings));

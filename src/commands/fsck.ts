@@ -8,24 +8,32 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
   static override readonly summary = 'Check the repository for damage';
   static override readonly purpose = 'care';
   static override readonly description =
-    'Reads every record and checks the hash chain of each log. With --full, it also checks all ' +
-    'signatures, rights and file contents. If it finds damage, it names the file, the offset and ' +
-    'the remedy, and exits with 16. A commit that is stored without its content counts as damage.\n\n' +
-    'With --repair, wn fetches damaged data from the remotes. If the remote isn’t a folder on ' +
-    'this machine, this needs disk space for a second copy for a while. It makes a damaged record of the ' +
-    'working directory anew from the files.';
+    'Reads every record, checks the hash chain of each log, and looks for file contents that are ' +
+    'missing or cut short. With --full, it also checks all signatures, rights and file contents. ' +
+    'If it finds damage, it names the file, the offset and the remedy, and exits with 16. A commit ' +
+    'that is stored without its content counts as damage.\n\n' +
+    'The next wn sync fetches damaged data again by itself. With --repair, wn does that at once, ' +
+    'and in an anchor’s copy it asks the other anchors. It also rebuilds a damaged record of the ' +
+    'working directory from the files.\n\n' +
+    'If no copy has the data, --accept-loss lets you go on without it. A log then ends before its ' +
+    'first lost commit. Your files stay, and what the history now lacks shows as uncommitted.';
   static override readonly flags = {
     full: Flags.boolean({ description: 'Also check signatures, rights and file contents.' }),
     repair: Flags.boolean({ description: 'Fetch damaged data from the remotes.' }),
+    'accept-loss': Flags.boolean({
+      description: 'Give up damaged data that no remote has.',
+      dependsOn: ['repair'],
+    }),
   };
   static override readonly examples = ['wn fsck', 'wn fsck --full', 'wn fsck --repair'];
   static override readonly result =
-    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], missing?, mended, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
+    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, mended, lost?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
 
   protected async execute(): Promise<
     RepositoryCheckResult | ResultWithExitCode<RepositoryCheckResult>
   > {
-    const checked = await checkRepository(this.context, this.flags);
+    const { full, repair, 'accept-loss': acceptsLoss } = this.flags;
+    const checked = await checkRepository(this.context, { full, repair, acceptsLoss });
     return checked.ok ? checked : new ResultWithExitCode(checked, EXIT.damage);
   }
 
@@ -38,12 +46,14 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
     for (const { name, message } of result.failed) {
       out.line`${style.yellow('!')} ${name} could not help: ${message}`;
     }
+    for (const text of result.losses ?? []) out.line`${style.yellow('!')} ${text}`;
+    for (const text of result.lost ?? []) out.line`${style.yellow('accepted')} ${text}`;
     if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);
     const { ok, missing, commits, logs } = result;
     const verdict = missing === undefined ? 'whole' : 'no damage';
     if (ok)
       out.line`${verdict}: ${countWithNoun(commits, 'commit')} in ${countWithNoun(logs, 'log')}`;
-    if (missing !== undefined) {
+    if (missing !== undefined && ok) {
       out.line`${style.yellow('!')} this copy lacks ${countWithNoun(missing, 'chunk')} of files; run wn sync with a copy that has all`;
     }
     out.line`view ${result.viewHash}`;

@@ -111,6 +111,21 @@ export function orNull<T>(run: () => T): T | null {
   }
 }
 
+/** True if the disk couldn't read a file's bytes, as opposed to a missing right or resource. */
+export function isBadSector(error: unknown): boolean {
+  return error instanceof WnError && (error.cause as { code?: string } | undefined)?.code === 'EIO';
+}
+
+/** The result of `read`. Null if the disk couldn't read the bytes. */
+export function unlessBadSector<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (isBadSector(error)) return null;
+    throw error;
+  }
+}
+
 /**
  * Throws if our own code has a bug. Never use it to check input. `message` names the broken
  * invariant. Pass a function if it includes values, so that the text is only built on failure.

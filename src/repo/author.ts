@@ -441,7 +441,8 @@ export class CommitAuthor {
 
   /** Ensures that this copy has a log that no other copy writes. */
   async ownLog(): Promise<void> {
-    const { ports } = this.replica;
+    const { ports, knownDamage } = this.replica;
+    knownDamage.refuseCutHistory();
     await this.reloadPlace();
     if (this.place?.mark !== ports.placeMark) {
       this.place = { epoch: toHex(ports.rng.bytes(8)), mark: ports.placeMark };

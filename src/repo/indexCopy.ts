@@ -83,7 +83,7 @@ export async function fitsRepository(replica: ReplicaState): Promise<boolean> {
       const { seq } = log.stored;
       if (seq >= log.firstSeq) history.commitOnce({ log: history.logIdOf(log), seq });
     }
-    return (await fitsLedger(replica)) && (await blobs.hasIndexedPacks());
+    return (await fitsLedger(replica)) && (await blobs.hasIndexedFiles());
   } catch (error) {
     if (error instanceof WnError) return false;
     throw error;

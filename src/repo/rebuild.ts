@@ -16,6 +16,9 @@ import { segmentPath, type LogKey } from './log/segment.js';
 import type { Replica } from './replica.js';
 import { removeHalfLoadedFiles } from './index/startingPointContents.js';
 import { rankOfEpoch } from './history/movedLogs.js';
+import type { Path } from '../core/ports.js';
+import { cutUnreadableLogs } from './damage/cutLogs.js';
+import { CUT_HISTORY_HINT } from './damage/record.js';
 
 /** A log being read, with its next commit. */
 interface LogCursor {
@@ -29,7 +32,7 @@ export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   await removeHalfLoadedFiles(replica.ports.storage);
   await installStagedSegments(replica.ports.storage);
   replica.store.forgetRead();
-  await replica.blobs.indexPacks();
+  await replica.blobs.indexFiles();
   replica.wanted.forgetArrived();
   await indexFormerTexts(replica.ports.storage, replica.tables, replica.purges.scope.nodes);
   await replica.intake.entryWait.resume();
@@ -39,6 +42,9 @@ export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   await foldLedger(replica, genesis ?? replica.genesis);
   await foldCursors(replica, lanes);
   await replica.settle();
+  if (replica.damage === null || replica.ports.heals !== true) return;
+  await cutUnreadableLogs(replica);
+  replica.damage = null;
 }
 
 /** Folds the entries of the local strong log that the index lacks. */
@@ -58,7 +64,7 @@ export async function indexCommitsAfterCrash(replica: Replica, marked: Uint8Arra
     logs.filter(({ dev, epoch }) => names.has(logId(dev, epoch))),
   );
   // Chunks were stored before these commits and may be missing from the index, too.
-  await replica.blobs.indexPacks();
+  await replica.blobs.indexFiles();
   await foldCursors(replica, lanes);
   replica.tables.remove(key.meta('writing'));
 }
@@ -93,7 +99,7 @@ async function* readLog(replica: Replica, log: LogKey): AsyncGenerator<CommitWit
   for await (const item of replica.store.scan(log, options)) {
     if (item.kind === 'segment') continue;
     if (item.kind === 'torn') await replica.store.cutTorn(log, acknowledged);
-    if (item.kind === 'damage') replica.damage ??= damage(item.file, item.offset, item.what);
+    if (item.kind === 'damage') noteDamage(replica, item.file, item.offset, item.what);
     if (item.kind !== 'commit') return;
     const place = { ws: replica.ws, dev: log.dev, epoch: log.epoch, seq: item.seq, prev, cap };
     // A valid checksum doesn't prove that this is a valid commit at this place.
@@ -106,13 +112,17 @@ async function* readLog(replica: Replica, log: LogKey): AsyncGenerator<CommitWit
       const { segment, offset } = item.position;
       const file = segmentPath(log, segment, 'tail');
       const what = `commit ${item.seq} is not one that could have been stored`;
-      replica.damage ??= damage(file, offset, what);
+      noteDamage(replica, file, offset, what);
       return;
     }
     yield { commit, position: item.position };
     prev = commit.id;
     cap = commit.header.cap;
   }
+}
+
+function noteDamage(replica: Replica, file: Path, offset: number, what: string): void {
+  replica.damage ??= damage(file, offset, what, CUT_HISTORY_HINT);
 }
 
 /** Always folds the earliest of the logs' next commits, so the order is causal. */
@@ -145,7 +155,7 @@ function foldStored(replica: Replica, { commit, position }: CommitWithDiskPositi
   const decision = replica.intake.decide(commit);
   if (decision.do === 'refuse' && replica.history.log(commit.log) === null) {
     const file = segmentPath(commit.header, position.segment, 'tail');
-    replica.damage ??= damage(file, position.offset, decision.why);
+    noteDamage(replica, file, position.offset, decision.why);
     return false;
   }
   replica.intake.take(commit, position, decision);

@@ -12,6 +12,7 @@ import { Authority } from './rights/authority.js';
 import { Blobs } from './blobs/blobs.js';
 import { MissingChunkTracker } from './blobs/wanted.js';
 import type { Config } from './config/configFiles.js';
+import { KnownDamage } from './damage/record.js';
 import { Fold } from './fold/fold.js';
 import { History } from './history/history.js';
 import { key, type Tables } from './index/tables.js';
@@ -41,6 +42,8 @@ export interface ReplicaStatePorts extends CopyLocation {
   readonly written?: LogHighWaterMarks;
   /** True for an anchor's copy, which shows nothing and only passes commits on. */
   readonly isBare?: boolean;
+  /** If true, a rebuild of the index cuts damaged logs for a sync to heal, instead of failing. */
+  readonly heals?: boolean;
   /** Identifies the machine's current boot. The unsynced index is only valid until the next one. */
   readonly bootId: string;
   readonly chunks: (bytes: Uint8Array) => Iterable<readonly [number, number]>;
@@ -61,6 +64,7 @@ export class ReplicaState {
   readonly wanted: MissingChunkTracker;
   readonly strong: StrongLog;
   readonly purges: PurgeOrders;
+  readonly knownDamage: KnownDamage;
   /** The reason why the index lacks a part of the logs. Null if all were readable. */
   damage: WnError | null = null;
   /** Increases before and after a purge or the repair of a fork rewrites segments. */
@@ -78,7 +82,9 @@ export class ReplicaState {
   ) {
     this.settings = withoutUntrustedCommands(settings, ports);
     const { workspace: ws } = settings;
-    const store = new LogStore(ports.storage, ports.deflate);
+    this.knownDamage = new KnownDamage(ports.storage, () => ports.clock.wallMs());
+    const suspect = (file: string): void => this.knownDamage.suspect(file);
+    const store = new LogStore(ports.storage, ports.deflate, suspect);
     this.store = store;
     this.purges = new PurgeOrders(ports.storage);
     this.history = new History(
@@ -89,7 +95,7 @@ export class ReplicaState {
     );
     this.fold = new Fold(tables, this.history, ports.diamondTypes);
     this.authority = new Authority(tables, this.history, this.fold, ws);
-    this.blobs = new Blobs(ports.storage, tables, ports.chunks);
+    this.blobs = new Blobs(ports.storage, tables, ports.chunks, suspect);
     this.wanted = new MissingChunkTracker(tables, this.blobs, {
       recordOf: (node) => this.fold.node(node),
       oldVersionsUpToMs: () =>
@@ -152,6 +158,7 @@ export class ReplicaState {
     const orders = this.purges.all;
     this.purges.refresh();
     if (this.purges.all !== orders) this.fold.groups.forget();
+    this.blobs.forgetDamaged();
     this.strong.refresh();
     this.history.refresh();
     this.fold.refresh();

@@ -3,7 +3,7 @@
  * and judged by `authority`. `sync` handles frames, credit and connections.
  */
 import { checkCommit, verifyCommit, type Commit, type OpGroup } from '../core/model/commit.js';
-import { WnError } from '../core/errors.js';
+import { orNull, WnError } from '../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../core/model/frame.js';
 import { logId, type CapId, type CommitId, type NodeId } from '../core/model/ids.js';
 import { LARGE_FILE_BYTES, SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
@@ -80,17 +80,19 @@ interface SignedRange {
  * Yields all folded commits that a peer with `theirs` lacks, in causal order. The signed ranges of
  * all logs are sorted by the time of their last commit. This order is causal, because a commit's
  * time exceeds all times in its past. Also, a commit that other logs depend on always ended a
- * signed range when it was sent.
+ * signed range when it was sent. Throws `damage`, unless `stopsAtDamage`: then a damaged log is
+ * sent as far as it can be read.
  */
 export function* runsMissingFromPeer(
   replica: ReplicaState,
   theirs: readonly AdvertisedLogHead[],
+  stopsAtDamage = false,
 ): Iterable<RunWithEndTime> {
   const { purges, rewrites } = replica;
   const orders = purges.all.filter((order) => !includesOrder(theirs, order));
   for (const runs of [
     orders.map((order) => runOfOrder(purges, order)),
-    commitRunsBeyond(replica, theirs),
+    commitRunsBeyond(replica, theirs, stopsAtDamage),
     waitingMovesBeyond(replica, theirs),
   ]) {
     for (const run of runs) {
@@ -112,8 +114,18 @@ export function* runsMissingFromPeer(
 function* commitRunsBeyond(
   replica: ReplicaState,
   theirs: readonly AdvertisedLogHead[],
+  stopsAtDamage: boolean,
 ): Iterable<RunWithEndTime> {
   const { history } = replica;
+  const stopped = new Set<LogRecord>();
+  const read = (range: SignedRange): readonly RunWithEndTime[] => {
+    if (stopped.has(range.record)) return [];
+    if (!stopsAtDamage) return [readRun(replica, range)];
+    const whole = orNull(() => readRun(replica, range));
+    const run = whole ?? readRun(replica, partBeforeDamage(replica, range));
+    if (run.payloads.length < range.positions.length) stopped.add(range.record);
+    return run.payloads.length === 0 ? [] : [run];
+  };
   const known = frontierOfLogHeads(theirs.filter((head) => !isOtherBranch(history, head)));
   const logs = offeredLogs(history).flatMap((record) => {
     const after = known.get(history.logIdOf(record)) ?? -1;
@@ -126,11 +138,25 @@ function* commitRunsBeyond(
       run.bytes += unit.bytes;
       run.lastTime = unit.lastTime;
     } else {
-      if (run !== null) yield readRun(replica, run);
+      if (run !== null) yield* read(run);
       run = unit;
     }
   }
-  if (run !== null) yield readRun(replica, run);
+  if (run !== null) yield* read(run);
+}
+
+/** Looks the positions up again, because healing a segment can move its records. */
+function partBeforeDamage({ history, store }: ReplicaState, range: SignedRange): SignedRange {
+  const { record, from, positions } = range;
+  const readable: RecordPosition[] = [];
+  let signedCount = 0;
+  const records = history.records(history.logIdOf(record), from, from + positions.length - 1);
+  for (const [, { position, signed }] of records) {
+    if (orNull(() => store.payload(record, position)) === null) break;
+    readable.push(position);
+    if (signed) signedCount = readable.length;
+  }
+  return { ...range, positions: readable.slice(0, signedCount) };
 }
 
 function isOtherBranch(history: History, { dev, epoch, seq, head }: AdvertisedLogHead): boolean {
@@ -501,7 +527,8 @@ async function takeRun(
         replica.wanted.note(blobWritesInOps(fold.groups.of(commit)), hlcMs(commit.header.hlc));
       } else counts.pending += 1;
     } catch (error) {
-      if (!(error instanceof WnError)) throw error;
+      // Damage here is no fault of the commit, and may have stopped its fold halfway.
+      if (!(error instanceof WnError) || error.code === 'damage') throw error;
       return { seq, id: commit.id, why: error.message };
     }
   }

@@ -11,8 +11,10 @@ import { checkSignerOwnsCopy } from './rights/denied.js';
 import type { CommitWithDiskPosition } from './history/history.js';
 import { key } from './index/tables.js';
 import type { AppendBuffer, FileAppend } from './log/append.js';
-import { nextFramePosition } from './log/segment.js';
+import { nextFramePosition, segmentPath } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
+import { WnError } from '../core/errors.js';
+import { checkSegment } from './damage/segments.js';
 
 /** Writes all waiting commits, this copy's own last. Durable once resolved. */
 export async function writeCommits(
@@ -57,13 +59,27 @@ export async function signAndBufferOwnCommits(
   history.written(first.log, placed);
 }
 
-/** Prepares the log of `place` for appending after its last acknowledged record. */
-export function beginAppending(
-  { history, store }: ReplicaState,
+/**
+ * Prepares the log of `place` for appending after its last acknowledged record. If the last segment
+ * is cut or gone, the log goes on in a new one, and a sync heals the old one.
+ */
+export async function beginAppending(
+  replica: ReplicaState,
   place: FramePosition,
 ): Promise<AppendBuffer> {
-  const end = history.log(logId(place.dev, place.epoch))?.end;
-  return store.begin(place, end === undefined || end.offset === 0 ? null : end);
+  const { history, store, knownDamage } = replica;
+  const log = logId(place.dev, place.epoch);
+  const end = history.log(log)?.end;
+  if (end === undefined || end.offset === 0) return store.begin(place, null);
+  try {
+    return await store.begin(place, end);
+  } catch (error) {
+    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    const segment = { log, first: end.segment, last: place.seq - 1 };
+    if (checkSegment(replica, segment).isIntact) throw error;
+    knownDamage.suspect(segmentPath(place, end.segment, 'tail'));
+    return store.begin(place, null);
+  }
 }
 
 /**

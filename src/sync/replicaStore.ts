@@ -22,7 +22,6 @@ import { isOrderLog } from '../repo/purge/transfer.js';
 import {
   chunkHashesForPeer,
   advertisedLogHeads,
-  ingestRuns,
   referencedChunkHashes,
   runsMissingFromPeer,
 } from '../repo/runs.js';
@@ -44,6 +43,9 @@ import type { RunWithEndTime } from '../repo/history/transfer.js';
 import { repositoryFormat } from '../repo/config/configFiles.js';
 import { isAfterIncomplete } from '../repo/history/incomplete.js';
 import type { ForkRepair } from '../repo/forkRepair.js';
+import { ingestAndHeal, takeChunksAndHeal } from '../repo/upkeep/heal.js';
+import type { KnownDamage } from '../repo/damage/record.js';
+import { headsBeforeDamage } from '../repo/upkeep/healSegments.js';
 
 /** About 9 MB. */
 const CHUNKS_PER_STEP = 64;
@@ -119,8 +121,13 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return this.replica.forks;
   }
 
+  get knownDamage(): KnownDamage {
+    return this.replica.knownDamage;
+  }
+
   have(): readonly AdvertisedLogHead[] {
-    return advertisedLogHeads(this.replica.history).filter((log) => !this.forks.wantsWhole(log));
+    const heads = headsBeforeDamage(this.replica, advertisedLogHeads(this.replica.history));
+    return heads.filter((log) => !this.forks.wantsWhole(log));
   }
 
   headsAt(dev: DeviceId, epoch: Epoch, seq: number): readonly string[] {
@@ -133,12 +140,12 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return !id || isAfterIncomplete(history, { log, seq }) ? [] : [id];
   }
 
-  since(theirs: readonly AdvertisedLogHead[]): Iterable<RunWithEndTime> {
-    return runsMissingFromPeer(this.replica, theirs);
+  since(theirs: readonly AdvertisedLogHead[], stopsAtDamage = false): Iterable<RunWithEndTime> {
+    return runsMissingFromPeer(this.replica, theirs, stopsAtDamage);
   }
 
   ingest(runs: readonly CommitRun[]): Promise<IngestResult> {
-    return ingestRuns(this.replica, runs, this.expected);
+    return ingestAndHeal(this.replica, runs, this.expected);
   }
 
   expect(theirs: readonly AdvertisedLogHead[]): void {
@@ -189,7 +196,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
   }
 
   async writeBlobs(chunks: readonly Chunk[]): Promise<number> {
-    const refused = await this.replica.takeBlobs(chunks);
+    const refused = await takeChunksAndHeal(this.replica, chunks);
     const stepsBefore = Math.floor(this.chunksReceived / CHUNKS_PER_STEP);
     this.chunksReceived += chunks.length;
     if (Math.floor(this.chunksReceived / CHUNKS_PER_STEP) > stepsBefore)

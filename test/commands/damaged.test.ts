@@ -63,13 +63,15 @@ describe('a copy with a damaged commit that its own log goes on from', function 
     assert.equal((await desk.ok('list')).total, 7);
   });
 
-  it('is not called whole where the log before is gone', async () => {
+  it('is not called whole where the log before is gone, until it is back', async () => {
     const { dev, epoch } = firstLog(join(desk.folder, '.wn/logs'));
     fs.rmSync(join(desk.root, 'copy/.wn/logs', dev, epoch), { recursive: true });
     assert.equal((await desk.run('-C', '../copy', 'reindex')).exit, 16);
-    const { exit, result } = await desk.run('-C', '../copy', 'fsck', '--repair');
+    const { exit, result } = await desk.run('-C', '../copy', 'fsck');
     assert.equal(exit, 16);
     assert.match(result.problems[0].what, /^a log is missing/);
+    await desk.ok('-C', '../copy', 'fsck', '--repair');
+    assert.equal((await desk.ok('-C', '../copy', 'list')).total, 7);
   });
 });
 

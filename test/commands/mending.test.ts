@@ -49,30 +49,26 @@ describe('a damaged copy whose remote is no folder here', function () {
     return { restore: () => fs.writeFileSync(file, good) };
   }
 
-  it('gets its commits from there, and keeps nothing of what that took', async () => {
-    const before = fs.readdirSync(join(lap.folder, '.wn')).sort();
+  it('gets its commits from there', async () => {
     damage('.wn/logs', /\.segz?$/);
     assert.equal((await lap.run('fsck')).exit, 16);
     const { ok, mended, failed } = await lap.ok('fsck', '--repair');
     assert.deepEqual([ok, mended.length, failed], [true, 1, []]);
-    assert.deepEqual(
-      fs.readdirSync(join(lap.folder, '.wn')).filter((name) => !before.includes(name)),
-      ['mending.lock'],
-    );
     assert.equal((await lap.ok('fsck', '--full')).ok, true);
   });
 
   it('gets chunks from there, by the command that is advised', async () => {
     damage('.wn/blobs', /[0-9a-f]{16}/);
+    lap.write('photo.bin', 'no longer the committed content');
     const { exit, result } = await lap.run('fsck', '--full');
     assert.equal(exit, 16);
-    const [, ...advised] = String(result.problems[0].remedy).split(' ');
+    const [, ...advised] = /wn fsck( --\w+)+/.exec(result.problems[0].remedy)![0].split(' ');
     const { ok, mended } = await lap.ok(...advised);
     assert.deepEqual([ok, mended.length], [true, 1]);
     assert.equal((await lap.ok('fsck', '--full')).ok, true);
   });
 
-  it('leaves nothing for good when it is killed', async () => {
+  it('drops the temporary copy that a killed repair of an earlier version has left', async () => {
     const left = join(lap.folder, '.wn/mending');
     fs.mkdirSync(join(left, 'logs'), { recursive: true });
     await lap.ok('gc');
@@ -95,7 +91,6 @@ describe('a damaged copy whose remote is no folder here', function () {
     server.kill('SIGKILL');
     await ended;
     await lap.ok('remote', 'add', 'usb', join(lap.root, 'gone'));
-    await lap.ok('remote', 'add', 'around', 'mdns:');
     await lap.ok('init', join(lap.root, 'other'));
     await lap.ok('remote', 'add', 'other', join(lap.root, 'other'));
     const { restore } = damage('.wn/logs', /\.segz?$/);
@@ -103,12 +98,10 @@ describe('a damaged copy whose remote is no folder here', function () {
     assert.equal(exit, 16);
     assert.deepEqual(
       result.failed.map(({ name }: { name: string }) => name),
-      ['desk', 'usb', 'around', 'other'],
+      ['desk', 'usb', 'other'],
     );
     assert.match(text, /usb could not help: no wn repository at .*gone/);
-    assert.match(text, /around could not help: .*wn remote add/);
-    assert.match(text, /other could not help: it lacks the damaged data, too/);
-    assert.equal(fs.existsSync(join(lap.folder, '.wn/mending')), false);
+    assert.match(text, /other could not help: .* holds another workspace/);
     restore();
     assert.equal((await lap.ok('fsck', '--full')).ok, true);
   });

@@ -1,9 +1,8 @@
 /** Bytes in the history have changed on the disk. The hints lead to a repair. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { expectFollowed, type Row } from '../commands/followHints.js';
-import { type Machine, workspaceOfOne, workspaceOfTwo, type Server } from '../commands/machine.js';
+import { type Machine, workspaceOfOne, workspaceOfTwo } from '../commands/machine.js';
 import { seededRng } from '../sync/channels.js';
 
 const TASK = '---\nstatus: todo\n---\nBody.\n';
@@ -45,8 +44,8 @@ const CONTENT: readonly Row[] = [
   [
     '-C ../copy show raw.bin --raw',
     'damage',
-    /run: wn fsck --full --repair/,
-    (desk) => desk.ok('-C', '../copy', 'fsck', '--full', '--repair'),
+    /run wn sync with a copy that has the data/,
+    (desk) => desk.ok('-C', '../copy', 'sync'),
   ],
 ];
 
@@ -78,8 +77,6 @@ describe('a hint on stored data', () => {
       fs.writeFileSync(file, bytes);
     };
     const drive = `file:${join(near.root, 'drive')}`;
-    let server: Server | undefined;
-    let release: (() => void) | null = null;
     try {
       await expectFollowed(near, [[`remote add drive ${drive}`], ['sync']]);
       await expectFollowed(lap, [
@@ -92,30 +89,13 @@ describe('a hint on stored data', () => {
           () => fs.renameSync(`${near.folder}-away`, near.folder),
         ],
         ['remote remove origin'],
-        ['remote add near mdns:'],
-        damage,
-        [
-          'fsck --repair',
-          'damage',
-          /run there: wn serve --listen :5000; then here: wn remote add NAME ADDRESS/,
-          async () => {
-            server = await near.serve('serve', '--listen', '127.0.0.1:0');
-            await lap.ok('remote', 'add', 'served', server.address);
-          },
-        ],
-        ['remote remove near'],
-        ['remote remove served'],
         [`remote add drive ${drive}`],
         ['sync'],
         damage,
-        async ({ folder }) => {
-          release = await openDiskStorage(join(folder, '.wn')).lock('mending.lock');
-        },
-        ['fsck --repair', 'damage', /wait until it ends/, () => release?.()],
+        ['fsck --repair'],
         ['fsck --full'],
       ]);
     } finally {
-      await server?.stop();
       dispose();
     }
   });

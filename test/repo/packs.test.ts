@@ -1,7 +1,8 @@
 /** Chunks in packs: found again after the index is lost, checked, and repaired. */
 import assert from 'node:assert/strict';
 import { hashHex } from '../../src/core/model/crypto.js';
-import { fsck, repairFromPeer } from '../../src/repo/upkeep/checkAndRepair.js';
+import { fsck } from '../../src/repo/upkeep/checkAndRepair.js';
+import { examineDamage } from '../../src/repo/upkeep/heal.js';
 import { PACKS_FOLDER } from '../../src/repo/blobs/packs.js';
 import type { Chunk } from '../../src/repo/history/transfer.js';
 import type { Device } from '../simulation/device.js';
@@ -31,10 +32,9 @@ describe('packs', () => {
     assertHeld(device);
   });
 
-  it('are checked chunk by chunk, and mended with what a peer has', async () => {
-    const world = await World.begin(2, 2);
-    const [ann, bea] = [world.device(0), world.device(1)];
-    for (const device of [ann, bea]) await device.replica.takeBlobs(CHUNKS);
+  it('are checked chunk by chunk, and keep their intact chunks when they are set aside', async () => {
+    const { first: ann } = await World.begin(2, 1);
+    await ann.replica.takeBlobs(CHUNKS);
     const [pack = ''] = await ann.ports.storage.list(PACKS_FOLDER);
     const bytes = ann.disk.bytes(pack)?.byteLength ?? 0;
     ann.disk.flipBit(pack, 8 * (bytes - 1));
@@ -43,9 +43,10 @@ describe('packs', () => {
       problems.map(({ file }) => file),
       [pack],
     );
-    assert.deepEqual(await repairFromPeer(ann.replica, bea.replica, problems), [pack]);
+    await examineDamage(ann.replica);
     await ann.reindex();
-    assertHeld(ann);
+    const held = CHUNKS.map(({ hash }) => ann.replica.blobs.read(hash) !== null);
+    assert.deepEqual(held, [true, true, false]);
     assert.equal((await fsck(ann.replica, { full: true })).ok, true);
   });
 

@@ -74,6 +74,11 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
     last: fc.boolean(),
     bytes: fc.uint8Array({ minLength: 1 }),
   }),
+  fc.record({
+    type: fc.constant('damage' as const),
+    isKnown: fc.boolean(),
+    isSuspected: fc.boolean(),
+  }),
   fc.constant({ type: 'awaited' as const, hashes: ['ab'.repeat(32)] }),
   fc.record({
     type: fc.constant('about' as const),
@@ -186,6 +191,7 @@ const NUMBER = {
   received: 134,
   piece: 135,
   awaited: 136,
+  damage: 137,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

@@ -25,7 +25,7 @@ import {
 import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { lacksChunks } from '../../tree/write/upToDate.js';
 import { TWO_HISTORIES_TEXT } from '../remotes/advice.js';
-import { writeWholeHistory } from './wholeHistory.js';
+import { partlyIfDamaged, writeWholeHistory } from './wholeHistory.js';
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
 
 export interface BundleFileResult extends WithOldVersionsLeftOut {
@@ -55,9 +55,9 @@ export async function writeBundleFile(
     const parts = writeBundle(new ReplicaStore(replica), memory?.have ?? []);
     return { file, bytes: await writeStreamAtomically(file, parts) };
   };
-  return remote === null
-    ? writeWholeHistory(context, repository, write)
-    : partlyIfIncomplete(replica, await write());
+  if (remote === null) return writeWholeHistory(context, repository, write);
+  const result = await write();
+  return (await partlyIfDamaged(repository, result)) ?? partlyIfIncomplete(replica, result);
 }
 
 /**

@@ -2,12 +2,7 @@
 import { showId } from '../../core/model/ids.js';
 import { WnError } from '../../core/errors.js';
 import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
-import {
-  fsck,
-  gc,
-  isIncompleteCommit,
-  type CompactionResult,
-} from '../../repo/upkeep/checkAndRepair.js';
+import { fsck, gc, type CompactionResult } from '../../repo/upkeep/checkAndRepair.js';
 import type { LogProblem } from '../../repo/log/check.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
@@ -15,10 +10,25 @@ import { beginReconcilingFiles, endReconcilingFiles } from '../../tree/commit/ad
 import { removeTreeState, TreeState } from '../../tree/snapshot/state.js';
 import { closeRepositorySession, type Context } from '../workspace/context.js';
 import { findRepository, type RepositoryLocation } from '../workspace/location.js';
-import { openCurrentRepository, createDiskPorts } from '../workspace/repository.js';
+import {
+  openCurrentRepository,
+  createDiskPorts,
+  withRepositoryAt,
+  type Repository,
+} from '../workspace/repository.js';
 import { checkLedger } from '../workspace/ledger.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
-import { repairFromRemotes, removeAbandonedRepair, type RepairResult } from './repair.js';
+import { acceptLoss } from '../../repo/upkeep/acceptLoss.js';
+import { damageText, dataLosses } from '../results/damage.js';
+import { anchorOf, healFromRemotes, removeAbandonedRepair, type FailedSource } from './repair.js';
+
+interface RepairResult {
+  /** Repaired files in the repository's data. */
+  readonly mended: readonly string[];
+  readonly failed: readonly FailedSource[];
+  /** What `--accept-loss` has given up. */
+  readonly lost?: readonly string[];
+}
 
 export interface RepositoryCheckResult extends RepairResult {
   readonly ok: boolean;
@@ -27,6 +37,8 @@ export interface RepositoryCheckResult extends RepairResult {
   readonly viewHash: string;
   readonly frontier: readonly string[];
   readonly problems: readonly LogProblem[];
+  /** What a sync has tried to bring back so far, with the affected files. Absent if nothing. */
+  readonly losses?: readonly string[];
   /** The number of chunks that haven't arrived yet. That is no damage. Absent if there are none. */
   readonly missing?: number;
   /**
@@ -35,31 +47,64 @@ export interface RepositoryCheckResult extends RepairResult {
   readonly folder?: AdoptedFilesResult;
 }
 
+export interface CheckRepositoryOptions {
+  readonly full: boolean;
+  readonly repair: boolean;
+  /** Gives up what no remote has. */
+  readonly acceptsLoss?: boolean;
+}
+
 export async function checkRepository(
-  context: Context,
-  options: { readonly full: boolean; readonly repair: boolean },
+  given: Context,
+  { full, repair, acceptsLoss = false }: CheckRepositoryOptions,
 ): Promise<RepositoryCheckResult> {
-  const location = findRepository(context.cwd, context.env);
-  const first = await check(context, location, options.full);
-  if (first.ok || !options.repair) return { ...first, mended: [], failed: [] };
-  const damaged = await openDespiteDamage(context, location);
-  const repair = await repairFromRemotes(context, location, damaged, first.problems).finally(() =>
-    damaged.close(),
+  const location = findRepository(given.cwd, given.env);
+  const anchor = anchorOf(location);
+  const context = anchor ? { ...given, env: { ...given.env, WN_HOME: anchor.home } } : given;
+  const first = await check(context, location, full);
+  if (first.ok || !repair) return { ...first, mended: [], failed: [] };
+  const { hasLostHistory, ...repaired } = await withRepositoryAt(context, location, (repository) =>
+    heal(context, repository, acceptsLoss),
   );
-  let left = first;
-  if (repair.mended.length > 0) {
-    await (await reindexAt(context, location)).close();
-    left = await check(context, location, options.full);
-  }
-  if (left.ok && first.problems.some(isIncompleteCommit)) {
+  const adopted = hasLostHistory && anchor === null ? await adoptFilesAgain(context) : null;
+  const left = await check(context, location, full);
+  const mended = repaired.lost === undefined ? mendedFiles(first.problems, left.problems) : [];
+  const result = { ...left, ...repaired, mended, ...(adopted && { folder: adopted }) };
+  if (left.ok && anchor === null && mended.length > 0)
     await (await openCurrentRepository(context)).work.updateFiles();
-  }
-  if (left.ok || !left.problems.every(isTreeProblem)) return { ...left, ...repair };
+  if (left.ok || !left.problems.every(isTreeProblem)) return result;
   // With a new index every file counts as changed, so missing files are written again.
   await (await reindexAt(context, location)).close();
   const folder = await renewTreeRecord(context);
-  const mended = [...repair.mended, ...left.problems.map(({ file }) => file)];
-  return { ...left, ...repair, ok: true, problems: [], mended, ...(folder && { folder }) };
+  mended.push(...left.problems.map(({ file }) => file));
+  return { ...result, ok: true, problems: [], ...(folder && { folder }) };
+}
+
+async function heal(
+  context: Context,
+  repository: Repository,
+  acceptsLoss: boolean,
+): Promise<Pick<RepositoryCheckResult, 'failed' | 'lost'> & { hasLostHistory: boolean }> {
+  const { replica } = repository;
+  const { knownDamage } = replica;
+  const failed = await healFromRemotes(context, repository);
+  // The result names what was healed.
+  await replica.transact(() => knownDamage.update({ unreported: null }));
+  if (!acceptsLoss || !knownDamage.lacksData) return { failed, hasLostHistory: false };
+  const lost = dataLosses(replica).map(({ message }) => message);
+  const hasLostHistory = await acceptLoss(replica, async () => {
+    if (anchorOf(repository.location) === null) await forgetTreeRecord(replica);
+  });
+  return { failed, lost, hasLostHistory };
+}
+
+/** A file isn't mended while its log, or any chunk, still has a problem. */
+function mendedFiles(before: readonly LogProblem[], left: readonly LogProblem[]): string[] {
+  const partOf = (file: string): string =>
+    file.split('/', file.startsWith('logs/') ? 3 : 1).join('/');
+  const open = left.map(({ file }) => partOf(file));
+  const files = new Set(before.map(({ file }) => file));
+  return [...files].filter((file) => !open.some((part) => part.startsWith(partOf(file))));
 }
 
 async function check(
@@ -73,12 +118,15 @@ async function check(
     const problems = [
       ...result.problems,
       ...(await strongProblems(replica, full, result.ok)),
-      ...(await treeProblems(replica)),
+      // A cut history lacks commits that the tree state names.
+      ...(replica.knownDamage.isHistoryCut ? [] : await treeProblems(replica)),
     ];
     const frontier = result.frontier.map(showId);
     const missing = replica.wanted.list(Infinity).length;
+    const losses = dataLosses(replica).map(damageText);
     return {
       ...result,
+      ...(losses.length > 0 && { losses }),
       ok: problems.length === 0,
       problems,
       frontier,
@@ -153,7 +201,7 @@ const SEAL_BYTES_MIN = 16 * 1024;
 export async function packRepository(context: Context): Promise<CompactionResult> {
   const repository = await openCurrentRepository(context);
   const { replica, work } = repository;
-  await removeAbandonedRepair(repository);
+  removeAbandonedRepair(repository.location);
   await work.compact();
   return gc(replica, SEAL_BYTES_MIN, OVERWRITTEN_FILES_KEPT_MS);
 }
@@ -179,12 +227,18 @@ async function treeProblems({ ports, history }: Replica): Promise<readonly LogPr
 
 /** Rebuilds the tree state by comparing all files on disk with the workspace, as `wn join` does. */
 async function renewTreeRecord(context: Context): Promise<AdoptedFilesResult | null> {
+  await forgetTreeRecord((await openCurrentRepository(context)).replica);
+  return adoptFilesAgain(context);
+}
+
+async function forgetTreeRecord({ ports, authority, device }: Replica): Promise<void> {
+  await beginReconcilingFiles(ports.storage, authority.deviceOf(device).name ?? '');
+  await removeTreeState(ports.storage);
+}
+
+async function adoptFilesAgain(context: Context): Promise<AdoptedFilesResult | null> {
   const { replica, work } = await openCurrentRepository(context);
-  const { storage } = replica.ports;
-  const { name } = replica.authority.deviceOf(replica.device);
-  await removeTreeState(storage);
-  await beginReconcilingFiles(storage, name ?? '');
   await work.updateFiles();
-  const takenIn = await endReconcilingFiles(storage);
+  const takenIn = await endReconcilingFiles(replica.ports.storage);
   return takenIn && adoptedFilesResult(work, takenIn);
 }

@@ -1,173 +1,99 @@
-/**
- * Repairs a damaged repository from its remotes (`wn fsck --repair`). It reads a remote folder
- * directly. Other remotes can't send single records, so it fetches everything from them into a
- * temporary copy inside the repository's data.
- */
+/** Fetches what damage has destroyed, for `wn fsck --repair`. It is a pull that writes no files. */
 import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
-import { createEmptyReplica } from '../../repo/create.js';
-import { isRepairableFromPeer, repairFromPeer } from '../../repo/upkeep/checkAndRepair.js';
-import { applyTrustedConfigChange } from '../../repo/trustedCommands.js';
-import type { LogProblem } from '../../repo/log/check.js';
+import { incompleteCommits } from '../../repo/history/incomplete.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Remote } from '../../repo/config/configFiles.js';
-import type { Context } from '../workspace/context.js';
-import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
-import { endpointOf } from '../remotes/endpoint.js';
-import { runSession } from '../remotes/exchangeOne.js';
+import { syncWithMember } from '../group/syncWithMember.js';
+import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
-import {
-  deviceKey,
-  createDiskPorts,
-  repositoryFromReplica,
-  withRepositoryAt,
-  type Repository,
-} from '../workspace/repository.js';
+import { exchangeOne } from '../remotes/exchangeOne.js';
+import { exchangeWithLan, noMemberFound } from '../remotes/lan.js';
+import { AnchorFolder } from '../servers/anchorFolder.js';
+import { otherAnchors } from '../servers/anchorPeers.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { checkForDamage } from '../workspace/healing.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import type { Repository } from '../workspace/repository.js';
 
-export interface RepairResult {
-  /** Repaired files in the repository's data. */
-  readonly mended: readonly string[];
-  /** Remotes that couldn't help. */
-  readonly failed: readonly { readonly name: string; readonly message: string }[];
+/** A remote that couldn't help. */
+export interface FailedSource {
+  readonly name: string;
+  readonly message: string;
 }
 
-/**
- * Asks each remote in turn for the records that are still damaged. The caller must rebuild the
- * index afterwards.
- */
-export async function repairFromRemotes(
-  context: Context,
-  location: RepositoryLocation,
-  replica: Replica,
-  problems: readonly LogProblem[],
-): Promise<RepairResult> {
-  const mended = new Set<string>();
-  const failed: RepairResult['failed'][number][] = [];
-  const damaged = { location, replica };
-  for (const remote of replica.config.remotes) {
-    const remaining = problems.filter(
-      (each) => isRepairableFromPeer(each) && !mended.has(each.file),
-    );
-    if (remaining.length === 0) break;
-    try {
-      const repair = (peer: Replica) => repairFromPeer(replica, peer, remaining);
-      const files = await withPeer(context, damaged, remote, repair);
-      for (const file of files) mended.add(file);
-      if (files.length === 0)
-        failed.push({ name: remote.name, message: 'it lacks the damaged data, too' });
-    } catch (error) {
-      if (!(error instanceof WnError) || error.code === 'interrupted') throw error;
-      const message = [error.message, error.hint ?? []].flat().join('; ');
-      failed.push({ name: remote.name, message });
-    }
-  }
-  return { mended: [...mended], failed };
+interface Source {
+  readonly name: string;
+  readonly pull: () => Promise<WnError | null>;
 }
 
-type Damaged = Pick<Repository, 'location' | 'replica'>;
+/** The anchor whose folder has this copy. Null for any other copy. */
+export function anchorOf({ root }: RepositoryLocation): AnchorFolder | null {
+  const folder = new AnchorFolder(dirname(root));
+  return existsSync(folder.home) && folder.readAddress() !== null ? folder : null;
+}
 
-/**
- * Runs `work` with a replica of the remote's data. Throws `unreachable` or another error if it
- * can't get one.
- */
-async function withPeer<T>(
+/** Asks one remote after the other, until nothing is missing. An anchor asks the other anchors. */
+export async function healFromRemotes(
   context: Context,
-  damaged: Damaged,
-  remote: Remote,
-  work: (peer: Replica) => Promise<T>,
-): Promise<T> {
-  const endpoint = endpointOf(remote, damaged.location.root);
-  const { folder, needsHistory } = endpoint;
-  if (needsHistory) {
-    throw new WnError(
-      'unreachable',
-      'wn doesn’t fetch damaged data from devices that it finds in the local network',
-      {
-        hint: 'run there: wn serve --listen :5000; then here: wn remote add NAME ADDRESS, and repeat this command',
-      },
-    );
+  repository: Repository,
+): Promise<readonly FailedSource[]> {
+  const { replica, location, work } = repository;
+  const exchange = new ExchangeContext(context, repository, { searchesAll: true });
+  const isAnchor = anchorOf(location) !== null;
+  await checkForDamage(exchange.shared, { bytesMax: 0, dir: isAnchor ? undefined : work.dir });
+  if (!lacksData(replica)) return [];
+  const failed: FailedSource[] = [];
+  for (const { name, pull } of isAnchor ? await anchorsOf(exchange) : remotesOf(exchange)) {
+    const error = await pull();
+    if (error?.code === 'interrupted') throw error;
+    if (!lacksData(replica)) break;
+    const why = error === null ? ['it lacks the damaged data, too'] : [error.message, error.hint];
+    failed.push({ name, message: why.filter((each) => each !== undefined).join('; ') });
   }
-  if (folder === null) return withTemporaryCopy(context, damaged, remote, work);
-  const peerLocation = repositoryLocationAt(folder);
-  if (peerLocation === null) {
-    throw new WnError('unreachable', `no wn repository at ${folder}`, {
-      hint: 'is the disk there?',
+  return failed;
+}
+
+function lacksData({ knownDamage, history }: Replica): boolean {
+  return knownDamage.lacksData || incompleteCommits(history).length > 0;
+}
+
+function remotesOf(exchange: ExchangeContext): readonly Source[] {
+  return exchange.here.replica.config.remotes.map((remote) => ({
+    name: remote.name,
+    async pull() {
+      if (!meansAllLanMembers(remote.url))
+        return (await exchangeOne(exchange, remote, 'pull')).error;
+      const lan = { name: remote.name, remembered: true, required: true };
+      const { ends } = await exchangeWithLan(exchange.lan, lan, (members) =>
+        Promise.all(members.map((member) => exchangeOne(exchange, member, 'pull'))),
+      );
+      return ends.length === 0 ? noMemberFound() : (ends[0]?.error ?? null);
+    },
+  }));
+}
+
+async function anchorsOf({ context, shared }: ExchangeContext): Promise<readonly Source[]> {
+  const { signal } = context.interruption;
+  const members = await otherAnchors(shared.replica).catch(rethrowIfBug);
+  if (members instanceof WnError || members.length === 0) {
+    const error = new WnError('unreachable', 'this anchor knows no other anchor to ask', {
+      hint: 'start the anchor; the next wn sync of a device, or another anchor, then heals it',
     });
+    return [{ name: 'the group', pull: () => Promise.resolve(error) }];
   }
-  return withRepositoryAt(context, peerLocation, ({ replica }) => work(replica));
+  return members.map((member) => ({
+    name: member.address,
+    async pull() {
+      const options = { mode: 'pull', withoutStrongLog: true, isSingle: true, signal } as const;
+      const result = await syncWithMember(context, shared, member, options);
+      return result instanceof WnError ? result : null;
+    },
+  }));
 }
 
-const LOCK = 'mending.lock';
-const temporaryFolder = ({ data }: RepositoryLocation): string => join(data, 'mending');
-
-/**
- * Removes the temporary copy of a repair that was killed. It can be as large as the whole
- * workspace.
- */
-export async function removeAbandonedRepair({ location, replica }: Damaged): Promise<void> {
-  const folder = temporaryFolder(location);
-  if (!existsSync(folder)) return;
-  const release = await replica.ports.storage.lock(LOCK);
-  if (release === null) return;
-  rmSync(folder, { recursive: true, force: true });
-  release();
-}
-
-async function withTemporaryCopy<T>(
-  context: Context,
-  { location, replica }: Damaged,
-  remote: Remote,
-  work: (peer: Replica) => Promise<T>,
-): Promise<T> {
-  const release = await replica.ports.storage.lock(LOCK);
-  if (release === null) {
-    throw new WnError('busy', 'another wn fsck --repair is running here', {
-      hint: 'wait until it ends',
-    });
-  }
-  const folder = temporaryFolder(location);
-  const remove = (): void => {
-    rmSync(folder, { recursive: true, force: true });
-  };
-  try {
-    remove(); // left by a repair that was killed
-    await createPrivateFolder(folder);
-    const copy = await emptyCopy(context, location, replica, folder);
-    return await fetchAll(context, copy, remote)
-      .then(() => work(copy.replica))
-      .finally(() => copy.close());
-  } finally {
-    remove();
-    release();
-  }
-}
-
-/** Makes another copy for this device, as `wn clone` does, but without files on disk. */
-async function emptyCopy(
-  context: Context,
-  location: RepositoryLocation,
-  { config: own, author }: Replica,
-  folder: string,
-): Promise<Repository> {
-  // The damage may be in an old version.
-  const { oldVersionsUpToMs: _, ...config } = own;
-  const temporary = { root: folder, data: folder };
-  const ports = createDiskPorts(context, temporary);
-  const { name: deviceName } = await deviceKey(context, location);
-  const same = applyTrustedConfigChange(
-    { ...config, remotes: [], settings: {} },
-    ports,
-    () => config,
-  );
-  const joining = author.given ?? { deviceName, caps: [] };
-  return repositoryFromReplica(context, temporary, await createEmptyReplica(ports, same, joining));
-}
-
-/** Fetches commits and content. Writes no files, since only `Repository.work` does that. */
-async function fetchAll(context: Context, copy: Repository, remote: Remote): Promise<void> {
-  const endpoint = endpointOf(remote, copy.location.root);
-  const { error } = await runSession(new ExchangeContext(context, copy), endpoint, 'pull');
-  if (error !== null) throw error;
+/** Earlier versions repaired through a temporary copy of the whole workspace, which a kill left. */
+export function removeAbandonedRepair({ data }: RepositoryLocation): void {
+  rmSync(join(data, 'mending'), { recursive: true, force: true });
 }

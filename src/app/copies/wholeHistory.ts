@@ -10,6 +10,9 @@ import { partlyIfIncomplete } from '../results/refusedCommits.js';
 import type { Context } from '../workspace/context.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { Repository } from '../workspace/repository.js';
+import { SharedReplica } from '../../sync/shared.js';
+import { dataLosses } from '../results/damage.js';
+import { checkForDamage } from '../workspace/healing.js';
 
 /** Fetches the contents that this copy lacks, except in omitted folders. Runs `write` in any case. */
 export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
@@ -18,12 +21,15 @@ export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   write: () => Promise<Result>,
 ): Promise<Result | ResultWithExitCode<Result>> {
   const { replica } = repository;
+  await examine(repository);
   const failed = await fetchAllChunks(context, repository);
   // Counted first, because chunks that arrive during the write may miss the file.
   const leftOut = await withOldVersionsLeftOut(replica);
   const omitted = await omittedContentsText(replica);
   const isWhole = leftOut.oldVersionsLeftOut === undefined && replica.wanted.list(1).length === 0;
   const result = { ...(await write()), ...leftOut };
+  const damaged = await partlyIfDamaged(repository, result);
+  if (damaged !== null) return damaged;
   if (omitted !== null) {
     const message = `the file is written, but lacks ${omitted}; for a whole one, run the command in a copy that has all folders`;
     return new ResultWithExitCode(result, EXIT.partly, message);
@@ -32,4 +38,22 @@ export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   const why = failed.length === 0 ? 'no remote has them' : failuresText(failed);
   const message = `the file is written, but lacks some contents (${why}); repeat the command when a remote that has them is in reach`;
   return new ResultWithExitCode(result, EXIT.partly, message);
+}
+
+/** Call this after writing, which leaves out the chunks that don't match their hash. */
+export async function partlyIfDamaged<Result>(
+  repository: Repository,
+  result: Result,
+): Promise<ResultWithExitCode<Result> | null> {
+  const { knownDamage } = repository.replica;
+  if (!knownDamage.hasSuspects && !knownDamage.lacksData) return null;
+  await examine(repository);
+  const [loss] = dataLosses(repository.replica);
+  const why = loss === undefined ? 'wn has met damage in this copy' : loss.message;
+  const message = `the file is written, but isn’t whole: ${why}; run wn sync, then repeat the command`;
+  return new ResultWithExitCode(result, EXIT.partly, message);
+}
+
+function examine({ replica, work }: Repository): Promise<boolean> {
+  return checkForDamage(new SharedReplica(replica, replica.ports.clock), { dir: work.dir });
 }

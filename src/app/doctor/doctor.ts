@@ -12,6 +12,8 @@ import { throughUpLinks } from '../remotes/linked.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import { checkBeforeSync } from '../sync/healStep.js';
+import { checkDamage } from './damageCheck.js';
 import { ok, problem, type Finding } from './finding.js';
 import { checkDisk, checkService } from './machineChecks.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
@@ -31,6 +33,7 @@ export async function runChecks(
   here: Repository,
   timeoutMs: number,
 ): Promise<DoctorResult> {
+  await checkBeforeSync(context, here);
   const listed = await listFindings(here).catch(rethrowIfBug);
   const probes = await probeRemotes(context, here, timeoutMs);
   const checks: Record<string, () => readonly Finding[] | Promise<readonly Finding[]>> = {
@@ -41,7 +44,7 @@ export async function runChecks(
     rights: () => checkRights(here),
     schedule: () => checkSchedule(context, here, probes, timeoutMs),
     service: () => checkService(here),
-    disk: () => checkDisk(here, probes),
+    disk: () => [...checkDisk(here, probes), ...checkDamage(here, probes)],
     files: () => [
       listed instanceof WnError ? failureOf(listed) : ok('all are committed and up to date'),
     ],

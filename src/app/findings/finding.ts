@@ -2,7 +2,15 @@
 
 /** The checks of `wn doctor` that a finding can appear under. */
 export type FindingCheck =
-  'remotes' | 'quorum' | 'clocks' | 'versions' | 'rights' | 'service' | 'files' | 'commits';
+  | 'remotes'
+  | 'quorum'
+  | 'clocks'
+  | 'versions'
+  | 'rights'
+  | 'service'
+  | 'disk'
+  | 'files'
+  | 'commits';
 
 interface KindRules {
   readonly check: FindingCheck;
@@ -31,6 +39,7 @@ const KINDS = {
   typed_over: { check: 'files', level: 'warning', holdsWork: false },
   stale_save: { check: 'files', level: 'warning', holdsWork: false },
 
+  damaged: { check: 'disk', level: 'problem', holdsWork: true },
   no_history: { check: 'commits', level: 'problem', holdsWork: true },
   incomplete_commits: { check: 'commits', level: 'problem', holdsWork: true },
   pending: { check: 'commits', level: 'problem', holdsWork: true },

@@ -13,6 +13,7 @@ import { shortTime } from '../results/authorship.js';
 import { showTimeOrNull } from '../results/capabilities.js';
 import { commitsWaitingForTime } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
+import { damageOfCopy } from '../results/damage.js';
 import { countRecentQuarantine, quarantineText } from '../results/quarantined.js';
 import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
@@ -84,6 +85,9 @@ export function historyFindings(
 ): readonly CopyFinding[] {
   const { incompleteCommits, group, unsettled } = status;
   const found = [...rightFindings(replica, status, showTimeAs)];
+  found.push(
+    ...damageOfCopy(replica).map(({ message, repair }) => finding('damaged', { message, repair })),
+  );
   if (group === null) {
     const message = 'the history of the workspace hasn’t arrived yet';
     found.push(finding('no_history', { message, repair: 'to fetch it: wn sync' }));

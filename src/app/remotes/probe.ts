@@ -30,6 +30,7 @@ interface ProbeAnswer {
   /** How far this machine's clock is ahead of the remote's. */
   readonly aheadMs?: number;
   readonly isDiskFull?: boolean;
+  readonly isDamaged?: boolean;
 }
 
 export interface RemoteProbe extends ProbeAnswer {
@@ -104,6 +105,7 @@ async function askFolder(
     const timeMs = diskTimeMs(data);
     return {
       isDiskFull: isDiskFull(data),
+      isDamaged: there.replica.knownDamage.isAny,
       ...(timeMs !== null && { aheadMs: context.clock.wallMs() - timeMs }),
     };
   } finally {
@@ -128,11 +130,13 @@ async function askProgram(
     await channel.send(encodeMessage(aboutThisSide(clock)));
     const text = 'wn doctor has only checked the connection';
     await channel.send(encodeMessage({ type: 'error', code: 'interrupted', text }));
+    let isDamaged = false;
     for await (const frame of channel.frames()) {
       const message = decodeMessage(frame);
+      if (message?.type === 'damage') isDamaged = message.isKnown;
       if (message?.type !== 'about') continue;
       const { program, wallMs, isDiskFull } = message;
-      return { device, program, aheadMs: clock.wallMs() - wallMs, isDiskFull };
+      return { device, program, aheadMs: clock.wallMs() - wallMs, isDiskFull, isDamaged };
     }
     return { device };
   } finally {

@@ -81,7 +81,7 @@ export interface AnchorReadyResult {
 const TRIM_MS = 10_000;
 const DISK_CHECK_MS = 10_000;
 
-type AnchorState = 'starting' | 'ready' | 'draining' | 'the disk is full';
+type AnchorState = 'starting' | 'ready' | 'draining' | 'the disk is full' | 'data is damaged';
 
 /** Runs until it is interrupted. Throws `usage`. */
 export async function runAnchor(
@@ -102,6 +102,7 @@ export async function runAnchor(
     workspaces: () => host.workspaces.pool.size,
     groups: () => host.voters.gauges(),
     replication: () => host.peers.gauges(),
+    damage: () => host.damage.gauges(),
     queues: () => queueGauges(host, options.jobs),
     findings: () => findingGauges(host),
   });
@@ -115,7 +116,7 @@ export async function runAnchor(
   const inDht = access && (await listenInDht(context, access, listening, host));
   const statusServer = await context.network.serveStatus(
     options.http === null ? nextLocalPort(listenAt) : parseListenAddress(options.http),
-    statusRoutes(() => (host.disk.check() ? 'the disk is full' : state), metrics),
+    statusRoutes(() => troubleOf(host) ?? state, metrics),
   );
   const publishAddress = async (settings: AnchorConfig): Promise<string> => {
     const configured = options.address ?? settings.address;
@@ -177,11 +178,18 @@ export async function runAnchor(
   unlock();
 }
 
-async function maintainUntilStopped(context: Context, { disk }: AnchorHost): Promise<void> {
+function troubleOf({ disk, damage }: AnchorHost): AnchorState | null {
+  if (disk.check()) return 'the disk is full';
+  return damage.isDamaged ? 'data is damaged' : null;
+}
+
+async function maintainUntilStopped(context: Context, { disk, damage }: AnchorHost): Promise<void> {
   const { clock, trimIdleMemory } = context;
   const stopTrimming = trimIdleMemory && every(clock, TRIM_MS, () => void trimIdleMemory());
   const stopChecking = every(clock, DISK_CHECK_MS, () => void disk.check());
+  damage.start();
   await untilStopped(context);
+  await damage.stop();
   stopChecking();
   stopTrimming?.();
 }

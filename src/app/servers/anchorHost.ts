@@ -31,6 +31,7 @@ import type { AnchorFolder } from './anchorFolder.js';
 import { AnchorPeers } from './anchorPeers.js';
 import { HostedWorkspacePool, type HostedWorkspace } from './anchorWorkspaces.js';
 import { CallerRateLimiter } from './callers.js';
+import { AnchorDamageWatch } from './damageWatch.js';
 import { DiskWatch } from './diskWatch.js';
 import type { AnchorJobService, WorkerCall } from './jobService.js';
 import { describeError, LogRateLimiter, ServerLog, type LogFields } from './log.js';
@@ -55,6 +56,7 @@ type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denie
 export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly log: ServerLog;
   readonly disk: DiskWatch;
+  readonly damage: AnchorDamageWatch;
   readonly callers: CallerRateLimiter;
   readonly workspaces: HostedWorkspacePool;
   readonly voters: AnchorVoters;
@@ -77,9 +79,14 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     this.disk = new DiskWatch(folder.root, context.clock, this.log);
     this.refusalLines = new LogRateLimiter(context.clock);
     this.callers = new CallerRateLimiter(context.clock, config);
-    this.workspaces = new HostedWorkspacePool(context, folder, this.onError, (workspace) => {
-      this.voters.erase(workspace).catch(this.onError);
-    });
+    this.workspaces = new HostedWorkspacePool(
+      context,
+      folder,
+      this.onError,
+      (workspace) => void this.voters.erase(workspace).catch(this.onError),
+      (workspace) => this.damage.look(workspace),
+    );
+    this.damage = new AnchorDamageWatch(context, this.workspaces, this.log, this.onError);
     this.signer = signerFromSeed(key.seed);
     const { workspaces, log, signer, onError } = this;
     const isRefused = (device: DeviceId): boolean => this.config.refuse.has(device);

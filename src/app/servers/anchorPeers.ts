@@ -161,7 +161,7 @@ class WorkspacePeers {
   }
 }
 
-async function otherAnchors(replica: Replica): Promise<readonly MemberAddress[]> {
+export async function otherAnchors(replica: Replica): Promise<readonly MemberAddress[]> {
   if (replica.genesis === null || replica.strong.index === 0) return [];
   const { configuration } = (await openLedger(replica)).state;
   if (storageOf(configuration) !== null) return [];

@@ -25,6 +25,8 @@ export class HostedWorkspacePool {
     onError: (error: unknown) => void,
     /** Called when a workspace has a purge to carry out. */
     onPurge: (workspace: WorkspaceId) => void = () => undefined,
+    /** Called when a workspace has met damage, or has healed. */
+    onDamage: (workspace: WorkspaceId) => void = () => undefined,
   ) {
     const open = async (location: RepositoryLocation): Promise<PooledWorkspace> => {
       const opened = await openReplica(context, location);
@@ -33,6 +35,8 @@ export class HostedWorkspacePool {
         void (hasUnfinishedPurges(shared.replica) && onPurge(shared.replica.ws));
       const stop = shared.listen(look);
       look();
+      shared.replica.knownDamage.listen(() => onDamage(shared.replica.ws));
+      if (shared.replica.knownDamage.isAny) onDamage(shared.replica.ws);
       return { shared, close: () => (stop(), opened.close()) };
     };
     this.pool = new WorkspacePool({ open, idleMax: IDLE_OPEN_MAX, onError });
@@ -64,7 +68,7 @@ async function openReplica(
   context: Context,
   location: RepositoryLocation,
 ): Promise<PooledWorkspace> {
-  const ports = Object.assign(createDiskPorts(context, location), { isBare: true });
+  const ports = Object.assign(createDiskPorts(context, location), { isBare: true, heals: true });
   await checkRepositoryFormat(ports.storage);
   await giveUpSeatIfRolledBack(ports);
   const replica = await Replica.open(ports, context.lockTimeoutMs);

@@ -27,6 +27,7 @@ import {
 import { WorkspacePool, type AcquiredWorkspace } from './workspacePool.js';
 import { confirmOfferedEntries } from '../remotes/confirmEntries.js';
 import { createGateway } from '../group/route.js';
+import { checkForDamage, SCRUB_BYTES_MAX } from '../workspace/healing.js';
 
 interface OpenCopy {
   readonly shared: SharedReplica;
@@ -95,6 +96,11 @@ export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>>
       throw error;
     }
   }
+
+  readonly beforeExchange = async ({ live }: AcquiredWorkspace<OpenCopy>): Promise<void> => {
+    const check = { bytesMax: SCRUB_BYTES_MAX.attended, dir: live.repository.work.dir };
+    await checkForDamage(live.shared, check).catch(this.onError);
+  };
 
   deciderFor({ live }: AcquiredWorkspace<OpenCopy>): Promise<Decider> {
     return deciderOfCopy(live);

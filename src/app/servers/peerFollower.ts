@@ -15,6 +15,7 @@ import type { SharedReplica } from '../../sync/shared.js';
 import { syncWithMember, type MemberAddress } from '../group/syncWithMember.js';
 import type { Context } from '../workspace/context.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
+import type { DamageState } from '../../repo/damage/record.js';
 
 /**
  * A session starts between once and twice this time after a change. A burst of commits then shares
@@ -38,6 +39,8 @@ export class PeerFollower {
   private holds: Frontier = new Map();
   /** The replica's `chunkWrites` before the last successful session. */
   private chunkWrites = 0;
+  /** The replica's damage before that session. A change of it asks for another. */
+  private damage: DamageState | null = null;
   private failures = 0;
   private fullSyncAtMs = 0;
   private syncedAtMs: number;
@@ -95,7 +98,10 @@ export class PeerFollower {
       // Commits from the future aren't sent until they are folded.
       await shared.settle();
     }
-    const hasNews = (): boolean => this.lagCommits > 0 || this.chunkWrites !== shared.chunkWrites;
+    const hasNews = (): boolean =>
+      this.lagCommits > 0 ||
+      this.chunkWrites !== shared.chunkWrites ||
+      this.damage !== shared.replica.knownDamage.state;
     if (isFull || this.failures > 0 || (await shared.read(hasNews))) await this.sync(isFull);
     if (this.failures > 0) return backOffMs(RETRY, this.failures, rng);
     return Math.max(DELAY_MS, this.fullSyncAtMs - clock.monotonicMs());
@@ -105,6 +111,7 @@ export class PeerFollower {
     const { context, shared, peer, events } = this;
     const { signal } = this.stopping;
     const { chunkWrites } = shared;
+    const damage = shared.replica.knownDamage.state;
     // Voters get their entries from Raft. Full syncs still carry them, because either side may have
     // lost its vote without the other's knowledge.
     const withoutStrongLog = !isFull && ledgerStoreOf(shared.replica).voter !== null;
@@ -119,6 +126,7 @@ export class PeerFollower {
     if (this.failures > 0) events.onProblem(null);
     this.failures = 0;
     this.chunkWrites = chunkWrites;
+    this.damage = damage;
     this.noteSession(result);
   }
 }

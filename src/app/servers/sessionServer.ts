@@ -28,6 +28,7 @@ import { every } from '../../core/retry.js';
 import { serveLink } from '../../node/net/serveLink.js';
 import { EarlyRequestGate } from '../group/earlyRequests.js';
 import { serveRpc } from '../../consensus/driver/rpcServer.js';
+import { checkForDamage } from '../workspace/healing.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
 const LINK_CHECK_MS = 60_000;
@@ -283,6 +284,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const session =
       live === undefined ? channel : overrideChannel(channel, { close: async () => {} });
     await host.beforeExchange?.(workspace);
+    await checkForDamage(shared, { dir: live?.repository.work.dir });
     const report = await shared
       .read(() =>
         runSync(

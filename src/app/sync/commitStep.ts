@@ -10,6 +10,7 @@ import { type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
 import { type SkippedPath } from '../../tree/paths/names.js';
 import type { SynchroniseOptions } from './types.js';
+import { isHealable } from './healStep.js';
 
 export interface SyncCommit {
   /** The commit's printed id. Null if none was made. */
@@ -21,6 +22,8 @@ export interface SyncCommit {
   readonly waits: string | null;
   /** Set if the first commit would have changed too much for a run that nobody watches. */
   readonly heldBack: WnError | null;
+  /** True if damage has prevented the first commit. */
+  readonly awaitsHealing: boolean;
   /** This device's capabilities before the exchange. */
   readonly rights: ReadonlySet<CapId>;
   /** This copy's commits after this seq hadn't been sent before the exchange. */
@@ -37,9 +40,11 @@ export async function commitBeforeExchange(
   const sentSeq = (await newestSentSeq(replica)) ?? newestOwnSeq(replica);
   let waits: string | null = null;
   let heldBack: WnError | null = null;
+  let awaitsHealing = false;
   const committing = options.commit && commitAll(context, repository, options.commit);
   const committed = await committing?.catch((error: unknown) => {
     if (error instanceof WnError && error.code === 'mass_change') heldBack = error;
+    else if (isHealable(repository, error)) awaitsHealing = true;
     else waits = waitingFor(error);
     return null;
   });
@@ -48,19 +53,24 @@ export async function commitBeforeExchange(
   const rights = rightsHere(repository);
   const unsynced = committed?.materialised?.unsynced ?? [];
   const commit = committed?.commit ? showId(committed.commit.id) : null;
-  return { commit, refused, unsynced, late, waits, heldBack, rights, sentSeq };
+  return { commit, refused, unsynced, late, waits, heldBack, awaitsHealing, rights, sentSeq };
 }
 
 /**
  * If the exchange brought this device a new capability, commits the paths that were left out
- * before. Null if it didn't.
+ * before. If damage has prevented the commit, makes it now. Null if there is nothing to do.
  */
 export async function commitRegained(
   context: Context,
   repository: Repository,
-  { commit }: SynchroniseOptions,
+  options: SynchroniseOptions,
   first: SyncCommit,
 ): Promise<SyncCommit | null> {
+  if (first.awaitsHealing) {
+    const again = await commitBeforeExchange(context, repository, options);
+    return again.awaitsHealing ? null : { ...again, sentSeq: first.sentSeq };
+  }
+  const { commit } = options;
   if (commit === null || first.refused.length === 0) return null;
   if ([...rightsHere(repository)].every((id) => first.rights.has(id))) return null;
   const { refused, late = [] } = await commitAll(context, repository, commit);

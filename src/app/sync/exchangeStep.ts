@@ -19,6 +19,7 @@ import type { Replica } from '../../repo/replica.js';
 import { isWanted, type ChosenRemotes } from './chooseRemotes.js';
 import { commitRegained, type SyncCommit } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
+import { isHealable, withDamageReport } from './healStep.js';
 
 export interface SyncExchange extends ChosenRemotes {
   readonly exchanged: ExchangeResult;
@@ -41,7 +42,13 @@ export async function exchangeInRounds(
   const held = heldCommits(replica);
   const secondMode = watchForSecondRound(replica, mode);
   const settings = { retryMs, lan, withFailover, backOffAfterRefusedLogin };
-  const first = await exchangeWithRemotes(context, repository, remotes, mode, settings);
+  const exchange = (): Promise<ExchangeResult> =>
+    exchangeWithRemotes(context, repository, remotes, mode, settings);
+  // Writing the files can meet damage that nobody knew of.
+  const first = await exchange().catch((error: unknown) => {
+    if (!isHealable(repository, error)) throw error;
+    return exchange();
+  });
   const notes = [...first.notes, ...(await purgeNotesAfterExchange(context, repository, mode))];
   const regained = await commitRegained(context, repository, options, committed);
   const second = secondMode(regained !== null);
@@ -55,7 +62,7 @@ export async function exchangeInRounds(
   return {
     remotes,
     lan,
-    exchanged: { ...last, notes },
+    exchanged: await withDamageReport(context, repository, { ...last, notes }),
     committed: regained ?? committed,
     received,
   };

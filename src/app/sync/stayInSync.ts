@@ -10,12 +10,13 @@ import { ConflictWatch } from '../trouble/watchTrouble.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { FollowReport } from '../live/follower.js';
-import { openCurrentRepository } from '../workspace/repository.js';
+import { openRepositoryToHeal } from '../workspace/repository.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
+import { checkBeforeSync } from './healStep.js';
 
 /**
  * Stays connected to the remotes until it is interrupted. If asked to commit, also commits each later
@@ -26,7 +27,8 @@ export async function stayInSync(
   options: SynchroniseOptions,
   told: (what: FollowReport) => Promise<void>,
 ): Promise<void> {
-  const repository = await openCurrentRepository(context);
+  const repository = await openRepositoryToHeal(context);
+  await checkBeforeSync(context, repository);
   const { waits, heldBack } = await commitBeforeExchange(context, repository, options);
   const { remotes } = await chooseRemotes(repository, options);
   const commitsSaves = options.commit !== null && repository.replica.author.tokens.length === 0;

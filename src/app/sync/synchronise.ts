@@ -3,12 +3,13 @@ import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { ResultWithExitCode } from '../workspace/outcome.js';
-import { openCurrentRepository } from '../workspace/repository.js';
+import { openRepositoryToHeal } from '../workspace/repository.js';
 import { chooseRemotes } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import { exchangeInRounds } from './exchangeStep.js';
 import { heldBackError, reportSync } from './reportStep.js';
 import type { SynchroniseOptions, SyncResult } from './types.js';
+import { checkBeforeSync, explainDamage } from './healStep.js';
 
 /**
  * If the only remote fails, throws its error. If some of several fail, or commits are refused, the
@@ -18,15 +19,23 @@ export async function synchronise(
   context: Context,
   options: SynchroniseOptions,
 ): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
-  const repository = await openCurrentRepository(context);
+  const repository = await openRepositoryToHeal(context);
+  await checkBeforeSync(context, repository);
   const committed = await commitBeforeExchange(context, repository, options);
   const remotes = await chooseRemotes(repository, options);
-  const ending = exchangeInRounds(context, repository, options, remotes, committed)
+  const exchanging = exchangeInRounds(context, repository, options, remotes, committed);
+  const ending = exchanging
     .then((exchange) => reportSync(context, repository, options, exchange))
     .finally(async () => {
-      if (options.skipsConflictsFile !== true) await refreshConflictsFile(repository);
-    });
-  if (committed.heldBack === null) return ending;
+      if (options.skipsConflictsFile !== true && !repository.replica.knownDamage.isHistoryCut)
+        await refreshConflictsFile(repository);
+    })
+    .catch((error: unknown) => explainDamage(repository, error));
+  // A commit that has waited for healing is made after the first exchange.
+  const heldBack = committed.awaitsHealing
+    ? await ending.catch(rethrowIfBug).then(async () => (await exchanging).committed.heldBack)
+    : committed.heldBack;
+  if (heldBack === null) return ending;
   // A commit that is held back doesn't keep other people's changes from arriving.
-  throw heldBackError(committed.heldBack, await ending.catch(rethrowIfBug));
+  throw heldBackError(heldBack, await ending.catch(rethrowIfBug));
 }

@@ -57,6 +57,7 @@ import {
 } from './location.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { NO_PROGRESS } from '../../core/progress.js';
+import { cutHistoryError } from '../../repo/damage/record.js';
 
 const PATHS_CACHED_MAX = 1_000;
 
@@ -204,7 +205,7 @@ export class Repository implements RepositorySession {
  */
 export function openCurrentRepository(context: Context): Repository | Promise<Repository> {
   const { session } = context.shared;
-  if (!(session instanceof Repository)) return openHere(context);
+  if (!(session instanceof Repository)) return openHere(context, false);
   session.replica.catchUp(); // other processes may have written since the batch's last line
   session.own.lockTimeoutMs = context.lockTimeoutMs;
   session.replica.author.tokens = [];
@@ -222,11 +223,22 @@ export async function openRepositoryForCall(context: Context): Promise<Repositor
   return openCurrentRepository(context);
 }
 
-async function openHere(context: Context): Promise<Repository> {
+/** Like `openCurrentRepository`, for the few commands that can work with a damaged history. */
+export async function openRepositoryToHeal(context: Context): Promise<Repository> {
+  const isOpen = context.shared.session instanceof Repository;
+  return isOpen ? openCurrentRepository(context) : openHere(context, true);
+}
+
+async function openHere(context: Context, heals: boolean): Promise<Repository> {
   const repository = await openRepositoryAt(
     context,
     await migrateOutOfWorktree(findRepository(context.cwd, context.env)),
+    heals,
   );
+  if (!heals && repository.replica.knownDamage.isHistoryCut) {
+    await repository.close();
+    throw cutHistoryError();
+  }
   context.shared.session = repository;
   const { purges, strong } = repository.replica;
   if (!purges.isEmpty || strong.unreadOrders.length > 0) await resumePurges(repository);
@@ -241,12 +253,14 @@ async function resumePurges({ replica, own }: Repository): Promise<void> {
   });
 }
 
-/** Opens a repository at a known location. The caller closes it. */
+/** Opens a repository at a known location. The caller closes it. For `heals`, see `ReplicaPorts`. */
 export async function openRepositoryAt(
   context: Context,
   location: RepositoryLocation,
+  heals = true,
 ): Promise<Repository> {
-  const ports = createDiskPorts(context, location, () => deviceHomeFolder(context.env));
+  const home = (): string => deviceHomeFolder(context.env);
+  const ports = Object.assign(createDiskPorts(context, location, home), { heals });
   await checkRepositoryFormat(ports.storage);
   const replica = await Replica.open(ports, context.lockTimeoutMs).catch((error: unknown) => {
     const isReadOnly = error instanceof WnError && error.code === 'read_only';

@@ -4,6 +4,7 @@ import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
 import { endpointOf } from '../../app/remotes/endpoint.js';
 import { completeAddress } from '../../app/remotes/changeAddress.js';
+import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 
 interface RemoteAddResult {
   readonly name: string;
@@ -50,7 +51,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
   static override readonly result = '{name, url}';
 
   protected async execute(): Promise<RemoteAddResult> {
-    const repository = await this.repository();
+    const repository = await openRepositoryToHeal(this.context);
     const { name } = this.args;
     checkRemoteName(name);
     const url = completeAddress(this.context, repository, this.args.url);

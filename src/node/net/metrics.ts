@@ -23,6 +23,7 @@ export interface AnchorGauges {
   readonly workspaces: () => number;
   readonly groups: () => readonly GroupGauges[];
   readonly replication: () => Promise<readonly ReplicationGauges[]>;
+  readonly damage: () => readonly DamageGauges[];
   /** The queues of jobs, by the label of their workspace. */
   readonly queues: () => Promise<ReadonlyMap<string, readonly QueueGauges[]>>;
   /** The kind of each finding, by the label of its workspace. */
@@ -38,6 +39,14 @@ export interface ReplicationGauges {
     readonly lagCommits: number;
     readonly msSinceSync: number;
   }[];
+}
+
+export interface DamageGauges {
+  readonly workspace: string;
+  readonly isDamaged: boolean;
+  readonly healings: number;
+  /** When the slow reading last ended a pass over all data. */
+  readonly readAtMs: number | null;
 }
 
 export interface QueueGauges {
@@ -134,6 +143,7 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
     registers,
     labelNames: ['workspace', 'kind'],
   });
+  const updateDamage = createDamageGauges(prometheus, registers);
   const known = new Set<string>();
   const timed = (name: string, help: string): AnchorMetrics['decided'] => {
     const buckets = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
@@ -163,6 +173,7 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
       findings.reset();
       for (const [workspace, kinds] of found)
         for (const kind of kinds) findings.inc({ workspace, kind });
+      updateDamage(gauges.damage());
       return text();
     },
   };
@@ -193,6 +204,30 @@ function createReplicationGauges(
         lag.set({ workspace, peer }, lagCommits);
         age.set({ workspace, peer }, msSinceSync / 1_000);
       }
+    }
+  };
+}
+
+/** Returns the function that sets the gauges. */
+function createDamageGauges(
+  { Gauge }: Pick<typeof import('prom-client'), 'Gauge'>,
+  registers: Registry[],
+): (workspaces: readonly DamageGauges[]) => void {
+  const labelNames = ['workspace'];
+  const gauge = (name: string, help: string) => new Gauge({ name, help, registers, labelNames });
+  const damaged = gauge('wn_anchor_damaged', 'Whether stored data is damaged, and not healed yet.');
+  const healed = gauge('wn_anchor_healings', 'How often this anchor’s copy has healed damage.');
+  const read = gauge('wn_anchor_scrub_timestamp_seconds', 'End of the last reading of all data.');
+  return (workspaces) => {
+    for (const each of [damaged, healed, read]) each.reset();
+    const shown = workspaces.toSorted((a, b) => Number(b.isDamaged) - Number(a.isDamaged));
+    for (const { workspace, isDamaged, healings, readAtMs } of shown.slice(
+      0,
+      ANCHOR_GROUP_LABELS_MAX,
+    )) {
+      damaged.set({ workspace }, Number(isDamaged));
+      healed.set({ workspace }, healings);
+      if (readAtMs !== null) read.set({ workspace }, readAtMs / 1_000);
     }
   };
 }

@@ -8,17 +8,19 @@
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { fromHex } from '../../core/bytes.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
-import { WnError, orNull } from '../../core/errors.js';
-import type { Storage } from '../../core/ports.js';
+import { WnError, orNull, unlessBadSector } from '../../core/errors.js';
+import type { Path, Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
 import {
   findPackedChunk,
-  indexedPacks,
+  indexedChunkFiles,
   indexPackedChunks,
-  PACKS_FOLDER,
+  indexSingleChunk,
+  isPack,
   readPackRange,
   readPackTable,
   groupAdjacentChunks,
+  singleChunkPath,
   writePack,
   type PackedChunk,
 } from './packs.js';
@@ -33,6 +35,7 @@ import {
   type ChunkList,
 } from './chunkLists.js';
 import { ITEMS_PER_STEP, NO_PROGRESS } from '../../core/progress.js';
+import { DAMAGE_HINT } from '../log/records.js';
 
 /** Size of one pack when committing a file. Chunks from a peer are stored in smaller packs. */
 const PACK_BYTES_TARGET = 4 * 1024 * 1024;
@@ -68,24 +71,27 @@ export function decodeBlobRef(value: Canonical): BlobRef | null {
 export interface StoredChunks {
   readonly hashes: readonly string[];
   readonly packed: readonly PackedChunk[];
+  /** A chunk that was written to a file of its own. */
+  readonly single?: string;
 }
 
 export class Blobs {
+  /** Chunks that this process couldn't read. They count as missing until they are examined. */
+  private readonly damaged = new Set<string>();
+
   constructor(
     private readonly storage: Storage,
     private readonly tables: Tables,
     private readonly boundaries: (bytes: Uint8Array) => Iterable<readonly [number, number]>,
+    private readonly onDamage: (file: Path) => void,
   ) {}
 
-  /** The file of a chunk that isn't in a pack. */
-  path(hash: string): string {
-    return `blobs/${hash.slice(0, 2)}/${hash}`;
-  }
-
   holds(hash: string): boolean {
-    return (
-      this.tables.has(key.packed(hash)) || this.storage.readSync(this.path(hash), 0, 0) !== null
-    );
+    if (this.damaged.has(hash)) return false;
+    if (findPackedChunk(this.tables, hash) !== null) return true;
+    if (this.storage.readSync(singleChunkPath(hash), 0, 0) !== null) return true;
+    if (this.tables.has(key.packed(hash))) this.onDamage(singleChunkPath(hash));
+    return false;
   }
 
   /** 0 for a chunk that isn't here. */
@@ -93,10 +99,23 @@ export class Blobs {
     return findPackedChunk(this.tables, hash)?.length ?? this.read(hash)?.byteLength ?? 0;
   }
 
+  /** Null for a chunk that is missing or doesn't match its hash. */
   read(hash: string): Uint8Array | null {
     const packed = findPackedChunk(this.tables, hash);
-    const bytes = packed === null ? null : readPackRange(this.storage, packed);
-    return bytes ?? this.storage.readSync(this.path(hash));
+    const file = packed?.file ?? singleChunkPath(hash);
+    const bytes = unlessBadSector(() =>
+      packed === null ? this.storage.readSync(file) : readPackRange(this.storage, packed),
+    );
+    if (bytes !== null && hashHex('wn/blob/1', bytes) === hash) return bytes;
+    if (bytes === null && !this.tables.has(key.packed(hash))) return null;
+    this.damaged.add(hash);
+    this.onDamage(file);
+    return null;
+  }
+
+  /** Call this once the index says again which chunks are here. */
+  forgetDamaged(): void {
+    this.damaged.clear();
   }
 
   /**
@@ -105,39 +124,46 @@ export class Blobs {
    */
   async write(chunks: readonly Chunk[]): Promise<StoredChunks> {
     const good = chunks.filter(({ hash, bytes }) => hashHex('wn/blob/1', bytes) === hash);
-    const { packed } = await this.keep(good.filter(({ hash }) => !this.holds(hash)));
-    return { hashes: good.map(({ hash }) => hash), packed };
+    const kept = await this.keep(good.filter(({ hash }) => !this.holds(hash)));
+    return { hashes: good.map(({ hash }) => hash), ...kept };
   }
 
   /**
    * Writes a single chunk to its own file, and several to a pack. Another process that writes the
    * same file writes the same bytes.
    */
-  private async keep(chunks: readonly Chunk[]): Promise<Pick<StoredChunks, 'packed'>> {
+  private async keep(chunks: readonly Chunk[]): Promise<Omit<StoredChunks, 'hashes'>> {
     const [first, second] = chunks;
     if (second !== undefined) return { packed: await writePack(this.storage, chunks) };
-    if (first !== undefined) await this.storage.replace(this.path(first.hash), first.bytes);
-    return { packed: [] };
+    if (first === undefined) return { packed: [] };
+    await this.storage.replace(singleChunkPath(first.hash), first.bytes);
+    return { packed: [], single: first.hash };
   }
 
   /** Adds the result of `write` to the index. Needs the writer lock. */
-  note({ packed }: Pick<StoredChunks, 'packed'>): void {
+  note({ packed, single }: Omit<StoredChunks, 'hashes'>): void {
     indexPackedChunks(this.tables, packed);
+    for (const { hash } of packed) this.damaged.delete(hash);
+    if (single === undefined) return;
+    if (this.damaged.delete(single)) this.tables.remove(key.packed(single));
+    indexSingleChunk(this.tables, single);
   }
 
-  /** Adds the packs that the index lacks. */
-  async indexPacks(): Promise<void> {
-    const indexed = indexedPacks(this.tables);
-    for (const file of await this.storage.list(PACKS_FOLDER)) {
-      if (!indexed.has(file))
-        indexPackedChunks(this.tables, readPackTable(this.storage, file) ?? []);
+  /** Adds the packs and single chunks that the index lacks. */
+  async indexFiles(): Promise<void> {
+    const indexed = indexedChunkFiles(this.tables);
+    for (const file of await this.storage.list('blobs')) {
+      if (indexed.has(file)) continue;
+      const name = file.slice(file.lastIndexOf('/') + 1);
+      if (isPack(file)) indexPackedChunks(this.tables, readPackTable(this.storage, file) ?? []);
+      else if (/^[0-9a-f]{64}$/.test(name)) indexSingleChunk(this.tables, name);
     }
   }
 
-  /** False if the index refers to a pack that is gone. */
-  async hasIndexedPacks(): Promise<boolean> {
-    const files = new Set(await this.storage.list(PACKS_FOLDER));
-    return [...indexedPacks(this.tables)].every((file) => files.has(file));
+  /** False if the index refers to a file that is gone. */
+  async hasIndexedFiles(): Promise<boolean> {
+    const files = new Set(await this.storage.list('blobs'));
+    return [...indexedChunkFiles(this.tables)].every((file) => files.has(file));
   }
 
   /**
@@ -254,13 +280,16 @@ export class Blobs {
       state.update(bytes);
       yield bytes;
     }
-    if (state.hex() !== ref.hash) throw damaged('a stored file does not match its hash');
+    if (state.hex() === ref.hash) return;
+    // Finds the damaged chunks, so that the next sync fetches them.
+    for (const hash of chunks ?? []) this.read(hash);
+    throw damaged('a stored file does not match its hash');
   }
 
   /** Reads the chunks, adjacent ones in one read. Yields null for a missing one. */
   private *runs(chunks: readonly string[]): Generator<Uint8Array | null> {
     for (const { place, hashes } of groupAdjacentChunks(this.tables, chunks)) {
-      const bytes = place && readPackRange(this.storage, place);
+      const bytes = place && unlessBadSector(() => readPackRange(this.storage, place));
       if (bytes !== null) yield bytes;
       else for (const hash of hashes) yield this.read(hash);
     }
@@ -268,7 +297,5 @@ export class Blobs {
 }
 
 function damaged(message: string): WnError {
-  return new WnError('damage', message, {
-    hint: 'run: wn fsck --full --repair (it fetches what is damaged again from a remote)',
-  });
+  return new WnError('damage', message, { hint: DAMAGE_HINT });
 }

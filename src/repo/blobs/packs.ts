@@ -15,11 +15,21 @@ import { hashHex } from '../../core/model/crypto.js';
 import { orNull } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import type { Path, Storage } from '../../core/ports.js';
-import { key, type Tables } from '../index/tables.js';
+import { PRESENCE_MARKER } from '../index/records.js';
+import { key, type Key, type Tables } from '../index/tables.js';
 import type { Chunk } from '../history/transfer.js';
 import { hex, list, record, uint } from '../../core/encoding/codec.js';
 
 export const PACKS_FOLDER: Path = 'blobs/packs';
+
+/** The file of a chunk that isn't in a pack. */
+export function singleChunkPath(hash: string): Path {
+  return `blobs/${hash.slice(0, 2)}/${hash}`;
+}
+
+export function isPack(file: Path): boolean {
+  return file.startsWith(`${PACKS_FOLDER}/`);
+}
 
 /** A range of bytes in a pack. */
 interface PackRange {
@@ -78,7 +88,8 @@ export function readPackRange(
   return bytes?.byteLength === length ? bytes : null;
 }
 
-// Index records: the pack's name, offset u32, length u32
+// Index records: the pack's name, offset u32, length u32. A chunk outside of packs has one byte, so
+// that the loss of its file is noticed.
 
 const NAME_BYTES = 32;
 
@@ -92,17 +103,37 @@ export function indexPackedChunks(tables: Tables, packed: readonly PackedChunk[]
   }
 }
 
-/** The files of the packs that the index refers to. */
-export function indexedPacks(tables: Tables): ReadonlySet<string> {
-  const files = new Set<string>();
-  for (const [, value] of tables.prefix(key.table('packed')))
-    files.add(`${PACKS_FOLDER}/${toHex(value.subarray(0, NAME_BYTES))}`);
+export function indexSingleChunk(tables: Tables, hash: string): void {
+  if (!tables.has(key.packed(hash))) tables.put(key.packed(hash), PRESENCE_MARKER);
+}
+
+function fileOfRecord(at: Key, value: Uint8Array): Path {
+  if (value.byteLength < NAME_BYTES) return singleChunkPath(at.slice(2));
+  return `${PACKS_FOLDER}/${toHex(value.subarray(0, NAME_BYTES))}`;
+}
+
+/** The packs and single chunks that the index refers to. */
+export function indexedChunkFiles(tables: Tables): ReadonlySet<Path> {
+  const files = new Set<Path>();
+  for (const [at, value] of tables.prefix(key.table('packed'))) files.add(fileOfRecord(at, value));
   return files;
+}
+
+/** The chunks that the index expects in these files. */
+export function indexedChunksIn(tables: Tables, files: ReadonlySet<Path>): readonly PackedChunk[] {
+  const found: { hash: string; file: Path }[] = [];
+  for (const [at, value] of tables.prefix(key.table('packed'))) {
+    const file = fileOfRecord(at, value);
+    if (files.has(file)) found.push({ hash: at.slice(2), file });
+  }
+  return found.map(
+    (each) => findPackedChunk(tables, each.hash) ?? { ...each, offset: 0, length: 0 },
+  );
 }
 
 export function findPackedChunk(tables: Tables, hash: string): PackedChunk | null {
   const value = tables.get(key.packed(hash));
-  if (value === undefined) return null;
+  if (value === undefined || value.byteLength < NAME_BYTES) return null;
   const view = new DataView(value.buffer, value.byteOffset);
   return {
     hash,

@@ -372,6 +372,18 @@ export class History {
     this.unwritten = [];
   }
 
+  /** Records the new positions and signatures of commits whose segment was written again. */
+  rewritten(placed: readonly CommitWithDiskPosition[]): void {
+    for (const { commit, position } of placed) {
+      const at = { log: commit.log, seq: commit.header.seq };
+      const [log, { state }] = [this.log(at.log)!, this.record(at)!];
+      this.putRecord(log.number, at.seq, recordOf(commit, state, position));
+      if (at.seq === log.stored.seq)
+        this.putLog(at.log, copyLogRecordWith(log, { end: offsetAfterRecord(position) }));
+    }
+    this.cached.clear();
+  }
+
   forgetUnwritten(): void {
     this.unwritten = [];
     this.ids.discard();

@@ -9,10 +9,12 @@ import { decodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CommitId, WorkspaceId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
-import { LOG_DAMAGE_HINT } from './records.js';
 import type { ScannedCommit, LogDamage, ScannedSegmentStart, TornTail } from './scan.js';
 import { nextFramePosition, type LogKey, type LogOffset } from './segment.js';
 import type { LogStore } from './store.js';
+
+export const REPAIR_REMEDY =
+  'run: wn fsck --repair (it fetches what is damaged again from a remote)';
 
 export interface LogProblem {
   readonly file: Path;
@@ -147,7 +149,7 @@ class LogChecker {
   private report(file: Path, offset: number, what: string): void {
     this.problemsTotal += 1;
     if (this.problems.length < LOG_PROBLEMS_MAX) {
-      this.problems.push({ file, offset, what, remedy: LOG_DAMAGE_HINT });
+      this.problems.push({ file, offset, what, remedy: REPAIR_REMEDY });
     }
   }
 }

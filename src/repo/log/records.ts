@@ -3,7 +3,7 @@
  * read blocks up to a limit, and verifies each record's checksum on every read. Another process may
  * append to or cut a cached tail. So a record that looks damaged is read again from disk.
  */
-import { WnError, orNull } from '../../core/errors.js';
+import { isBadSector, WnError, orNull } from '../../core/errors.js';
 import { readRecord } from '../../core/model/frame.js';
 import {
   BLOCK_CACHE_BYTES,
@@ -31,10 +31,21 @@ export class RecordReader {
   constructor(
     private readonly storage: Storage,
     private readonly deflate: Deflate,
+    private readonly onDamage: (file: Path) => void,
   ) {}
 
   /** A copy of the payload at `position`. Throws `damage`. */
   payload(log: LogKey, position: RecordPosition): Uint8Array {
+    try {
+      return this.readOrReload(log, position);
+    } catch (error) {
+      if (isBadSector(error) || (error instanceof WnError && error.code === 'damage'))
+        this.onDamage(segmentPath(log, position.segment, 'tail'));
+      throw error;
+    }
+  }
+
+  private readOrReload(log: LogKey, position: RecordPosition): Uint8Array {
     try {
       return this.read(log, position);
     } catch (error) {
@@ -197,11 +208,11 @@ function stretchFrom(
   return positions.slice(from, to);
 }
 
-/** The remedy for all damage to logs. */
-export const LOG_DAMAGE_HINT =
-  'run: wn fsck --repair (it fetches what is damaged again from a remote)';
+/** For a reader that has met damage in a log or chunk. */
+export const DAMAGE_HINT =
+  'run wn sync with a copy that has the data, then this command again; for details: wn fsck';
 
-export function damage(file: Path, offset: number, what: string): WnError {
+export function damage(file: Path, offset: number, what: string, hint = DAMAGE_HINT): WnError {
   const message = `${file} at byte ${offset}: ${what}; nothing else was touched`;
-  return new WnError('damage', message, { hint: LOG_DAMAGE_HINT, details: { file, offset } });
+  return new WnError('damage', message, { hint, details: { file, offset } });
 }

@@ -72,7 +72,7 @@ function holds(sealed: UnsealResult, tail: Uint8Array, end: number): boolean {
   return startsWith(sealed.stream, tail.subarray(0, end));
 }
 
-export function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
+function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
   return equalBytes(bytes.subarray(0, start.byteLength), start);
 }
 

@@ -140,3 +140,14 @@ export function unseal(file: Uint8Array, deflate: Deflate): UnsealResult {
   }
   return { stream: concat(parts), commits: head.commits, damage };
 }
+
+/** The whole stream, with zeros in place of damaged blocks. Empty if the head is damaged. */
+export function unsealAroundDamage(file: Uint8Array, deflate: Deflate): Uint8Array {
+  const blocks = readSealedSegmentHeader(file.subarray(0, SEALED_HEAD_BYTES_MAX))?.blocks ?? [];
+  return concat(
+    blocks.map((block) => {
+      const deflated = file.subarray(block.offset, block.offset + block.bytes);
+      return inflateBlock(block, deflated, deflate) ?? new Uint8Array(block.streamBytes);
+    }),
+  );
+}

@@ -4,7 +4,7 @@
  * records are acknowledged, and callers pass that in. Reading needs no lock. Every method that
  * writes needs the writer lock.
  */
-import { assert, WnError } from '../../core/errors.js';
+import { assert } from '../../core/errors.js';
 import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import { OPEN_FILES_MAX, SEALED_HEAD_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
@@ -17,8 +17,8 @@ import {
   type LogScanPorts,
   type TornTail,
 } from './scan.js';
-import { countIntactRecords, sealTail, startsWith, type SealResult } from './seal.js';
-import { readSealedSegmentHeader, unseal } from './sealed.js';
+import { sealTail, type SealResult } from './seal.js';
+import { readSealedSegmentHeader } from './sealed.js';
 import {
   logFolder,
   LOGS_FOLDER,
@@ -51,8 +51,10 @@ export class LogStore {
   constructor(
     private readonly storage: Storage,
     private readonly deflate: Deflate,
+    /** Hears of each segment that a record can't be read from. */
+    private readonly onDamage: (file: Path) => void = () => undefined,
   ) {
-    this.records = new RecordReader(storage, deflate);
+    this.records = new RecordReader(storage, deflate, onDamage);
     this.source = { storage, deflate };
   }
 
@@ -149,7 +151,7 @@ export class LogStore {
 
   /** Clears the cache, after segments were rewritten. */
   forgetRead(): void {
-    this.records = new RecordReader(this.storage, this.deflate);
+    this.records = new RecordReader(this.storage, this.deflate, this.onDamage);
   }
 
   /** Drops waiting records. */
@@ -247,49 +249,6 @@ export class LogStore {
       this.records.forget(log, info.first);
     }
     return sealed;
-  }
-
-  /** The file of a sealed segment, for sending it. Null if it isn't sealed here. */
-  readSealed(log: LogKey, first: number): Promise<Uint8Array | null> {
-    return this.storage.read(segmentPath(log, first, 'sealed'), 0, 2 * SEGMENT_STREAM_BYTES_MAX);
-  }
-
-  /**
-   * Installs a sealed segment that a peer sent or that was rebuilt after damage. It must be intact.
-   * It must also contain all records that the existing segment has before its first damage. Throws
-   * `invalid`. The caller checks first that the commits are genuine.
-   */
-  async install(log: LogKey, file: Uint8Array): Promise<SegmentInfo> {
-    const { stream, commits, damage: fault } = unseal(file, this.deflate);
-    if (fault !== null) throw new WnError('invalid', `a sealed segment: ${fault.what}`);
-    const place = readSegmentHeader(stream)?.place;
-    if (place === undefined || place.dev !== log.dev || place.epoch !== log.epoch) {
-      throw new WnError('invalid', 'a sealed segment of another log');
-    }
-    const measured = countIntactRecords(stream);
-    if (measured.end !== stream.byteLength || measured.commits !== commits || commits === 0) {
-      throw new WnError('invalid', 'a sealed segment with a wrong count of commits');
-    }
-    const tail = segmentPath(log, place.seq, 'tail');
-    const sealed = segmentPath(log, place.seq, 'sealed');
-    if (!startsWith(stream, await this.intactPrefix(log, place.seq))) {
-      throw new WnError('invalid', 'a sealed segment that lacks commits held here');
-    }
-    await this.storage.replace(sealed, file);
-    if ((await this.storage.size(tail)) !== null) await this.storage.remove(tail);
-    this.records.forget(log, place.seq);
-    return { first: place.seq, sealed: true, file: sealed };
-  }
-
-  /** A segment's stream up to its first damage. Empty if there is no segment. */
-  private async intactPrefix(log: LogKey, first: number): Promise<Uint8Array> {
-    const sealed = await this.readSealed(log, first);
-    const tail = segmentPath(log, first, 'tail');
-    const stream =
-      sealed !== null
-        ? unseal(sealed, this.deflate).stream
-        : ((await this.storage.read(tail, 0, SEGMENT_STREAM_BYTES_MAX + 1)) ?? NONE);
-    return stream.subarray(0, countIntactRecords(stream).end);
   }
 }
 

@@ -2,7 +2,13 @@
 import { NO_PROGRESS } from '../../core/progress.js';
 import { key } from '../index/tables.js';
 import type { Replica } from '../replica.js';
-import { PACKS_FOLDER, readPackRange, readPackTable, writePack } from '../blobs/packs.js';
+import {
+  findPackedChunk,
+  isPack,
+  readPackRange,
+  readPackTable,
+  writePack,
+} from '../blobs/packs.js';
 
 /**
  * Deletes these chunks wherever they are stored. Needs the writer lock. A pack is removed only after
@@ -16,10 +22,15 @@ export async function dropChunks(
   if (hashes.size === 0) return;
   const { blobs, tables } = replica;
   const { storage } = replica.ports;
+  // Otherwise the index would take the chunks outside of packs for lost.
+  for (const hash of hashes)
+    if (findPackedChunk(tables, hash) === null) tables.remove(key.packed(hash));
+  await replica.flush(null);
+  replica.indexCopy.noteOutdated();
   const files = await storage.list('blobs');
   for (const [at, file] of files.entries()) {
     await progress.step('freeing', at, files.length);
-    if (!file.startsWith(`${PACKS_FOLDER}/`)) {
+    if (!isPack(file)) {
       if (hashes.has(file.slice(file.lastIndexOf('/') + 1))) await storage.remove(file);
       continue;
     }

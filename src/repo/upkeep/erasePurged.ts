@@ -25,6 +25,7 @@ import {
 } from '../purge/chunks.js';
 import { purgedBlobRefs, withStandIns } from '../purge/standIns.js';
 import { OrderIntake } from '../purge/transfer.js';
+import { SET_ASIDE_FOLDER } from '../damage/record.js';
 
 /** True if `finishPurges` has work to do. Cheap in a workspace without purges. */
 export function hasUnfinishedPurges(replica: Replica): boolean {
@@ -141,6 +142,7 @@ async function removeCopies({ ports: { storage }, purges }: Replica): Promise<vo
     ...(await storage.list('tree/saved')).filter(isOfPurged),
     ...(await storage.list('remotes')).filter((file) => file.endsWith('.segments')),
     ...(await storage.list('mending')),
+    ...(await storage.list(SET_ASIDE_FOLDER)),
   ];
   for (const file of files) await storage.remove(file);
   // A voter writes in `strong/` without this lock.

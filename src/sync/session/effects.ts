@@ -14,6 +14,7 @@ import type {
   RejectedRun,
   CommitRun,
 } from './store.js';
+import type { PeerDamage } from './damageNotices.js';
 
 /** Events of the strong log's part of a session (`strong.ts`). */
 export type StrongEvent =
@@ -122,6 +123,8 @@ export interface SyncOutcome {
   readonly forksProven: number;
   /** The peer holds less than after the last sync. It was restored from a backup, or is lying. */
   readonly wentBack: boolean;
+  /** What the peer has last said about damage in its copy. */
+  readonly peerDamage?: PeerDamage;
   /** The peer's commits as far as known; null if it hasn't sent its vector. */
   readonly peerHave: readonly AdvertisedLogHead[] | null;
   /** The last entry of the peer's strong log, if it has said. */

@@ -25,6 +25,7 @@
  * 134 RECEIVED bytes                 of BLOB frames so far; also a sign of life (`chunkFlow.ts`)
  * 135 PIECE   last?, bytes of a BLOB frame
  * 136 AWAITED [hash…]                lacking, but on their way in another session; before DONE
+ * 137 DAMAGE  known?, suspected?     the sender has damaged data; again when that changes
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -289,6 +290,7 @@ const ADVISORIES = {
   received: { bytes: uint('bytes') },
   piece: { last: YES_NO, bytes: filled('piece') },
   awaited: MESSAGES.want,
+  damage: { isKnown: YES_NO, isSuspected: YES_NO },
 };
 
 const MESSAGE = union('message', 'type', MESSAGES);

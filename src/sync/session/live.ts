@@ -23,6 +23,7 @@ import type { ChunkQueue } from './chunkQueue.js';
 
 const RIGHT_ENDED = 'your right to this workspace has ended';
 const REPAIRING = 'a device was restored or cloned, so the sync begins again';
+const HEALING = 'a copy is healing damaged data, so the sync begins again';
 
 export interface FollowPhaseConfig {
   readonly store: SyncStoreQueries;
@@ -36,6 +37,8 @@ export interface FollowPhaseConfig {
   readonly disputed: ReadonlySet<string>;
   /** `ForkRepair.stage` when the session began. */
   readonly repairStage: string | undefined;
+  /** `KnownDamage.stage` when the session began. */
+  readonly damageStage: string | undefined;
 }
 
 interface Unconfirmed {
@@ -196,10 +199,11 @@ export class FollowPhase {
     // error may name the reason, since the peer was admitted before.
     if (!store.admit(device, credential).ok) throw refusalError('denied', RIGHT_ENDED);
     if (store.forks?.stage !== this.config.repairStage) throw refusalError('later', REPAIRING);
+    if (store.knownDamage?.stage !== this.config.damageStage) throw refusalError('later', HEALING);
     if (!out.drained) return false;
     this.hasNews = false;
     this.strongIndexes = { queued: store.strong?.index() ?? 0, sent: this.strongIndexes.queued };
-    out.add(packRuns(this.trackSent(store.since([...this.peerHolds.values()]))));
+    out.add(packRuns(this.trackSent(store.since([...this.peerHolds.values()], true))));
     return true;
   }
 

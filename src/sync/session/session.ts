@@ -67,6 +67,7 @@ import { StrongLogTransfer } from './strong.js';
 import { forkedRanges } from '../../repo/history/transfer.js';
 import type { ChunkShare } from './chunkReservations.js';
 import { ChunkQueue } from './chunkQueue.js';
+import { DamageNotices } from './damageNotices.js';
 
 export interface SessionConfig extends HandshakeConfig {
   /** If false, chunks are fetched only when needed. */
@@ -110,9 +111,11 @@ export class SyncSession {
   private salvaging = false;
   private ended = false;
   private readonly repairStage: string | undefined;
+  private readonly damage: DamageNotices;
 
   constructor(private readonly config: SessionConfig) {
     this.repairStage = config.store.forks?.stage;
+    this.damage = new DamageNotices(config.store);
     this.opening = new Handshake(config);
     const isWithoutLog = config.withoutStrongLog === true || config.store.takesOnlyChunks === true;
     this.strong = new StrongLogTransfer(isWithoutLog ? undefined : config.store.strong);
@@ -167,7 +170,11 @@ export class SyncSession {
       case 'kept':
         this.settle(event);
         this.halves?.incoming.checkStored();
-        return [...(this.halves?.incoming.askForSmallFiles() ?? []), ...this.advance()];
+        return [
+          ...this.damage.due(),
+          ...(this.halves?.incoming.askForSmallFiles() ?? []),
+          ...this.advance(),
+        ];
       case 'strongRead':
       case 'tookStrong':
       case 'strongFailed':
@@ -206,7 +213,7 @@ export class SyncSession {
     const assumed = this.opening.assumed();
     if (assumed !== null) {
       this.assumed = vectorOf(assumed.have);
-      this.out.add(packRuns(this.config.store.since(assumed.have)));
+      this.out.add(packRuns(this.config.store.since(assumed.have, true)));
     }
     return sends([...flight, ...this.out.frames()]);
   }
@@ -225,6 +232,7 @@ export class SyncSession {
       if (message?.type !== 'hello') throw new WnError('invalid', 'a message before the greeting');
       return this.greet(message, frame);
     }
+    if (message?.type === 'damage') return this.damage.take(message);
     if (message !== null && isStrongLogMessage(message)) {
       this.strong.take(message);
       return this.advance();
@@ -272,7 +280,9 @@ export class SyncSession {
         strong: this.strong,
       }),
     };
-    return sends(about === undefined ? flight : [...flight, encodeMessage(about())]);
+    // A probe reads only up to ABOUT.
+    const abouts = about === undefined ? [] : [encodeMessage(about())];
+    return [...sends(flight), ...this.damage.due(), ...sends(abouts)];
   }
 
   private onMessage(
@@ -337,7 +347,7 @@ export class SyncSession {
     if (!incoming.satisfied) store.expect?.(vectorEntries(theirs));
     const rightly =
       this.assumed !== null && forks.length === 0 && vectorCovers(theirs, this.assumed);
-    if (peer.sending && !rightly) this.out.add(packRuns(store.since(vectorEntries(theirs))));
+    if (peer.sending && !rightly) this.out.add(packRuns(store.since(vectorEntries(theirs), true)));
     const reports = forks
       .slice(0, SYNC_FORKS_REPORTED_MAX)
       .map((evidence): SyncEffect => ({ do: 'reportFork', evidence }));
@@ -393,7 +403,7 @@ export class SyncSession {
       const { satisfied } = incoming;
       const digest = digestWithGreetings(peer.greetings, out.digest);
       const frame = encodeMessage({ type: 'end', commits: out.commits, satisfied, digest });
-      effects.push({ do: 'send', frame });
+      effects.push(...this.damage.due(), { do: 'send', frame });
     }
     const isThrough = this.endSent && incoming.done && this.acknowledged(incoming);
     if (compared !== null && isThrough && strong.done) {
@@ -413,7 +423,17 @@ export class SyncSession {
       out,
       repairStage,
     } = this;
-    this.live = new FollowPhase({ ...halves, store, out, both, disputed, repairStage });
+    const damageStage = this.damage.stage;
+    this.damage.stop();
+    this.live = new FollowPhase({
+      ...halves,
+      store,
+      out,
+      both,
+      disputed,
+      repairStage,
+      damageStage,
+    });
     return [this.live.settled(this.outcome(null)), ...this.live.effects()];
   }
 
@@ -545,7 +565,8 @@ export class SyncSession {
       blobsAbsent: incoming?.blobsAbsent ?? 0,
       forksProven: incoming?.forksProven ?? 0,
       // Forked logs are sent as missing, which doesn't mean that the peer lost commits.
-      wentBack: forks === 0 && compared?.wentBack === true,
+      wentBack: forks === 0 && compared?.wentBack === true && this.damage.ofPeer === null,
+      ...(this.damage.ofPeer !== null && { peerDamage: this.damage.ofPeer }),
       peerHave: compared === null ? null : this.peerHave(compared, error),
       peerStrongIndex: this.strong.peerHolds,
     };

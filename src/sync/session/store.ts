@@ -14,6 +14,7 @@ import type {
 } from '../../repo/history/transfer.js';
 import type { ForkRepair } from '../../repo/forkRepair.js';
 import type { ChunkReservations } from './chunkReservations.js';
+import type { KnownDamage } from '../../repo/damage/record.js';
 
 export type { StrongRecordBatch, Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
 
@@ -71,6 +72,7 @@ export interface SyncStoreQueries {
   readonly takesOnlyChunks?: boolean;
   /** Missing if the store can't repair forks. */
   readonly forks?: ForkRepair;
+  readonly knownDamage?: KnownDamage;
   have(): readonly AdvertisedLogHead[];
   /**
    * Returns the commits held at one position: none if it is beyond the log's end, several if the
@@ -83,9 +85,9 @@ export interface SyncStoreQueries {
    *
    * Runs end at a signature. They should have about `SYNC_RUN_BYTES_TARGET` and never exceed
    * `SYNC_RUN_BYTES_MAX` or `SYNC_RUN_COMMITS_MAX`. An entry of `have` with an unknown head beyond
-   * the log's end covers the whole log.
+   * the log's end covers the whole log. Throws `damage`, unless `stopsAtDamage`.
    */
-  since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun>;
+  since(have: readonly AdvertisedLogHead[], stopsAtDamage?: boolean): Iterable<CommitRun>;
   /** The number of stored commits that can't be used yet. */
   pendingCommits?(): number;
   /** Tells the store the peer's heads, so that it can show how much is left to receive. */

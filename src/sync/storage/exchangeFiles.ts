@@ -388,7 +388,11 @@ class Exchange {
 }
 
 function holdsCommits(store: StorageSyncReplica, { spans }: Pick<SegmentHeader, 'spans'>): boolean {
-  return spans.every(({ dev, epoch, to }) => store.headsAt(dev, epoch, to).length > 0);
+  return spans.every(
+    (span) =>
+      store.headsAt(span.dev, span.epoch, span.to).length > 0 &&
+      store.knownDamage?.lacksCommitsOf(span) !== true,
+  );
 }
 
 function holds(store: StorageSyncReplica, { spans, strong }: SegmentHeader): boolean {

@@ -164,6 +164,7 @@ export class WorkCopy {
 
   /** The record of the files on disk. */
   async treeState(): Promise<TreeState> {
+    this.replica.knownDamage.refuseCutHistory();
     if (this.state === null || !(await this.state.catchUp(this.holds))) {
       this.state = await TreeState.load(this.replica.ports.storage, this.holds);
     }
@@ -288,6 +289,7 @@ export class WorkCopy {
 
   /** Makes the files match the view. */
   async updateFiles(): Promise<MaterialiseResult> {
+    if (this.replica.knownDamage.isHistoryCut) return NOTHING_MATERIALISED;
     return this.transact((_state, finished) => Promise.resolve(finished));
   }
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { toHex, utf8 } from '../../../src/core/bytes.js';
-import { WnError } from '../../../src/core/errors.js';
 import { encodeRecord } from '../../../src/core/model/frame.js';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import { SEALED_BLOCK_BYTES, SEALED_HEAD_BYTES_MAX } from '../../../src/core/limits.js';
@@ -159,59 +158,6 @@ describe('log store: sealing', () => {
     assert.equal((await open(both).seal(log.chain.key, 0))[0]?.kind, 'kept');
     assert.deepEqual([...both.files.keys()].sort(), [log.tail, log.sealed]);
     await assertAllReads(log, both);
-  });
-});
-
-describe('log store: shipping sealed segments', () => {
-  it('installs the very file that another store sealed', async () => {
-    const log = await written();
-    const source = open(log.storage);
-    assert.equal(await source.readSealed(log.chain.key, 0), null);
-    await source.seal(log.chain.key, 0);
-    const file = await source.readSealed(log.chain.key, 0);
-    assert.ok(file !== null);
-    const target = new MemoryStorage();
-    const info = await open(target).install(log.chain.key, file);
-    assert.deepEqual(info, { first: 0, sealed: true, file: log.sealed });
-    await assertAllReads(log, target);
-  });
-
-  it('replaces a damaged segment, and a tail that the new one continues', async () => {
-    const log = await written();
-    const file = await encodeSealed(log.storage.bytes(log.tail), 5, nodeDeflate);
-    for (const flipped of [3, log.positions[3]?.offset ?? 0]) {
-      const storage = log.storage.copy();
-      const bytes = storage.bytes(log.tail);
-      bytes[flipped] = (bytes[flipped] ?? 0) ^ 1;
-      storage.files.set(log.tail, bytes);
-      await open(storage).install(log.chain.key, file);
-      assert.deepEqual([...storage.files.keys()], [log.sealed]);
-      await assertAllReads(log, storage);
-    }
-  });
-
-  it('refuses what would lose commits, is damaged, or of another log', async () => {
-    const log = await written();
-    const store = open(log.storage);
-    const chain = new Chain(3);
-    const shorter = encodeSegment(chain.place, log.chain.payloads.slice(0, 4));
-    const refuse = async (file: Uint8Array, why: RegExp): Promise<void> => {
-      await assert.rejects(store.install(log.chain.key, file), (error: unknown) => {
-        assert.ok(error instanceof WnError && error.code === 'invalid', String(error));
-        assert.match(error.message, why);
-        return true;
-      });
-      await assertAllReads(log, log.storage);
-    };
-    await refuse(await encodeSealed(shorter, 4, nodeDeflate), /lacks commits/);
-    await refuse(await encodeSealed(shorter, 5, nodeDeflate), /wrong count of commits/);
-    await refuse((await encodeSealed(shorter, 4, nodeDeflate)).subarray(0, -1), /cut short/);
-    await refuse(utf8('wnsegz1\nnonsense'), /head/);
-    const foreign = encodeSegment(new Chain(9).place, log.chain.payloads);
-    await refuse(await encodeSealed(foreign, 5, nodeDeflate), /another log/);
-    const rest = encodeSegment(chain.place, [...log.chain.payloads]);
-    const ragged = Buffer.concat([rest, Buffer.of(1)]);
-    await refuse(await encodeSealed(ragged, 5, nodeDeflate), /wrong count of commits/);
   });
 });
 

@@ -36,6 +36,7 @@ async function exported(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
       new Map([['w', [{ queue: 'default', due: 0, oldestDueMs: 0, running: 0 }]]]),
     groups: () => [group],
     findings: async () => new Map([['w', ['pending']]]),
+    damage: () => [{ workspace: 'w', isDamaged: false, healings: 1, readAtMs: 1 }],
   });
   metrics.decided('w', 1);
   metrics.synced('w', 1);

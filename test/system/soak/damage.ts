@@ -9,12 +9,8 @@ import assert from 'node:assert/strict';
 import { equalBytes } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import type { CommitId } from '../../../src/core/model/ids.js';
-import {
-  fsck,
-  gc,
-  repairFromPeer,
-  type FsckResult,
-} from '../../../src/repo/upkeep/checkAndRepair.js';
+import { fsck, gc, type FsckResult } from '../../../src/repo/upkeep/checkAndRepair.js';
+import { examineDamage } from '../../../src/repo/upkeep/heal.js';
 import { Replica, type ReplicaPorts } from '../../../src/repo/replica.js';
 import { syncStores } from '../../../src/sync/inProcess.js';
 import { ReplicaStore } from '../../../src/sync/replicaStore.js';
@@ -297,12 +293,18 @@ async function syncWithDamaged({ world, whole, behind, commits }: Ground, trial:
 }
 
 /** Runs `wn fsck --repair`. */
-async function mend({ whole, peer, commits, viewHash }: Ground, trial: Trial): Promise<void> {
+async function mend(
+  { world, whole, peer, commits, viewHash }: Ground,
+  trial: Trial,
+): Promise<void> {
   const copy = copyOf(whole, trial);
-  const { replica, check } = await checked(copy);
+  await (await checked(copy)).replica.close();
+  const replica = await Replica.open({ ...copy.ports, heals: true }, 0);
+  await examineDamage(replica);
   const healthy = await Replica.open(copyOf(peer, null).ports, 0);
-  const mended = await repairFromPeer(replica, healthy, check.problems);
-  assert.deepEqual(mended, [trial.file], 'mended files');
+  const ports = { clock: world.clock, rng: replica.ports.rng };
+  await syncStores(new ReplicaStore(replica), new ReplicaStore(healthy), 'pull', ports);
+  assert.equal(replica.knownDamage.isAny, false, 'damage is left');
   await replica.close();
   const anew = await Replica.reindex(copy.ports, 0);
   assert.deepEqual(commitsIn(anew), commits, 'commits of the mended repository');

@@ -1,0 +1,82 @@
+/** Says what a copy has lost to damage, and what it has healed. */
+import { orNull } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { HealedCounts, OtherDamage } from '../../repo/damage/record.js';
+import type { Replica } from '../../repo/replica.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
+import { countWithNoun } from './counted.js';
+
+const NAMES_SHOWN = 10;
+
+export const ACCEPT_LOSS = 'wn fsck --repair --accept-loss';
+const REPAIR = `run wn sync with a copy that has the data; if no copy or backup has it: ${ACCEPT_LOSS}`;
+
+export interface DataLoss extends OtherDamage {
+  readonly kind: 'commits' | 'content';
+}
+
+/** What a sync still has to bring back. */
+export function dataLosses(replica: Replica): readonly DataLoss[] {
+  const { segments, cutLogs, chunks } = replica.knownDamage.state;
+  const losses: Omit<DataLoss, 'repair'>[] = [];
+  const ranges = segments.flatMap(({ missing }) => missing);
+  if (segments.length > 0) {
+    const count = ranges.reduce((sum, [from, to]) => sum + to + 1 - from, 0);
+    const paths = pathList(
+      replica,
+      segments.flatMap(({ nodes }) => nodes),
+    );
+    const message = `damage has destroyed ${countWithNoun(count, 'commit')} in this copy${paths && `, with changes to ${paths}`}`;
+    losses.push({ kind: 'commits', message });
+  }
+  if (cutLogs.length > 0) {
+    const names = cutLogs.map(({ dev }) => {
+      const { device, deviceName } = deviceIdAndName(replica, dev);
+      return deviceNameOrShortKey(device, deviceName);
+    });
+    const message = `damage has destroyed commits of ${shortList(names)} in this copy, so wn neither commits nor changes files here`;
+    losses.push({ kind: 'commits', message });
+  }
+  const nodes = Object.values(chunks);
+  if (nodes.length > 0) {
+    const paths = pathList(
+      replica,
+      nodes.filter((node) => node !== null),
+    );
+    const message = `damage has destroyed stored content of ${paths || 'files'} in this copy`;
+    losses.push({ kind: 'content', message });
+  }
+  return losses.map((loss) => ({ ...loss, repair: REPAIR }));
+}
+
+/** Includes what other parts of wn have recorded. */
+export function damageOfCopy(replica: Replica): readonly OtherDamage[] {
+  return [...dataLosses(replica), ...Object.values(replica.knownDamage.state.others)];
+}
+
+export function damageText({ message, repair }: OtherDamage): string {
+  return `${message}; ${repair}`;
+}
+
+export function healedText({ commits, chunks, others }: HealedCounts): string {
+  const parts = [
+    ...(commits > 0 ? [countWithNoun(commits, 'commit')] : []),
+    ...(chunks > 0 ? [`${countWithNoun(chunks, 'chunk')} of files`] : []),
+    ...others,
+  ];
+  return `healed damage in this copy: ${parts.join(', ')}; if that happens again, check the disk`;
+}
+
+function pathList({ view }: Replica, nodes: readonly NodeId[]): string {
+  const paths = [...new Set(nodes)].flatMap(
+    (node) => orNull(() => lastKnownPath(view, node)) ?? [],
+  );
+  return shortList(paths.sort());
+}
+
+function shortList(all: readonly string[]): string {
+  const names = [...new Set(all)];
+  const more = names.length - NAMES_SHOWN;
+  return names.slice(0, NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}

@@ -1,0 +1,41 @@
+/** Reads a workspace's data again under `wn up`, a slice each hour. Its syncs do the healing. */
+import { SCRUB_INTERVAL_MS } from '../../repo/upkeep/scrub.js';
+import type { LiveWorkspace } from '../live/liveWorkspace.js';
+import { damageOfCopy, damageText, healedText } from '../results/damage.js';
+import { notify } from '../trouble/notifications.js';
+import { checkForDamage, takeHealed } from '../workspace/healing.js';
+
+/** Damage that another device heals within this time needs nobody's attention. */
+const NOTIFY_AFTER_MS = 10 * 60_000;
+
+export function watchDamage(live: LiveWorkspace, log: (text: string) => void): void {
+  const { context, repository, shared, signal } = live;
+  const { clock } = context;
+  const { replica, work } = repository;
+  let scrubAtMs = 0;
+  let known = { text: '', notifyAtMs: Infinity };
+  const task = live.start(async () => {
+    const reads = clock.monotonicMs() >= scrubAtMs;
+    await checkForDamage(shared, { dir: work.dir, signal, ...(reads && { bytesMax: Infinity }) });
+    if (reads) scrubAtMs = clock.monotonicMs() + SCRUB_INTERVAL_MS;
+    const healed = await takeHealed(shared);
+    if (healed !== null) {
+      log(healedText(healed));
+      live.files.schedule();
+    }
+    const text = (await live.read(() => damageOfCopy(replica))).map(damageText).join('; ');
+    if (text !== known.text) {
+      known = { text, notifyAtMs: text === '' ? Infinity : clock.monotonicMs() + NOTIFY_AFTER_MS };
+      if (text !== '') log(text);
+    }
+    if (clock.monotonicMs() >= known.notifyAtMs) {
+      known.notifyAtMs = Infinity;
+      await notify(context, repository, text);
+    }
+    return Math.min(scrubAtMs, known.notifyAtMs) - clock.monotonicMs();
+  });
+  signal.addEventListener(
+    'abort',
+    replica.knownDamage.listen(() => task.schedule()),
+  );
+}

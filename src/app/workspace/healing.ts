@@ -1,0 +1,56 @@
+/** Looks for damage in a copy, so that the next exchange heals it (`docs/design/healing.md`). */
+import { WnError } from '../../core/errors.js';
+import type { WorkDir } from '../../core/ports.js';
+import { examineDamage } from '../../repo/upkeep/heal.js';
+import type { HealedCounts } from '../../repo/damage/record.js';
+import { scrub } from '../../repo/upkeep/scrub.js';
+import type { SharedReplica } from '../../sync/shared.js';
+
+/** The most that a sync reads for the check while a person waits, and while nobody does. */
+export const SCRUB_BYTES_MAX = { attended: 32 * 1024 ** 2, unattended: 1024 ** 3 } as const;
+
+export interface DamageCheck {
+  /** The most bytes of the slow reading. Default: only what readers have met is examined. */
+  readonly bytesMax?: number;
+  /** The working files, which may have the content of lost chunks. */
+  readonly dir?: WorkDir | undefined;
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Returns true if the slow reading has ended a pass over all data. A copy that is busy, read-only or
+ * full can still exchange, so such errors only put the check off.
+ */
+export async function checkForDamage(
+  shared: SharedReplica,
+  { bytesMax, dir, signal }: DamageCheck = {},
+): Promise<boolean> {
+  const { replica } = shared;
+  const { knownDamage } = replica;
+  const inTurn = <T>(read: () => T): Promise<T> => shared.read(read);
+  const hasEnded =
+    bytesMax !== undefined && (await scrub(replica, { bytesMax, inTurn, signal }).catch(putOff));
+  if (knownDamage.hasSuspects || (bytesMax !== undefined && knownDamage.lacksData)) {
+    await shared.write(() => examineDamage(replica, dir)).catch(putOff);
+    shared.announce();
+  }
+  return hasEnded;
+}
+
+/** What this copy has healed since the last call. Null if nothing. */
+export async function takeHealed(shared: SharedReplica): Promise<HealedCounts | null> {
+  const { replica } = shared;
+  const { knownDamage } = replica;
+  if (knownDamage.state.unreported === null) return null;
+  const take = async (): Promise<HealedCounts | null> => {
+    const { unreported } = knownDamage.state;
+    await knownDamage.update({ unreported: null });
+    return unreported;
+  };
+  return (await shared.write(() => replica.transact(take)).catch(putOff)) || null;
+}
+
+function putOff(error: unknown): false {
+  if (!(error instanceof WnError) || error.code === 'interrupted') throw error;
+  return false;
+}

@@ -1,0 +1,62 @@
+/** Gives up the data that no copy can bring back, so that the workspace can go on without it. */
+import { WnError } from '../../core/errors.js';
+import { encodePayload } from '../../core/model/frame.js';
+import { logId, type LogId } from '../../core/model/ids.js';
+import { stageSegments } from '../log/rewrite.js';
+import { encodeSegment } from '../log/segment.js';
+import type { Replica } from '../replica.js';
+
+/**
+ * Returns true if the history is shorter now. `forgetFiles` runs in that case, before anything may
+ * write files again. The replica must have been opened with `heals`.
+ */
+export function acceptLoss(replica: Replica, forgetFiles: () => Promise<void>): Promise<boolean> {
+  const { knownDamage, author, ports } = replica;
+  return replica.transact(async () => {
+    if (knownDamage.state.segments.length > 0 || knownDamage.isHistoryCut)
+      refuseWithoutGenesis(replica);
+    // The rebuild cuts the logs at their damage.
+    if (knownDamage.state.segments.length > 0) await replica.renewAfterCut(() => Promise.resolve());
+    const logs = knownDamage.state.cutLogs.map(({ dev, epoch }) => logId(dev, epoch));
+    const streams = (await Promise.all(logs.map((log) => cutAtSignature(replica, log)))).flat();
+    if (streams.length > 0)
+      await replica.renewAfterCut(() => stageSegments(ports.storage, streams));
+    // A copy that turns up later may still have the old end of this copy's log.
+    if (logs.length > 0 && author.log !== null) await author.leaveLogIfAmong([author.log]);
+    if (logs.length > 0) await forgetFiles();
+    await knownDamage.update({ segments: [], cutLogs: [], chunks: {} });
+    return logs.length > 0;
+  });
+}
+
+function refuseWithoutGenesis({ history, knownDamage, ws }: Replica): void {
+  const at = history.find(ws);
+  const isLost = knownDamage.state.segments.some(
+    ({ log, missing }) => log === at?.log && missing[0]?.[0] === at.seq,
+  );
+  if (at !== null && !isLost) return;
+  throw new WnError('damage', 'the workspace’s first commit is lost, and all others rest on it', {
+    hint: 'your files are untouched; to start a new workspace with them, move .wn out of this folder, and run: wn init',
+  });
+}
+
+/** Commits after a log's last signature can't be sent, so nothing may be built on them. */
+async function cutAtSignature(
+  { history, store }: Replica,
+  log: LogId,
+): Promise<readonly Uint8Array[]> {
+  const record = history.log(log);
+  if (record === null) return [];
+  let end = record.stored.seq + 1;
+  while (history.record({ log, seq: end - 1 })?.signed === false) end -= 1;
+  if (end > record.stored.seq) return [];
+  const from = history.record({ log, seq: end })!.position.segment;
+  const segments = (await store.segments(record)).filter(({ first }) => first >= from);
+  return segments.map(({ first }) => {
+    const payloads = Array.from({ length: Math.max(0, end - first) }, (_, index) => {
+      const at = { log, seq: first + index };
+      return encodePayload(history.commitOnce(at), history.place(at));
+    });
+    return encodeSegment(history.place({ log, seq: first }), payloads);
+  });
+}

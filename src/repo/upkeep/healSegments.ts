@@ -1,0 +1,189 @@
+/**
+ * Heals segments whose commits the index knows. The view stays whole meanwhile. This copy only tells
+ * its peers that the log ends before the damage, so that they send the rest as in any sync. A commit
+ * with the id that the index has is the lost one, whoever sends it.
+ */
+import { orNull } from '../../core/errors.js';
+import { verifyCommit, type Commit } from '../../core/model/commit.js';
+import { decodePayload, encodePayload } from '../../core/model/frame.js';
+import { logId, type LogId, type NodeId } from '../../core/model/ids.js';
+import type { Path } from '../../core/ports.js';
+import { commitKey, type CommitRef, type History } from '../history/history.js';
+import { whyIncomplete } from '../history/incomplete.js';
+import type { AdvertisedLogHead, CommitRun } from '../history/transfer.js';
+import { encodeSeq } from '../index/records.js';
+import { forbidResuming, INDEX_VERSION, INDEX_VERSION_REBUILDING, key } from '../index/tables.js';
+import { removeIndexCopies } from '../indexCopy.js';
+import { opRefsOfNode } from '../index/touches.js';
+import { AppendBuffer } from '../log/append.js';
+import { installStagedSegments, stageSegments } from '../log/rewrite.js';
+import { parseSegmentPath } from '../log/segment.js';
+import { whyForged, withStandIns } from '../purge/standIns.js';
+import type { Replica } from '../replica.js';
+import type { ReplicaState } from '../replicaState.js';
+import type { DamagedSegment } from '../damage/record.js';
+import { checkSegment, segmentAt, type IndexedSegment } from '../damage/segments.js';
+
+/** Records which commits of the suspect and the damaged segments can't be read. Needs the writer lock. */
+export async function examineSegments(replica: Replica, suspects: Iterable<Path>): Promise<void> {
+  const { history, knownDamage, store } = replica;
+  const known = knownDamage.state.segments;
+  const starts = [...suspects].flatMap((file) => {
+    const { log, info } = parseSegmentPath(file) ?? {};
+    return log && info ? [{ log: logId(log.dev, log.epoch), first: info.first }] : [];
+  });
+  if (known.length + starts.length === 0) return;
+  store.forgetRead();
+  const distinct = new Map([...known, ...starts].map((at) => [`${at.log}/${at.first}`, at]));
+  const segments: DamagedSegment[] = [];
+  for (const { log, first } of distinct.values()) {
+    const range = segmentAt(history, log, first);
+    if (range === null) continue;
+    const { isIntact } = checkSegment(replica, range);
+    const missing = unreadableRanges(history, range, isIntact);
+    if (isIntact && missing.length === 0) continue;
+    const before = known.find((each) => each.log === log && each.first === first);
+    const isSame = before?.missing.join() === missing.join();
+    const nodes = isSame ? before.nodes : nodesChangedBy(replica, log, missing);
+    segments.push({ log, first, missing, nodes });
+  }
+  await knownDamage.update({ segments });
+  await rewriteCompleteSegments(replica);
+}
+
+/** Verifying takes long, and only finds something new if the checksums show nothing. */
+function unreadableRanges(
+  history: History,
+  { log, first, last }: IndexedSegment,
+  verifies: boolean,
+): DamagedSegment['missing'] {
+  const ranges: [number, number][] = [];
+  for (let seq = first; seq <= last; seq++) {
+    const commit = orNull(() => history.commitOnce({ log, seq }));
+    if (commit !== null && (!verifies || commit.sig === null || verifyCommit(commit))) continue;
+    const open = ranges.at(-1);
+    if (open?.[1] === seq - 1) open[1] = seq;
+    else ranges.push([seq, seq]);
+  }
+  return ranges;
+}
+
+function isAmong(missing: DamagedSegment['missing'], seq: number): boolean {
+  return missing.some(([from, to]) => from <= seq && seq <= to);
+}
+
+function nodesChangedBy(
+  { history, tables, root }: ReplicaState,
+  log: LogId,
+  missing: DamagedSegment['missing'],
+): readonly NodeId[] {
+  const number = history.log(log)?.number;
+  return Array.from(tables.prefix(key.table('node')), ([at]) => at.slice(2)).filter(
+    (node) =>
+      node !== root &&
+      opRefsOfNode(tables, node).some((op) => op.log === number && isAmong(missing, op.seq)),
+  );
+}
+
+/** Ends each damaged log before its first missing commit. */
+export function headsBeforeDamage(
+  { history, knownDamage }: ReplicaState,
+  heads: readonly AdvertisedLogHead[],
+): readonly AdvertisedLogHead[] {
+  const { segments } = knownDamage.state;
+  if (segments.length === 0) return heads;
+  return heads.flatMap((head) => {
+    const log = logId(head.dev, head.epoch);
+    const starts = segments.flatMap((each) =>
+      each.log === log ? (each.missing[0]?.[0] ?? []) : [],
+    );
+    const seq = Math.min(head.seq + 1, ...starts) - 1;
+    if (seq === head.seq) return head;
+    const id = history.record({ log, seq })?.id;
+    return id === undefined ? [] : { ...head, seq, head: id };
+  });
+}
+
+/** Takes the missing commits out of received runs. Needs the writer lock. */
+export async function healSegments(replica: Replica, runs: readonly CommitRun[]): Promise<void> {
+  const { knownDamage } = replica;
+  for (const { log, missing } of knownDamage.state.segments) {
+    for (const { dev, epoch, firstSeq, payloads } of runs) {
+      if (logId(dev, epoch) !== log) continue;
+      for (const [index, payload] of payloads.entries()) {
+        const at = { log, seq: firstSeq + index };
+        const commit = isAmong(missing, at.seq) ? replacementFor(replica, at, payload) : null;
+        if (commit !== null) knownDamage.replacements.set(commitKey(at), commit);
+      }
+    }
+  }
+  await rewriteCompleteSegments(replica);
+}
+
+/** The id covers the content, but not the signature. */
+function replacementFor(
+  { history, purges }: ReplicaState,
+  at: CommitRef,
+  payload: Uint8Array,
+): Commit | null {
+  const record = history.record(at);
+  const commit = record && orNull(() => decodePayload(Buffer.from(payload), history.place(at)));
+  if (commit === null || commit.id !== record?.id) return null;
+  if ((whyIncomplete(commit) ?? whyForged(purges, commit)) !== null) return null;
+  return withStandIns(purges, verifyCommit(commit) ? commit : { ...commit, sig: null });
+}
+
+async function rewriteCompleteSegments(replica: Replica): Promise<void> {
+  const { history, knownDamage } = replica;
+  const { replacements } = knownDamage;
+  for (const segment of knownDamage.state.segments) {
+    const { log, first, missing } = segment;
+    const needed = missing.flatMap(([from, to]) =>
+      Array.from({ length: to + 1 - from }, (_, at) => commitKey({ log, seq: from + at })),
+    );
+    const range = segmentAt(history, log, first);
+    if (range === null || !needed.every((name) => replacements.has(name))) continue;
+    await rewriteSegment(replica, range);
+    for (const name of needed) replacements.delete(name);
+    const segments = knownDamage.state.segments.filter(
+      (each) => each.log !== log || each.first !== first,
+    );
+    const others = needed.length === 0 ? ['a file of the history'] : [];
+    await knownDamage.update({ segments }, { commits: needed.length, others });
+  }
+}
+
+/** Copies keep different signatures of a log, so the new records can differ in length from the old. */
+async function rewriteSegment(
+  replica: Replica,
+  { log, first, last }: IndexedSegment,
+): Promise<void> {
+  const { history, knownDamage, store, tables, ports } = replica;
+  const start = history.place({ log, seq: first });
+  const buffer = new AppendBuffer(start, { segment: first, offset: 0 });
+  const placed = Array.from({ length: last + 1 - first }, (_, index) => {
+    const at = { log, seq: first + index };
+    const commit = knownDamage.replacements.get(commitKey(at)) ?? history.commitOnce(at);
+    const place = history.place(at);
+    return { commit, position: buffer.add(encodePayload(commit, place), place) };
+  });
+  const streams: Uint8Array[] = [];
+  for (let part = buffer.next(); part !== null; part = buffer.next()) {
+    streams.push(part.bytes);
+    buffer.written();
+  }
+  // With this mark, the next process rebuilds the index if this one is killed.
+  forbidResuming(tables);
+  tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
+  await removeIndexCopies(ports.storage);
+  await stageSegments(ports.storage, streams);
+  await installStagedSegments(ports.storage);
+  store.forgetRead();
+  history.rewritten(placed);
+  tables.put(key.meta('renewed'), ports.rng.bytes(8));
+  tables.put(key.meta('version'), encodeSeq(INDEX_VERSION));
+  tables.remove(key.meta('resumable'));
+  await replica.flush(null);
+  replica.indexCopy.noteOutdated();
+  await store.seal(start);
+}
