@@ -422,8 +422,8 @@ export type StoredTags = ReadonlyMap<string, string>;
  *
  * - A name is `a/b/c` with lower-case letters, digits, `-`, `_` and `.` in each part, at most 80
  *   characters a part. So every service and file system accepts it.
- * - Only one device writes the files of a folder `a/b`, one call at a time. Any device may delete
- *   them. No call needs a lock or a condition.
+ * - Usually one device writes the files of a folder `a/b`, but its clones use the same names. Any
+ *   device may delete them. No call needs a lock.
  * - `list` and `get` may show an older state, and may miss files that others wrote.
  * - Every method throws `unreachable` for problems that may pass (no network, a rate limit) and
  *   `denied` for missing or refused credentials. Try again then, since each call is idempotent.
@@ -441,8 +441,14 @@ export interface FileStorage {
   /**
    * Creates or replaces files in this order, in one request where the service allows. If it fails,
    * some files may be there. Each is there whole or not at all.
+   *
+   * With `new`, throws `exists` instead of replacing a file, with its `name` in the details. That file
+   * may be this call's own, if an answer was lost. A service that can't check this replaces the file.
    */
-  put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags>;
+  put(
+    files: readonly (readonly [name: string, bytes: Uint8Array])[],
+    only?: 'new',
+  ): Promise<StoredTags>;
   /**
    * Deletes files, and the folders `a/b` that become empty. Missing files are no error. Unless `when`
    * is given, the deletion may wait for the next `put` to the same folder.

@@ -94,6 +94,16 @@ export function describeFileStorage(name: string, make: () => Promise<FileStorag
       assert.equal(text(await other.get('w/a/1')), 'new');
     });
 
+    it('keeps a file that a clone has written since the last listing', async () => {
+      await storage.put([['w/a/1', bytes('image')]], 'new');
+      for (const each of [storage, other]) await each.list('w');
+      await storage.put([['w/a/2', bytes('first')]], 'new');
+      await rejects(other.put([['w/a/2', bytes('clone')]], 'new'), 'exists');
+      await other.put([['w/a/3', bytes('clone')]], 'new');
+      assert.deepEqual(await names(storage, 'w'), ['w/a/1', 'w/a/2', 'w/a/3']);
+      assert.equal(text(await storage.get('w/a/2')), 'first');
+    });
+
     it('lets the last of two writes in one call win', async () => {
       await storage.put([
         ['w/a/1', bytes('one')],

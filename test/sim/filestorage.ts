@@ -11,7 +11,7 @@ import type {
   StoredFile,
   StoredTags,
 } from '../../src/core/ports.js';
-import { checkStoredName } from '../../src/node/storage/names.js';
+import { checkStoredName, nameTakenError } from '../../src/node/storage/names.js';
 import type { Seeded } from './random.js';
 
 type Files = ReadonlyMap<string, { readonly bytes: Uint8Array; readonly tag: string }>;
@@ -126,16 +126,22 @@ class Connection implements FileStorage {
       : (bytes?.slice() ?? null);
   }
 
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
+  async put(
+    files: readonly (readonly [name: string, bytes: Uint8Array])[],
+    only?: 'new',
+  ): Promise<StoredTags> {
     for (const [name] of files) checkStoredName(name);
     await this.begin();
     for (const [name, bytes] of files) {
       if (this.happens()) throw lost();
       const copy = Uint8Array.from(bytes);
+      const isFree = (): boolean =>
+        only !== 'new' || this.bucket.ignoresConditions || !this.bucket.files.has(name);
       if (this.happens()) {
-        this.bucket.postpone(() => this.bucket.write(name, copy));
+        this.bucket.postpone(() => isFree() && this.bucket.write(name, copy));
         throw lost();
       }
+      if (!isFree()) throw nameTakenError(name);
       this.bucket.write(name, copy);
     }
     if (this.happens()) throw lost();

@@ -84,7 +84,7 @@ export async function syncFiles(
   const exchange = {
     ...replica.ports,
     ...{ storage, store: new ReplicaStore(replica) },
-    mark: device.placeMark,
+    mark: () => device.placeMark,
     name: () => replica.config.name,
     readers: () => devicesWithReadRight(replica),
     hasEnded: (span: CommitSpan) => hasLogEnded(replica, span),

@@ -194,7 +194,7 @@ function impatient(storage: FileStorage, clock: Clock, ms: number): FileStorage 
   return {
     list: (prefix) => limited(storage.list(prefix)),
     get: (name) => (isSlotName(name) ? limited(storage.get(name)) : storage.get(name)),
-    put: (files) => storage.put(files),
+    put: (files, only) => storage.put(files, only),
     delete: (names, when) => limited(storage.delete(names, when)),
     deletesOnlyAsListed: storage.deletesOnlyAsListed === true,
     ...(conditional && {
@@ -226,10 +226,10 @@ function measured(
       await bandwidth?.receiving(bytes?.byteLength ?? 0);
       return bytes;
     },
-    put: async (files) => {
+    put: async (files, only) => {
       const size = files.reduce((sum, [, bytes]) => sum + bytes.byteLength, 0);
       await bandwidth?.sending(size);
-      const tags = await count(storage.put(files));
+      const tags = await count(storage.put(files, only));
       traffic.bytes += size;
       return tags;
     },

@@ -43,18 +43,23 @@ export async function takeStorageTurn(
 }
 
 export async function stateForTurn(
-  { ports: { storage }, author: { copyMark } }: Replica,
+  { ports: { storage }, author }: Replica,
   remote: string,
   { isOvertaking }: StorageTurn,
 ): Promise<Pick<StorageSyncInputs, 'mark' | 'memory' | 'keep' | 'own'>> {
   const memory = await loadStorageState(storage, remote);
   const own = cacheFile(storage, remoteStatePath(remote, 'segments'));
   if (!isOvertaking)
-    return { mark: copyMark, memory, own, keep: (now) => saveStorageState(storage, remote, now) };
+    return {
+      mark: () => author.copyMark,
+      memory,
+      own,
+      keep: (now) => saveStorageState(storage, remote, now),
+    };
   const path = remoteStatePath(remote, 'overtaking');
   const saved = await readJsonCache<{ readonly next: number }>(storage, path);
   return {
-    mark: `${copyMark} overtaking`,
+    mark: () => `${author.copyMark} overtaking`,
     memory: { ...memory, next: saved?.next ?? 0 },
     own: { ...own, save: () => Promise.resolve() },
     keep: ({ next }) => writeJsonCache(storage, path, { next }),

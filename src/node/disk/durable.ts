@@ -203,7 +203,7 @@ const NO_HARD_LINKS = new Set([
  * Without hard links (FAT, Android), this checks the name and then renames, which is exclusive only
  * among holders of the repository's lock.
  */
-function linkOrRename(temp: string, path: string): boolean {
+export function linkOrRename(temp: string, path: string): boolean {
   try {
     fs.linkSync(temp, path);
     return true;

@@ -5,6 +5,7 @@
 import { constants, existsSync, fchmodSync, fchownSync, fstatSync, type Stats } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
@@ -12,14 +13,16 @@ import {
   ensureFolder,
   fsyncFolder,
   isFsyncUnsupported,
+  linkOrRename,
   removeEmptyFolders,
   TEMP_PREFIX,
 } from '../disk/durable.js';
 import { errnoOf, ignoringSystemErrors, isMissingFileError, toFileError } from '../disk/faults.js';
 import { retryWhileHeld } from '../disk/heldFiles.js';
 import { withOpenFile } from '../disk/readFile.js';
+import { nodeRng } from '../rng.js';
 import { SYSTEM } from '../system/current.js';
-import { checkStoredName, foldersOf } from './names.js';
+import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 
 /** Others may need to read the folder, so the process's umask decides the permissions. */
 const FOLDER_MODE = 0o777;
@@ -52,10 +55,13 @@ export class FolderStorage implements FileStorage {
     });
   }
 
-  put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
+  put(
+    files: readonly (readonly [name: string, bytes: Uint8Array])[],
+    only?: 'new',
+  ): Promise<StoredTags> {
     return this.#inFolder(async () => {
       for (const [name, bytes] of files) {
-        const write = (): Promise<void> => this.#write(this.#path(name), bytes);
+        const write = (): Promise<void> => this.#write(name, bytes, only);
         // Another device may delete the file's folder while that is empty.
         if ((await orNull(write())) !== null) continue;
         await fs.access(this.#root);
@@ -114,20 +120,21 @@ export class FolderStorage implements FileStorage {
     return found.flat();
   }
 
-  /** Writes under a temporary name first, which a later attempt overwrites. */
-  async #write(path: string, bytes: Uint8Array): Promise<void> {
+  /** Writes under a temporary name first. That name is random, since clones can have one process id. */
+  async #write(name: string, bytes: Uint8Array, only?: 'new'): Promise<void> {
+    const path = this.#path(name);
     const folder = dirname(path);
     ensureFolder(folder, FOLDER_MODE);
     const root = await fs.stat(this.#root);
     for (let at = folder; at.length > this.#root.length; at = dirname(at)) shareLike(root, at);
-    const temporary = `${folder}/${TEMP_PREFIX}${process.pid}`;
+    const temporary = `${folder}/${TEMP_PREFIX}${toHex(nodeRng.bytes(8))}`;
     try {
       await writeAndSync(temporary, bytes);
       shareLike(root, temporary);
-      await retryWhileHeld(() => fs.rename(temporary, path));
-    } catch (error) {
-      await fs.rm(temporary, { force: true });
-      throw error;
+      if (only !== 'new') await retryWhileHeld(() => fs.rename(temporary, path));
+      else if (!linkOrRename(temporary, path)) throw nameTakenError(name);
+    } finally {
+      await retryWhileHeld(() => fs.rm(temporary, { force: true }));
     }
     await fsyncFolder(folder);
   }

@@ -44,7 +44,7 @@ import {
   type GitTransport,
   type ObjectId,
 } from './git/gitProtocol.js';
-import { checkStoredName } from './names.js';
+import { checkStoredName, nameTakenError } from './names.js';
 
 /**
  * Most bytes of files in one push. GitHub takes 2 GiB ("Repository limits"), but Cloudflare, in front
@@ -139,7 +139,10 @@ export class GitStorage implements FileStorage {
   }
 
   /** Files of several folders go in one push. */
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
+  async put(
+    files: readonly (readonly [name: string, bytes: Uint8Array])[],
+    only?: 'new',
+  ): Promise<StoredTags> {
     for (const [name] of files) checkFileName(name);
     const tags = new Map<string, string>();
     for (let from = 0; from < files.length;) {
@@ -154,7 +157,7 @@ export class GitStorage implements FileStorage {
         tags.set(name, blob.id);
         size += bytes.byteLength;
       }
-      await this.#add(added);
+      await this.#add(added, only);
     }
     // Otherwise an exchange that overtakes this one, or follows a crash, would fetch these files.
     await this.cache?.save(encodeBranches(this.#branches));
@@ -329,15 +332,20 @@ export class GitStorage implements FileStorage {
     );
   }
 
-  async #add(added: ReadonlyMap<string, BranchChange['added']>): Promise<void> {
+  async #add(added: ReadonlyMap<string, BranchChange['added']>, only?: 'new'): Promise<void> {
     const changes: BranchChange[] = [];
     for (const [folder, files] of added) {
-      changes.push({ folder, old: await this.#branch(folder), added: files });
+      const old = await this.#branch(folder);
+      const [taken] =
+        [...files].find(([name, { id }]) => (old?.files.get(name)?.id ?? id) !== id) ?? [];
+      if (only === 'new' && taken !== undefined) throw nameTakenError(`${folder}/${taken}`);
+      changes.push({ folder, old, added: files });
     }
-    // A branch has moved if an earlier push arrived but its response was lost, or if another device
-    // has merged and deleted its files.
+    // A branch has moved if an earlier push arrived but its response was lost, if a clone of this
+    // device has pushed, or if another device has merged and deleted its files.
     const moved = await this.#push(changes);
-    if (moved.length > 0) await this.#add(new Map(moved.map((each) => [each.folder, each.added])));
+    if (moved.length > 0)
+      await this.#add(new Map(moved.map((each) => [each.folder, each.added])), only);
   }
 
   /**

@@ -9,6 +9,11 @@ export function checkStoredName(name: string): void {
   throw new WnError('invalid', `not a name for a stored file: ${JSON.stringify(name)}`);
 }
 
+/** The error of `FileStorage.put` for a file that it must not replace. */
+export function nameTakenError(name: string): WnError {
+  return new WnError('exists', `the storage already has a file ${name}`, { details: { name } });
+}
+
 /** The folders `a/b` that these files are in. */
 export function foldersOf(names: readonly string[]): readonly string[] {
   return [...new Set(names.flatMap((name) => /^[^/]+\/[^/]+(?=\/)/.exec(name) ?? []))];

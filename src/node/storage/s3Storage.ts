@@ -8,7 +8,7 @@ import type { ConditionalWrites, FileStorage, StoredFile, StoredTags } from '../
 import { WebClient, type WebResponse } from '../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../ssh/remoteCommand.js';
 import type { AwsConfig, AwsCredentials } from './awsConfig.js';
-import { checkStoredName, foldersOf } from './names.js';
+import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 import { encodePath, encodeQuery, signAws } from './signAws.js';
 import { mapConcurrent } from '../../core/pool.js';
 import type { RequestPause } from '../net/requestPause.js';
@@ -50,6 +50,8 @@ export class S3Storage implements FileStorage {
   private readonly web: WebClient;
   private readonly root: string;
   private region: string;
+  /** True once the service has refused a write for its condition. */
+  private refusesConditions = false;
   private credentials: Promise<AwsCredentials> | null = null;
 
   constructor(
@@ -106,11 +108,21 @@ export class S3Storage implements FileStorage {
     throw this.refused(answer);
   }
 
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
+  async put(
+    files: readonly (readonly [name: string, bytes: Uint8Array])[],
+    only?: 'new',
+  ): Promise<StoredTags> {
     for (const [name] of files) checkStoredName(name);
     const tags = new Map<string, string>();
     for (const [name, body] of files) {
-      const answer = await this.send('PUT', name, { body });
+      const isConditional = only === 'new' && !this.refusesConditions;
+      let answer = await this.send('PUT', name, { body, isConditional });
+      if (isConditional && [409, 412].includes(answer.status)) throw nameTakenError(name);
+      // A service without conditional writes must still be able to sync.
+      if (isConditional && [400, 501].includes(answer.status)) {
+        this.refusesConditions = true;
+        answer = await this.send('PUT', name, { body });
+      }
       if (answer.status !== 200) throw this.refused(answer);
       if (answer.headers.etag !== undefined) tags.set(name, answer.headers.etag);
     }

@@ -7,7 +7,7 @@ import { TEMP_PREFIX } from '../disk/durable.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
 import { byHand, type SystemSshSettings, type SshLocation } from '../ssh/systemSsh.js';
 import { nodeRng } from '../rng.js';
-import { checkStoredName, foldersOf } from './names.js';
+import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 
 /** A temporary file of this age was left by a program that was killed. */
 const LEFTOVER_AGE_S = 3_600;
@@ -21,6 +21,8 @@ export class SftpStorage implements FileStorage {
   private readonly root: string;
   private connecting: Promise<SftpClient> | null = null;
   private readonly made = new Set<string>();
+  /** By folder: the temporary files that its last listing has shown. */
+  private readonly temporaries = new Map<string, string[]>();
 
   constructor(
     private readonly place: SshLocation,
@@ -42,13 +44,16 @@ export class SftpStorage implements FileStorage {
     return (await this.connect()).read(path, STORED_FILE_BYTES_MAX);
   }
 
-  async put(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
+  async put(
+    files: readonly (readonly [name: string, bytes: Uint8Array])[],
+    only?: 'new',
+  ): Promise<StoredTags> {
     const paths = files.map(([name]) => this.path(name));
     const sftp = await this.connect();
     for (const [index, [name, bytes]] of files.entries()) {
-      const write = (): Promise<void> => this.write(sftp, name, paths[index]!, bytes);
+      const write = (): Promise<void> => this.write(sftp, name, paths[index]!, bytes, only);
       await write().catch((error: unknown) => {
-        // Another device may have deleted the file's folder since this one made it.
+        // Another device may have deleted the file's folder, or the temporary file.
         if (!isMissingOnServer(error)) throw error;
         this.made.clear();
         return write();
@@ -143,6 +148,11 @@ export class SftpStorage implements FileStorage {
 
   private async below(sftp: SftpClient, folder: string, prefix: string): Promise<StoredFile[]> {
     const entries = (await sftp.readFolder(folder || '/')) ?? [];
+    const temporaries = entries.filter(({ name }) => name.startsWith(TEMP_PREFIX));
+    this.temporaries.set(
+      folder,
+      temporaries.map(({ name }) => `${folder}/${name}`),
+    );
     const found = entries
       .filter((entry) => !entry.name.startsWith('.'))
       .map(async ({ name: last, size, isFolder, modified }): Promise<StoredFile[]> => {
@@ -164,16 +174,25 @@ export class SftpStorage implements FileStorage {
     return folders;
   }
 
-  /** Writes under a temporary name first, which a later attempt overwrites. */
+  /** Writes under a temporary name first, and removes what interrupted uploads have left. */
   private async write(
     sftp: SftpClient,
     name: string,
     path: string,
     bytes: Uint8Array,
+    only?: 'new',
   ): Promise<void> {
-    const folders = await this.makeFoldersFor(sftp, name);
-    const temporary = `${this.root}/${[...folders, `${TEMP_PREFIX}part`].join('/')}`;
+    const folder = [this.root, ...(await this.makeFoldersFor(sftp, name))].join('/');
+    for (const leftover of this.temporaries.get(folder)?.splice(0) ?? [])
+      await sftp.remove(leftover);
+    // A clone of this device may be writing to the same folder.
+    const temporary = `${folder}/${TEMP_PREFIX}${toHex(nodeRng.bytes(8))}`;
     await sftp.write(temporary, bytes);
+    if (only === 'new') {
+      if (await sftp.renameUnlessExists(temporary, path)) return;
+      await sftp.remove(temporary);
+      throw nameTakenError(name);
+    }
     const [old, written] = await Promise.all([sftp.attributes(path), sftp.attributes(temporary)]);
     // Readers detect changes by size and mtime, which SFTP gives in whole seconds. So the new file
     // must have a later mtime than the old one.

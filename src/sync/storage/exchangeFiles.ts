@@ -43,6 +43,9 @@ import { forkedRanges } from '../../repo/history/transfer.js';
 
 export type { StorageSyncInputs };
 
+/** A clone's large upload can win several names in a row, before its commits arrive. */
+const COLLISIONS_MAX = 16;
+
 /** Numbers of files that couldn't be used, for messages. */
 export interface UnusableFileCounts {
   /** Listed at an earlier exchange, and missing now. */
@@ -105,11 +108,17 @@ class Exchange {
   async run(mode: StorageSyncMode): Promise<StorageSyncOutcome> {
     const { session, troubles } = this;
     let error: WnError | null = null;
-    try {
-      await this.exchange(mode);
-    } catch (fault) {
-      if (!session.isFault(fault)) throw fault;
-      error = fault;
+    // After a collision, the next listing has the clone's commits, and this copy repairs the fork.
+    // A decider tries again by itself.
+    const triesMax = session.given.slots?.next === undefined ? COLLISIONS_MAX : 1;
+    for (let tries = 0; tries === 0 || (session.isCollision(error) && tries < triesMax); tries++) {
+      error = await this.exchange(mode).then(
+        () => null,
+        (fault: unknown) => {
+          if (!session.isFault(fault)) throw fault;
+          return fault;
+        },
+      );
     }
     const have = vectorHeldByStorage(session.memory.segments, session.given.store);
     const { added, pending, forks, chunks, rejected } = this.intake;

@@ -60,7 +60,7 @@ export async function uploadSegments(
 }
 
 /**
- * A clone of this copy may write the same name at the same moment, even with the same size. So
+ * A program that carries a folder may replace the file with a clone's, even of the same size. So
  * without the service's tag, a small segment gets one that no listing shows, and is read back once.
  */
 function withTag(known: KnownSegment, tag: string | undefined): KnownSegment {
@@ -157,7 +157,15 @@ class Publisher {
     const keys = await keyring.fileFor(key);
     const files = made.map(({ file }) => file);
     if (keys !== null) files.splice(keyring.isOffered(key) ? files.length : 0, 0, keys);
-    const tags = await session.request((storage) => storage.put(files));
+    const tags = await session.putNew(files).catch(async (error: unknown) => {
+      // The unused numbers are free again. If this copy skipped them, it could upload its commits
+      // beside the clone's without a second collision, and neither would see the fork.
+      const taken = made.find(
+        ({ file }) => session.isCollision(error) && error.details['name'] === file[0],
+      );
+      if (taken !== undefined) await session.keep({ next: taken.known.last + 1 });
+      throw error;
+    });
     const mergeable = made.filter(({ known }) => known.spans.length > 0 || known.strong !== null);
     await session.own.replace(
       [],
@@ -199,7 +207,7 @@ class Publisher {
     const part = { writer: session.self, first: first.first, last: last.last };
     const { key } = await this.keyring.current();
     const { file, known } = await session.seal(mergeSegments(segments), part, key);
-    await session.request((storage) => storage.put([file]));
+    await session.putNew([file]);
     await session.own.replace(
       parts.map((each) => session.nameOf(each)),
       [file],

@@ -2,7 +2,15 @@
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import type { CacheFile, Clock, Deflate, FileStorage, Rng, StoredFile } from '../../core/ports.js';
+import type {
+  CacheFile,
+  Clock,
+  Deflate,
+  FileStorage,
+  Rng,
+  StoredFile,
+  StoredTags,
+} from '../../core/ports.js';
 import type { KnownSegment, KnownStorageState } from './memory.js';
 import { workspaceFolderName, segmentName, writerFolderName, type SegmentRange } from './names.js';
 import { OwnSegmentCache } from './ownSegments.js';
@@ -18,6 +26,7 @@ import type { ChunkShare } from '../session/chunkReservations.js';
 /** A file that can't be opened is read again this often. Afterwards, only once it has changed. */
 const STORED_FILE_TRIES_MAX = 5;
 const STORAGE_REQUESTS_AT_ONCE_MAX = 16;
+const COLLISION = 'name_taken';
 
 export interface StorageSyncInputs {
   readonly storage: FileStorage;
@@ -25,8 +34,11 @@ export interface StorageSyncInputs {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly rng: Rng;
   readonly deflate: Deflate;
-  /** A value that tells this copy from the device's other copies, which write other folders. */
-  readonly mark: string;
+  /**
+   * A value that tells this copy from the device's other copies, which write other folders. It
+   * changes when the exchange brings commits of a clone.
+   */
+  readonly mark: () => string;
   /** The workspace's name, for devices that clone it. */
   readonly name: () => string;
   /** Devices and tickets that may read the workspace; none before the genesis commit is here. */
@@ -59,19 +71,26 @@ export interface StorageSyncInputs {
 
 export class StorageSession {
   memory: KnownStorageState;
-  /** The workspace's folder in the storage, and this copy's folder in there. */
+  /** The workspace's folder in the storage. */
   readonly folder: string;
-  readonly self: string;
   readonly own: OwnSegmentCache;
   private readonly inTurn = semaphore(STORAGE_REQUESTS_AT_ONCE_MAX);
+  private ownFolder: { readonly mark: string; readonly name: string } | null = null;
   private readonly faults = new Set<unknown>();
 
   constructor(readonly given: StorageSyncInputs) {
-    const { store, mark, memory } = given;
+    const { store, memory } = given;
     this.memory = memory;
     this.folder = workspaceFolderName(store.workspace);
-    this.self = writerFolderName(store.workspace, store.device, mark);
     this.own = new OwnSegmentCache(given.own);
+  }
+
+  /** This copy's folder within `folder`. */
+  get self(): string {
+    const [{ workspace, device }, mark] = [this.given.store, this.given.mark()];
+    if (this.ownFolder?.mark !== mark)
+      this.ownFolder = { mark, name: writerFolderName(workspace, device, mark) };
+    return this.ownFolder.name;
   }
 
   /**
@@ -93,6 +112,25 @@ export class StorageSession {
 
   isFault(error: unknown): error is WnError {
     return error instanceof WnError && this.faults.has(error);
+  }
+
+  /** Stores segments under names that a clone of this copy may take first. See `isCollision`. */
+  putNew(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
+    return this.request((storage) =>
+      storage.put(files, 'new').catch((cause: unknown) => {
+        if (!(cause instanceof WnError) || cause.code !== 'exists') throw cause;
+        throw new WnError('unreachable', 'a clone of this copy is uploading at the same time', {
+          hint: 'nothing is lost; run the same command again',
+          details: { reason: COLLISION, name: cause.details['name'] },
+          cause,
+        });
+      }),
+    );
+  }
+
+  /** True if `putNew` has found a name taken. */
+  isCollision(error: unknown): error is WnError {
+    return this.isFault(error) && error.details['reason'] === COLLISION;
   }
 
   async keep(changes: Partial<KnownStorageState>): Promise<void> {
