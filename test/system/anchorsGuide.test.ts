@@ -1,4 +1,7 @@
-/** Types the commands of `docs/guide/anchors.md` on seven hosts, with real sshd and cron. */
+/**
+ * Types the README from top to bottom on hosts with real sshd and cron, then what
+ * `docs/guide/anchors.md` adds to it. Each test goes on from the state that the previous one left.
+ */
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,16 +14,49 @@ import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { Network } from './support/namespaces.js';
 
-const PAGE = fs.readFileSync(join(ROOT, 'docs/guide/anchors.md'), 'utf8');
-const [SET_UP = '', REPLACE = ''] = PAGE.split('## Replace an anchor');
+const README = fs.readFileSync(join(ROOT, 'README.md'), 'utf8');
+const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/anchors.md'), 'utf8');
+const [SET_UP = '', REPLACE = ''] = GUIDE.split('## Replace an anchor');
 const ANCHORS = ['a1', 'a2', 'a3'];
-const CRON_WAIT_MS = 120_000;
+const DEVICES = ['desk', 'lap'];
+const RACES = 20;
+const SYNC_WAIT_MS = 120_000;
 
-function commandsIn(text: string): { host: string; line: string }[] {
+interface Command {
+  readonly host: string;
+  readonly line: string;
+}
+
+function guideCommands(text: string): Command[] {
   return [...text.matchAll(/^(\w+)\$ +(.*)$/gm)].map(([, host = '', line = '']) => ({
     host,
     line,
   }));
+}
+
+/** A comment says where a line is typed. It holds for the rest of its block, or until the next one. */
+const PLACES: readonly (readonly [RegExp, (line: string) => Command[]])[] = [
+  [/on your next device/, (line) => [line, 'cd ~/notes'].map((each) => at('lap', each))],
+  [/on each host/, (line) => ANCHORS.map((name) => at(name, line.replace('a1', name)))],
+  [/each printed address/, (line) => ANCHORS.map((name) => at('desk', line.replace('a1', name)))],
+  [/then on your other devices/, (line) => DEVICES.map((name) => at(name, line))],
+  [/store the ticket/, (line) => [at('desk', `${line} > ~/ticket`)]],
+  [/in the job/, (line) => [at('ci', line)]],
+];
+
+const at = (host: string, line: string): Command => ({ host, line });
+
+/** Leaves out `npm`, which needs a registry: the hosts have this checkout's `wn`. */
+function readmeCommands(): Command[] {
+  return [...README.matchAll(/^```sh( session)?\n(.*?)^```$/gms)].flatMap(([, session, block]) => {
+    if (session) return [at('pad', block!)];
+    let place = (line: string): Command[] => [at('desk', line)];
+    return block!.split('\n').flatMap((text) => {
+      const [line = '', comment = ''] = text.split(/ +# /);
+      place = PLACES.find(([words]) => words.test(comment))?.[1] ?? place;
+      return line === '' || line.startsWith('npm ') ? [] : place(line);
+    });
+  });
 }
 
 /** A person at the hosts' terminals, who copies the keys that anchors print. */
@@ -31,8 +67,9 @@ class Operator {
 
   constructor(private readonly hosts: ReadonlyMap<string, Host>) {}
 
-  async follow(text: string): Promise<void> {
-    for (const { host, line } of commandsIn(text)) if (host !== 'ci') await this.type(host, line);
+  /** Leaves out the lines of the CI job. */
+  async follow(commands: readonly Command[]): Promise<void> {
+    for (const { host, line } of commands) if (host !== 'ci') await this.type(host, line);
   }
 
   async killAndWipe(name: string): Promise<void> {
@@ -42,7 +79,8 @@ class Operator {
     fs.rmSync(join(this.hosts.get(name)!.home, 'anchor'), { recursive: true });
   }
 
-  private async type(name: string, line: string): Promise<void> {
+  /** Returns what the line has printed. */
+  async type(name: string, line: string, variables = {}): Promise<string> {
     const host = this.hosts.get(name)!;
     if (line.startsWith('cd ')) this.lastCd.set(name, line);
     else if (line.endsWith('&')) {
@@ -51,25 +89,33 @@ class Operator {
     } else {
       const withKey = line.replace(
         /(OLD-)?KEY(?=@(\w+))/,
-        (_, old, at) => this.anchors.get(at)![old ? 1 : 0]!.match,
+        (_, old, anchor) => this.anchors.get(anchor)![old ? 1 : 0]!.match,
       );
-      await host.run(`${this.lastCd.get(name) ?? 'cd'}; ${withKey}`);
+      return host.run(`${this.lastCd.get(name) ?? 'cd'}; ${withKey}`, variables);
     }
+    return '';
   }
 }
 
-describe('the guide to SSH, anchors, cron and CI', function () {
+describe('the README, and the guide to SSH, anchors, cron and CI', function () {
   this.timeout(900_000);
   let top: string;
   let network: Network;
   let hosts: ReadonlyMap<string, Host>;
+  let operator: Operator;
   const fileAt = (host: string, path: string): string => join(hosts.get(host)!.home, path);
+  const textAt = (host: string, path: string): string | null =>
+    fs.existsSync(fileAt(host, path)) ? fs.readFileSync(fileAt(host, path), 'utf8') : null;
 
-  before(function () {
+  before(async function () {
     const why = whyNoHosts();
     if (why !== null) skip(this, why);
     [top, network] = [scratch(), new Network()];
-    hosts = createHosts(network, top, ['desk', 'lap', 'server', 'ci', ...ANCHORS]);
+    hosts = createHosts(network, top, [...DEVICES, 'pad', 'server', 'ci', ...ANCHORS]);
+    operator = new Operator(hosts);
+    fs.cpSync(join(ROOT, 'docs'), fileAt('desk', 'notes'), { recursive: true });
+    await hosts.get('server')!.startSshd();
+    for (const device of DEVICES) hosts.get(device)!.startCron();
   });
 
   after(() => {
@@ -81,29 +127,76 @@ describe('the guide to SSH, anchors, cron and CI', function () {
   async function runJob(): Promise<{ build: number; folder: string }> {
     const HOME = fs.mkdtempSync(fileAt('ci', 'job-'));
     const WN_TICKET = fs.readFileSync(fileAt('desk', 'ci.ticket'), 'utf8');
-    const lines = commandsIn(SET_UP).flatMap(({ host, line }) => (host === 'ci' ? [line] : []));
+    const lines = guideCommands(SET_UP).flatMap(({ host, line }) => (host === 'ci' ? [line] : []));
     const script = [...lines, 'echo "$BUILD"'].join('\n');
     const output = await hosts.get('ci')!.run(script, { HOME, WN_TICKET, CI: 'true' });
     return { build: Number(output.trim().split('\n').at(-1)), folder: join(HOME, 'state') };
   }
 
-  async function untilCronHasSynced(files: readonly string[]): Promise<void> {
-    const missing = (): string[] =>
-      ['desk', 'lap', 'server']
-        .flatMap((host) => files.map((file) => fileAt(host, `notes/${file}`)))
-        .filter((path) => !fs.existsSync(path));
-    const endMs = Date.now() + CRON_WAIT_MS;
-    while (missing().length > 0 && Date.now() < endMs) await sleep(250);
-    assert.deepEqual(missing(), []);
+  /** Waits until `wn up` or cron has left nothing for `lacking` to list. */
+  async function untilSynced(lacking: () => readonly string[]): Promise<void> {
+    const endMs = Date.now() + SYNC_WAIT_MS;
+    while (lacking().length > 0 && Date.now() < endMs) await sleep(50);
+    assert.deepEqual(lacking(), []);
   }
 
+  const untilAllHave = (files: readonly string[]): Promise<void> =>
+    untilSynced(() =>
+      [...DEVICES, 'server']
+        .flatMap((host) => files.map((file) => fileAt(host, `notes/${file}`)))
+        .filter((path) => !fs.existsSync(path)),
+    );
+
+  const untilDevicesShow = (file: string, text: string): Promise<void> =>
+    untilSynced(() => DEVICES.filter((name) => textAt(name, `notes/${file}`) !== text));
+
+  it('runs the README in its own order, so with wn up on', async () => {
+    for (const { host, line } of readmeCommands()) {
+      const WN_TICKET = textAt('desk', 'ticket') ?? '';
+      // A person is slower than the autosave, which takes the file before the strong commit does.
+      if (line.includes('commit --strong'))
+        await untilSynced(() => (textAt('server', 'notes/counters.md') ? [] : ['the autosave']));
+      const printed = await operator.type(host, line, host === 'ci' ? { WN_TICKET } : {});
+      assert.doesNotMatch(printed, /nothing to commit/, line);
+    }
+    const drawn = '---\nbuild: 1\n---\n';
+    await untilSynced(() =>
+      ['desk', 'server'].filter((name) => textAt(name, 'notes/counters.md') !== drawn),
+    );
+    assert.match(textAt('pad', 'laptop/party.md')!, /cake[^]*lamps|lamps[^]*cake/);
+  });
+
+  it('has exactly one winner in each race of two strong commits, beside wn up and cron', async () => {
+    const typed = readmeCommands().map(({ host, line }) => `${host} ${line}`);
+    const isNew = ({ host, line }: Command) => !typed.includes(`${host} ${line}`);
+    await operator.follow(
+      guideCommands(SET_UP).filter((each) => isNew(each) || each.line === 'wn sync'),
+    );
+    await operator.type('lap', 'wn up');
+
+    for (let race = 0; race < RACES; race++) {
+      // Even races create a file, which the autosave takes. Odd races change its strong field.
+      const file = `race-${Math.floor(race / 2)}.md`;
+      const textOf = (name: string): string => `---\nowner: ${name}-${race}\n---\n`;
+      for (const name of DEVICES) fs.writeFileSync(fileAt(name, `notes/${file}`), textOf(name));
+      if (race % 3 === 1) await sleep(500);
+      // On a busy test machine, the anchors may need longer than the default.
+      const commit = `cd notes; wn commit --strong -m 'race ${race}' --timeout 2m --json`;
+      const ends = await Promise.all(
+        DEVICES.map(async (name) => ({ name, ...(await hosts.get(name)!.attempt(commit)) })),
+      );
+      const [winner, loser] = ends.sort((a, b) => a.exit - b.exit);
+      assert.deepEqual([winner!.exit, loser!.exit], [0, 14], JSON.stringify({ race, ends }));
+      const [, takeTheirs] = /to take theirs: ([^;]*)/.exec(JSON.parse(loser!.stdout).error.hint)!;
+      await operator.type(loser!.name, takeTheirs!);
+      await untilDevicesShow(file, textOf(winner!.name));
+    }
+  });
+
   it('loses no commit and draws no number twice while each anchor is replaced', async () => {
-    assert.doesNotMatch(PAGE, /\$ +wn remote/);
-    fs.cpSync(join(ROOT, 'docs'), fileAt('desk', 'notes'), { recursive: true });
-    await hosts.get('server')!.startSshd();
-    const operator = new Operator(hosts);
-    await operator.follow(SET_UP);
-    for (const device of ['desk', 'lap']) hosts.get(device)!.startCron();
+    assert.doesNotMatch(GUIDE, /\$ +wn remote/);
+    // From here on, only cron syncs.
+    for (const name of DEVICES) await operator.type(name, 'wn down');
 
     const jobs = [await runJob()];
     const notes = ['todo.md'];
@@ -115,18 +208,19 @@ describe('the guide to SSH, anchors, cron and CI', function () {
         fs.writeFileSync(fileAt(device, `notes/${notes.at(-1)}`), `${anchor} is away.\n`);
       }
       jobs.push(...(await Promise.all([runJob(), runJob()])));
-      await untilCronHasSynced(allFiles());
+      await untilAllHave(allFiles());
       const [job] = await Promise.all([
         runJob(),
-        operator.follow(REPLACE.replaceAll('a1', anchor)),
+        operator.follow(guideCommands(REPLACE.replaceAll('a1', anchor))),
       ]);
       jobs.push(job);
     }
     // This runner knows only the anchors, and none of the first three is left.
     jobs.push(await runJob());
-    await untilCronHasSynced(allFiles());
+    await untilAllHave(allFiles());
 
     const builds = jobs.map(({ build }) => build).sort((a, b) => a - b);
+    // The guide's strong commit has set the counter back to 0 after the README's job.
     assert.deepEqual(builds, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
     const copies = [fileAt('lap', 'notes'), fileAt('server', 'notes'), jobs.at(-1)!.folder];
     for (const copy of copies) await hosts.get('desk')!.run(`diff -r -x .wn notes '${copy}'`);
