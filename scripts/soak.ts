@@ -55,7 +55,12 @@ import {
   OPERATOR_FAULTS,
   RARE_FAULTS,
 } from '../test/world/simulation/plantedFaults.js';
-import { operatedShapeOf, runApplication, shapeOf } from '../test/world/simulation/run.js';
+import {
+  damagedShapeOf,
+  operatedShapeOf,
+  runApplication,
+  shapeOf,
+} from '../test/world/simulation/run.js';
 import { runAccidents } from '../test/world/folders/accidents.js';
 import { findUndoneRepair, UNDONE_REPAIRS } from '../test/world/together/plantedFaults.js';
 import { runTogether } from '../test/world/together/run.js';
@@ -139,6 +144,12 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'the same, while an operator changes anchors and storages, and devices join with old tickets',
     n: 300,
     run: async (seed) => void (await runApplication(seed, { shape: operatedShapeOf(seed) })),
+  },
+  'application-damage': {
+    what: 'the same, while stored files of devices, anchors and the bucket are damaged',
+    n: 300,
+    run: async (seed) =>
+      void (await runApplication(seed, { steps: 12, shape: damagedShapeOf(seed) })),
   },
   'application-runners': {
     what: 'the same, while CI jobs join as runners, with purges in every fourth run',

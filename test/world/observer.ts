@@ -47,7 +47,7 @@ export class CopyObserver {
   #last: { readonly catchUps: number; readonly state: CopyState } | null = null;
 
   constructor(
-    private readonly process: SimProcess,
+    readonly process: SimProcess,
     private readonly context: MemoryContext,
   ) {}
 

@@ -146,6 +146,12 @@ export class SimMachine extends Machine {
     return this.#observer.state();
   }
 
+  /** Closes the observer's files. The next `observe` opens the copy again. */
+  async stopObserving(): Promise<void> {
+    await this.#observer?.process.end();
+    this.#observer = null;
+  }
+
   get hasUnfoldedEntries(): boolean {
     return this.#observer?.hasUnfoldedEntries === true;
   }

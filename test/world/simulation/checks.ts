@@ -23,6 +23,8 @@ export function checkNoUnexpectedError(world: SimWorld, record: RunRecord): void
     if (failure.code === 'not_found' && argv.some((path) => record.wasDeleted(path))) continue;
     if (failure.code === 'not_found' && SECRETS.includes(argv[1] ?? '')) continue;
     if (failure.code === 'damage' && /cut short/.test(failure.message)) continue;
+    const wasDamaged = record.damaged.has(machine) || record.healed.has(machine);
+    if (failure.code === 'damage' && (wasDamaged || argv[0] === 'fsck')) continue;
     if (machine.name === record.revoked && failure.code === 'denied') continue;
     const cause = failure.cause instanceof Error ? `\n${failure.cause.stack}` : '';
     assert.fail(
@@ -89,7 +91,7 @@ export async function checkAllArrived(device: SimMachine, record: RunRecord): Pr
 export async function anchorsAgree(anchors: readonly SimMachine[]): Promise<boolean> {
   const held = new Set<string>();
   for (const anchor of anchors) held.add(await anchor.observeAnchor());
-  return held.size === 1;
+  return held.size <= 1;
 }
 
 /** The old version has outlived the places that its author gave it to. */

@@ -46,6 +46,8 @@ export interface ClusterShape {
   /** Needs `anchors: 0`. Commits then travel through Ann's `wn serve`, too, but decisions don't. */
   readonly bucketDecides?: boolean;
   readonly hasPurges?: boolean;
+  /** See `damage.ts`. */
+  readonly hasDamage?: boolean;
   /** See `runners.ts`. */
   readonly hasRunners?: boolean;
   /** See `operator.ts`. With `anchors: 0`, a storage decides at first. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Answer, Json } from '../../commands/machine.js';
 import type { CopyState } from '../observer.js';
+import type { SimMachine } from '../world.js';
 
 /** `unknown`: the command was killed, still runs, or said that it doesn't know. */
 export type Fate = 'done' | 'refused' | 'unknown';
@@ -64,6 +65,9 @@ export class RunRecord {
   revoked: string | null = null;
   /** A version of a large file that its author has left to the remotes. */
   oldVersion: Readonly<Record<'path' | 'commit' | 'content', string>> | null = null;
+  /** The devices whose stored files are damaged, and those that have healed since. */
+  readonly damaged = new Set<SimMachine>();
+  readonly healed = new Set<SimMachine>();
   haveFaultsEnded = false;
   /** What happened besides commands, such as faults. */
   readonly events: [atMs: number, text: string][] = [];

@@ -14,6 +14,7 @@ import type { CopyState } from '../observer.js';
 import type { SimCommand, SimMachine, SimWorld } from '../world.js';
 import * as checks from './checks.js';
 import { LOCKS, NOTES, startCluster, type Cluster, type ClusterShape } from './cluster.js';
+import { checkWorkAfterDamage, damageCopies, isAnchorWhole, prepareDamage } from './damage.js';
 import { startOperatedCluster } from './operator.js';
 import { Properties } from './properties.js';
 import { RunRecord } from './record.js';
@@ -52,6 +53,12 @@ export function operatedShapeOf(seed: number): ClusterShape {
   return { people: 2, anchors: [0, 1, 3][seed % 3] ?? 0, hasWorkers: false, hasOperator: true };
 }
 
+/** Three people. Mostly three anchors decide, and otherwise one, or the bucket. */
+export function damagedShapeOf(seed: number): ClusterShape {
+  const anchors = [3, 3, 1, 0][seed % 4] ?? 3;
+  return { people: 3, anchors, bucketDecides: anchors === 0, hasWorkers: false, hasDamage: true };
+}
+
 /** Returns the story of all commands and faults. If a property fails, the error's cause is the story. */
 export async function runApplication(seed: number, options: RunOptions = {}): Promise<string> {
   const world = (await loadWorld(options.fault))({ seed });
@@ -60,9 +67,16 @@ export async function runApplication(seed: number, options: RunOptions = {}): Pr
   const { shape = shapeOf(seed) } = options;
   try {
     const start = shape.hasOperator === true ? startOperatedCluster : startCluster;
-    const run = new Run(world, await start(world, shape, record), record);
-    for (let step = 0; step < (options.steps ?? 20); step++) await run.step();
+    const cluster = await start(world, shape, record);
+    const run = new Run(world, cluster, record);
+    const { steps = 20 } = options;
+    if (shape.hasDamage === true) await prepareDamage(cluster);
+    for (let step = 0; step < steps; step++) {
+      if (shape.hasDamage === true && step === Math.floor(steps / 3)) await run.damage();
+      await run.step();
+    }
     await run.repair();
+    if (shape.hasDamage === true) await run.checkAnchorsHeal();
     await run.checkRecovery();
     return story();
   } catch (error) {
@@ -109,6 +123,7 @@ class Run {
       if (command !== null && random.bool()) await this.#disturb(command);
     }
     for (const person of this.#people) {
+      if (this.record.damaged.has(person.machine)) continue;
       const command = random.chance(person.holdsClaim ? 0.9 : 1.3 / this.#people.length)
         ? await person.act()
         : null;
@@ -131,6 +146,7 @@ class Run {
     checks.checkNoUnexpectedError(this.world, this.record);
     checks.checkOneOwner(this.world);
     for (const device of this.cluster.devices) {
+      if (this.record.damaged.has(device)) continue;
       const state = await device.observe();
       if (this.#checked.get(device) !== state) this.#properties.check(device, state);
       this.#checked.set(device, state);
@@ -197,7 +213,8 @@ class Run {
         const machine = random.pick([...devices, ...hosts]);
         await machine.reboot();
         // An observer can't restore the index, because no time passes while it reads.
-        if (devices.includes(machine)) await machine.ok('status');
+        if (devices.includes(machine) && !this.record.damaged.has(machine))
+          await machine.ok('status');
         return `reboot ${machine.name}`;
       },
       suspend: () => {
@@ -245,6 +262,34 @@ class Run {
     );
   }
 
+  /** Waits until every copy has everything, so that the damage leaves a whole copy of each piece. */
+  async damage(): Promise<void> {
+    const { world, cluster, record } = this;
+    await this.repair();
+    for (const device of [...cluster.devices, ...cluster.devices])
+      await this.#eventually(`${device.name} can sync`, () => succeeds(device, 'sync'));
+    await this.#eventually('all anchors have the same', () => checks.anchorsAgree(this.#anchors));
+    record.haveFaultsEnded = false;
+    await damageCopies(world, cluster, record);
+  }
+
+  /** An anchor reads its files again each hour, and at its start. A restart saves that hour. */
+  async checkAnchorsHeal(): Promise<void> {
+    for (const anchor of this.#anchors) {
+      await this.cluster.servers.find(({ command }) => command.machine === anchor)!.command.kill();
+      this.#endFaults();
+      await this.#eventually(`${anchor.name} is whole`, async () => {
+        await this.cluster.people[0]!.run('sync');
+        return isAnchorWhole(anchor);
+      });
+    }
+  }
+
+  get #anchors(): readonly SimMachine[] {
+    const { shape, servers } = this.cluster;
+    return shape.anchors === 0 ? [] : servers.map(({ command }) => command.machine);
+  }
+
   async #finishScripts(): Promise<void> {
     const { world } = this;
     const { scripts } = this.cluster;
@@ -288,6 +333,7 @@ class Run {
     await checks.checkCopiesAgree(devices, this.world.random.pick(devices));
     checks.checkPurgedAreGone(ann, [...devices, ...hosts]);
     await checks.checkAllArrived(ann, this.record);
+    checkWorkAfterDamage(ann, this.record);
     await checks.checkJobs(ann, this.record);
     await checks.checkOldVersion(devices[0]!, this.record);
   }
