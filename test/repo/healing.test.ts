@@ -235,7 +235,7 @@ describe('the slow reading', () => {
     const read = new Set<string>();
     let nowMs = clock.wallMs();
     const replica = Object.create(ann.replica, {
-      ports: { value: { ...ann.ports, clock: { wallMs: () => nowMs } } },
+      ports: { value: { ...ann.ports, clock: { wallMs: () => nowMs, monotonicMs: () => 0 } } },
       knownDamage: { value: { suspect: (file: string) => read.add(file) } },
     }) as Replica;
     const slice = async (afterMs: number): Promise<number> => {

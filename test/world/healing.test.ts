@@ -10,11 +10,15 @@ const PHOTO = createHash('shake256', { outputLength: 400_000 }).update('photo').
 const HOUR_MS = 3_600_000;
 const [LOG, PACK] = [/\.segz?$/, /blobs.\w+.\w+$/];
 
-/** Flips a bit in the largest file of a kind: in its middle, or `fromEnd` bytes before its end. */
-function damage({ folder }: SimMachine, kind: RegExp, fromEnd?: number): void {
+function largest({ folder }: SimMachine, kind: RegExp): string {
   const names = fs.readdirSync(folder, { recursive: true, encoding: 'utf8' });
   const files = names.filter((name) => kind.test(name)).map((name) => join(folder, name));
-  const file = files.sort((a, b) => fs.statSync(b).size - fs.statSync(a).size)[0]!;
+  return files.sort((a, b) => fs.statSync(b).size - fs.statSync(a).size)[0]!;
+}
+
+/** Flips a bit in the largest file of a kind: in its middle, or `fromEnd` bytes before its end. */
+function damage(machine: SimMachine, kind: RegExp, fromEnd?: number): void {
+  const file = largest(machine, kind);
   const bytes = fs.readFileSync(file);
   bytes[fromEnd === undefined ? bytes.length >> 1 : bytes.length - fromEnd]! ^= 1;
   fs.writeFileSync(file, bytes);
@@ -90,6 +94,62 @@ describe('a damaged device', () => {
       await ben.ok('fsck', '--full');
     }));
 
+  it('heals in a scheduled run after a reboot, and reports that although it is quiet', () =>
+    inWorld(async (world) => {
+      const { ben } = await withBen(world);
+      damage(ben, LOG);
+      await ben.reboot();
+      const run = ben.start('schedule', 'run', '--quiet', '--commit');
+      assert.equal((await run.wait()).exit, 0);
+      assert.match(run.output, /^healed damage in this copy/);
+    }));
+
+  it('can go on after damage beyond what its index knows', () =>
+    inWorld(async (world) => {
+      const { ben } = await withBen(world);
+      const file = largest(ben, LOG);
+      fs.appendFileSync(file, fs.readFileSync(file).subarray(1));
+      assert.match((await ben.run('fsck', '--repair')).text, /--accept-loss/);
+      await ben.ok('fsck', '--repair', '--accept-loss');
+      await ben.ok('sync');
+    }));
+
+  it('heals from a bundle', () =>
+    inWorld(async (world) => {
+      const ann = await found(world);
+      await ann.ok('bundle', '../bundle');
+      await ann.ok('rm', 'photo.bin');
+      for (const kind of [LOG, PACK]) damage(ann, kind);
+      await ann.ok('unbundle', '../bundle');
+      await ann.ok('fsck', '--full');
+    }));
+
+  for (const whose of ['own', 'foreign'])
+    it(`doubles and removes nothing if a reboot hides that its ${whose} log was cut short`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await withBen(world);
+        await ann.ok('remote', 'add', 'ben', ben.folder);
+        const victim = whose === 'own' ? ann : ben;
+        const file = largest(victim, LOG);
+        const { size: before } = fs.statSync(file);
+        ann.write('note.md', `${ann.read('note.md')}Two.\n`);
+        ann.write('new.md', 'New.\n');
+        await ann.ok('sync', '-m', 'two');
+        fs.truncateSync(file, before + 10);
+        await victim.reboot();
+        victim.write('note.md', `${victim.read('note.md')}Three.\n`);
+        await victim.ok('sync', '-m', 'three');
+        for (const one of [ann, ben]) {
+          assert.equal(one.read('note.md'), `${'One.\n'.repeat(500)}Two.\nThree.\n`);
+          assert.deepEqual(fs.readdirSync(one.folder).sort(), [
+            '.wn',
+            'new.md',
+            'note.md',
+            'photo.bin',
+          ]);
+        }
+      }));
+
   it('heals from a storage', () =>
     inWorld(async (world) => {
       const ann = await found(world);
@@ -136,18 +196,23 @@ describe('a damaged device', () => {
 });
 
 describe('a damaged device under wn up', () => {
-  it('heals from a linked device, and goes on syncing', () =>
-    inWorld(async (world) => {
-      const { ann, ben } = await withBen(world);
-      const up = (one: SimMachine) => one.serve('up', '--foreground', '--listen', '127.0.0.1:5000');
-      await ben.ok('remote', 'remove', 'origin');
-      await ben.ok('remote', 'add', 'ann', (await up(ann)).address.replace('127.0.0.1', 'ann'));
-      damage(ben, LOG);
-      const { command } = await up(ben);
-      await world.until(() => command.stderr.includes('healed damage'), 60_000);
-      await ann.ok('new', 'later.md');
-      await world.until(() => fs.existsSync(join(ben.folder, 'later.md')), 60_000);
-    }));
+  for (const reboots of [false, true])
+    it(`heals from a linked device${reboots ? ' after a reboot' : ''}, and goes on syncing`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await withBen(world);
+        const up = (one: SimMachine) =>
+          one.serve('up', '--foreground', '--listen', '127.0.0.1:5000');
+        await ben.ok('remote', 'remove', 'origin');
+        await ben.ok('remote', 'add', 'ann', (await up(ann)).address.replace('127.0.0.1', 'ann'));
+        damage(ben, LOG);
+        if (reboots) await ben.reboot();
+        ben.write('saved.md', 'Saved.\n');
+        const { command } = await up(ben);
+        await world.until(() => command.stderr.includes('healed damage'), 60_000);
+        await ann.ok('new', 'later.md');
+        await world.until(() => fs.existsSync(join(ben.folder, 'later.md')), 60_000);
+        await world.until(() => fs.existsSync(join(ann.folder, 'saved.md')), 60_000);
+      }));
 });
 
 describe('a damaged anchor', () => {
@@ -162,6 +227,7 @@ describe('a damaged anchor', () => {
       assert.match(await world.network.statusPage('a1', '/metrics'), /^wn_anchor_damaged.* 1$/m);
       await ann.ok('sync');
       await ann.ok('doctor');
+      await world.advance(1_000);
       assert.equal(await world.network.statusPage('a1', '/readyz'), 'ready\n');
       assert.match(server.command.stderr, /"damaged"[^]*"healed"/);
     }));

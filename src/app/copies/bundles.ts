@@ -11,7 +11,7 @@ import { ReplicaStore } from '../../sync/replicaStore.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { Context } from '../workspace/context.js';
 import { loadRemoteState } from '../remotes/remotes.js';
-import { openCurrentRepository } from '../workspace/repository.js';
+import { openCurrentRepository, openRepositoryToHeal } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
 import { entryWaitWarnings } from '../results/entryWait.js';
 import { quarantineCountIfGrown } from '../results/quarantined.js';
@@ -27,6 +27,7 @@ import { lacksChunks } from '../../tree/write/upToDate.js';
 import { TWO_HISTORIES_TEXT } from '../remotes/advice.js';
 import { partlyIfDamaged, writeWholeHistory } from './wholeHistory.js';
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
+import { checkBeforeSync } from '../sync/healStep.js';
 
 export interface BundleFileResult extends WithOldVersionsLeftOut {
   readonly file: string;
@@ -113,7 +114,9 @@ export interface UnbundleResult extends WithRefusedCommits {
  * the damage.
  */
 export async function importBundleFile(context: Context, name: string): Promise<UnbundleResult> {
-  const { replica, work } = await openCurrentRepository(context);
+  const repository = await openRepositoryToHeal(context);
+  const { replica, work } = repository;
+  await checkBeforeSync(context, repository);
   const { voided } = replica.history;
   const file = resolve(context.cwd, name);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {

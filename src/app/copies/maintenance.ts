@@ -1,9 +1,9 @@
 /** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
-import { showId } from '../../core/model/ids.js';
+import { logId, showId } from '../../core/model/ids.js';
 import { WnError } from '../../core/errors.js';
 import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
 import { fsck, gc, type CompactionResult } from '../../repo/upkeep/checkAndRepair.js';
-import type { LogProblem } from '../../repo/log/check.js';
+import { checkLogs, type LogProblem } from '../../repo/log/check.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
 import { beginReconcilingFiles, endReconcilingFiles } from '../../tree/commit/adoptFiles.js';
@@ -21,6 +21,7 @@ import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedF
 import { acceptLoss } from '../../repo/upkeep/acceptLoss.js';
 import { damageText, dataLosses } from '../results/damage.js';
 import { anchorOf, healFromRemotes, removeAbandonedRepair, type FailedSource } from './repair.js';
+import type { LogKey } from '../../repo/log/segment.js';
 
 interface RepairResult {
   /** Repaired files in the repository's data. */
@@ -87,7 +88,12 @@ async function heal(
 ): Promise<Pick<RepositoryCheckResult, 'failed' | 'lost'> & { hasLostHistory: boolean }> {
   const { replica } = repository;
   const { knownDamage } = replica;
-  const failed = await healFromRemotes(context, repository);
+  let failed = await healFromRemotes(context, repository);
+  // Damage after the end that the index knows of a log only shows in a rebuild.
+  if (!knownDamage.lacksData && (await hasDamagedLog(replica))) {
+    await replica.transact(() => replica.renewAfterCut(() => Promise.resolve()));
+    failed = await healFromRemotes(context, repository);
+  }
   // The result names what was healed.
   await replica.transact(() => knownDamage.update({ unreported: null }));
   if (!acceptsLoss || !knownDamage.lacksData) return { failed, hasLostHistory: false };
@@ -96,6 +102,11 @@ async function heal(
     if (anchorOf(repository.location) === null) await forgetTreeRecord(replica);
   });
   return { failed, lost, hasLostHistory };
+}
+
+async function hasDamagedLog({ store, history, ws }: Replica): Promise<boolean> {
+  const acknowledged = ({ dev, epoch }: LogKey) => history.log(logId(dev, epoch))?.end ?? null;
+  return (await checkLogs(store, { ws, acknowledged })).problemsTotal > 0;
 }
 
 /** A file isn't mended while its log, or any chunk, still has a problem. */

@@ -31,7 +31,8 @@ interface Source {
 /** The anchor whose folder has this copy. Null for any other copy. */
 export function anchorOf({ root }: RepositoryLocation): AnchorFolder | null {
   const folder = new AnchorFolder(dirname(root));
-  return existsSync(folder.home) && folder.readAddress() !== null ? folder : null;
+  const isHosted = (workspace: string): boolean => folder.locate(workspace).root === root;
+  return existsSync(folder.home) && folder.hosted().some(isHosted) ? folder : null;
 }
 
 /** Asks one remote after the other, until nothing is missing. An anchor asks the other anchors. */

@@ -121,6 +121,8 @@ class SaveCommitter {
     const { live, queue } = this;
     const { clock } = live.context;
     const { own, replica } = live.repository;
+    // The saves stay in the queue until a sync has healed the history.
+    if (replica.knownDamage.isHistoryCut) return SCAN_MS.shortest;
     let waitMs = Infinity;
     const error = await live
       .write(async () => {

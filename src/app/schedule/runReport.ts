@@ -47,7 +47,10 @@ export async function takeRunReport(context: Context, run: ScheduledRun): Promis
 /** New conflicts, files whose overwritten changes were restored, and files that stay private. */
 export function hasOneTimeNews({ ending, hasNewConflicts = false }: ScheduledRun): boolean {
   const result = 'exit' in ending ? (ending.result ?? {}) : ending;
-  return hasNewConflicts || Object.keys(result).some((key) => key === 'late' || key === 'keptBack');
+  return (
+    hasNewConflicts ||
+    Object.keys(result).some((key) => ['late', 'keptBack', 'healed'].includes(key))
+  );
 }
 
 /**

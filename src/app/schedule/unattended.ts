@@ -12,7 +12,7 @@ import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
-import { createDiskPorts, openCurrentRepository } from '../workspace/repository.js';
+import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
@@ -99,7 +99,7 @@ async function syncAndShowTrouble(
   context: Context,
   options: SynchroniseOptions,
 ): Promise<ScheduledRun> {
-  const repository = await openCurrentRepository(context);
+  const repository = await openRepositoryToHeal(context);
   const earlier = await showConflicts(context, repository);
   const ending = await synchronise(context, options).catch(rethrowIfBug);
   const newConflicts = earlier + (await showConflicts(context, repository));

@@ -10,7 +10,7 @@ import { readScrubState, SCRUB_INTERVAL_MS } from '../../repo/upkeep/scrub.js';
 import { damageOfCopy, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { checkForDamage, takeHealed } from '../workspace/healing.js';
+import { checkForDamage, DAMAGE_LOOK_MS, takeHealed } from '../workspace/healing.js';
 import type { HostedWorkspacePool } from './anchorWorkspaces.js';
 import type { ServerLog } from './log.js';
 
@@ -54,7 +54,7 @@ export class AnchorDamageWatch {
   /** Call this when a reader has met damage in a workspace, or something has healed. */
   look(workspace: WorkspaceId): void {
     this.changed.add(workspace);
-    this.task.schedule();
+    this.task.schedule(DAMAGE_LOOK_MS);
   }
 
   stop(): Promise<void> {

@@ -22,8 +22,8 @@ export interface SyncCommit {
   readonly waits: string | null;
   /** Set if the first commit would have changed too much for a run that nobody watches. */
   readonly heldBack: WnError | null;
-  /** True if damage has prevented the first commit. */
-  readonly awaitsHealing: boolean;
+  /** Set if damage has prevented the first commit. */
+  readonly damage: WnError | null;
   /** This device's capabilities before the exchange. */
   readonly rights: ReadonlySet<CapId>;
   /** This copy's commits after this seq hadn't been sent before the exchange. */
@@ -40,11 +40,11 @@ export async function commitBeforeExchange(
   const sentSeq = (await newestSentSeq(replica)) ?? newestOwnSeq(replica);
   let waits: string | null = null;
   let heldBack: WnError | null = null;
-  let awaitsHealing = false;
+  let damage: WnError | null = null;
   const committing = options.commit && commitAll(context, repository, options.commit);
   const committed = await committing?.catch((error: unknown) => {
     if (error instanceof WnError && error.code === 'mass_change') heldBack = error;
-    else if (isHealable(repository, error)) awaitsHealing = true;
+    else if (isHealable(repository, error)) damage = error;
     else waits = waitingFor(error);
     return null;
   });
@@ -53,7 +53,7 @@ export async function commitBeforeExchange(
   const rights = rightsHere(repository);
   const unsynced = committed?.materialised?.unsynced ?? [];
   const commit = committed?.commit ? showId(committed.commit.id) : null;
-  return { commit, refused, unsynced, late, waits, heldBack, awaitsHealing, rights, sentSeq };
+  return { commit, refused, unsynced, late, waits, heldBack, damage, rights, sentSeq };
 }
 
 /**
@@ -66,9 +66,10 @@ export async function commitRegained(
   options: SynchroniseOptions,
   first: SyncCommit,
 ): Promise<SyncCommit | null> {
-  if (first.awaitsHealing) {
+  if (first.damage !== null) {
     const again = await commitBeforeExchange(context, repository, options);
-    return again.awaitsHealing ? null : { ...again, sentSeq: first.sentSeq };
+    if (again.damage !== null) throw again.damage;
+    return { ...again, sentSeq: first.sentSeq };
   }
   const { commit } = options;
   if (commit === null || first.refused.length === 0) return null;

@@ -7,6 +7,7 @@ import { damageText, dataLosses, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { checkForDamage, SCRUB_BYTES_MAX, takeHealed } from '../workspace/healing.js';
 import type { Repository } from '../workspace/repository.js';
+import type { SyncResult } from './types.js';
 
 export async function checkBeforeSync(context: Context, repository: Repository): Promise<void> {
   const { replica, work } = repository;
@@ -19,7 +20,10 @@ export async function checkBeforeSync(context: Context, repository: Repository):
 }
 
 /** True if `error` comes from damage that an exchange can heal. */
-export function isHealable({ replica: { knownDamage } }: Repository, error: unknown): boolean {
+export function isHealable(
+  { replica: { knownDamage } }: Repository,
+  error: unknown,
+): error is WnError {
   const isDamage = error instanceof WnError && error.code === 'damage';
   return isDamage && (knownDamage.hasSuspects || knownDamage.lacksData);
 }
@@ -29,14 +33,14 @@ export async function withDamageReport(
   { clock }: Context,
   { replica }: Repository,
   result: ExchangeResult,
-): Promise<ExchangeResult> {
+): Promise<ExchangeResult & Pick<SyncResult, 'healed'>> {
   const healed = await takeHealed(new SharedReplica(replica, clock));
   const losses = dataLosses(replica).map((loss) => ({
     kind: loss.kind,
     message: damageText(loss),
   }));
-  const notes = healed === null ? result.notes : [...result.notes, healedText(healed)];
-  return { ...result, notes, ...withGaps([...losses, ...(result.gaps ?? [])]) };
+  const told = healed && { healed, notes: [...result.notes, healedText(healed)] };
+  return { ...result, ...told, ...withGaps([...losses, ...(result.gaps ?? [])]) };
 }
 
 /** For a sync that damage has stopped: says what is lost, instead of which bytes were being read. */

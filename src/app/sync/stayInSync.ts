@@ -16,7 +16,8 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
-import { checkBeforeSync } from './healStep.js';
+import { checkBeforeSync, explainDamage } from './healStep.js';
+import { watchDamage } from '../trouble/watchDamage.js';
 
 /**
  * Stays connected to the remotes until it is interrupted. If asked to commit, also commits each later
@@ -29,10 +30,11 @@ export async function stayInSync(
 ): Promise<void> {
   const repository = await openRepositoryToHeal(context);
   await checkBeforeSync(context, repository);
-  const { waits, heldBack } = await commitBeforeExchange(context, repository, options);
+  const { waits, heldBack, damage } = await commitBeforeExchange(context, repository, options);
   const { remotes } = await chooseRemotes(repository, options);
   const commitsSaves = options.commit !== null && repository.replica.author.tokens.length === 0;
   if (heldBack !== null && !commitsSaves) throw heldBack;
+  if (damage !== null && !commitsSaves) await explainDamage(repository, damage);
   if (waits !== null) await context.stderr.write(`${waits}\n`);
   if (remotes.length === 0) throw new WnError('usage', 'nothing to follow', { hint: NO_REMOTE });
   await tryIntroduceDevice(context, repository);
@@ -40,6 +42,7 @@ export async function stayInSync(
   if (options.commit !== null && !commitsSaves)
     await warn('under a claim, wn commits only once; for later changes, run wn commit');
   await withLiveWorkspace(context, repository, (live) => {
+    watchDamage(live, (text) => void warn(text).catch((error: unknown) => live.fail(error)));
     if (commitsSaves)
       autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => warn(problemText(problem)));
     const now = async (): Promise<readonly Remote[]> =>

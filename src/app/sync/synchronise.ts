@@ -27,14 +27,14 @@ export async function synchronise(
   const ending = exchanging
     .then((exchange) => reportSync(context, repository, options, exchange))
     .finally(async () => {
-      if (options.skipsConflictsFile !== true && !repository.replica.knownDamage.isHistoryCut)
-        await refreshConflictsFile(repository);
+      if (options.skipsConflictsFile !== true) await refreshConflictsFile(repository);
     })
     .catch((error: unknown) => explainDamage(repository, error));
   // A commit that has waited for healing is made after the first exchange.
-  const heldBack = committed.awaitsHealing
-    ? await ending.catch(rethrowIfBug).then(async () => (await exchanging).committed.heldBack)
-    : committed.heldBack;
+  const heldBack =
+    committed.damage !== null
+      ? await ending.catch(rethrowIfBug).then(async () => (await exchanging).committed.heldBack)
+      : committed.heldBack;
   if (heldBack === null) return ending;
   // A commit that is held back doesn't keep other people's changes from arriving.
   throw heldBackError(heldBack, await ending.catch(rethrowIfBug));

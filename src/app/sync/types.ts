@@ -10,6 +10,7 @@ import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { type WithRefusedCommits } from '../results/refusedCommits.js';
 import { type ReceivedFiles } from './lastSync.js';
 import type { BlockedPath } from '../trouble/blockedPaths.js';
+import type { HealedCounts } from '../../repo/damage/record.js';
 
 export interface SynchroniseOptions {
   readonly mode: SyncMode;
@@ -85,5 +86,7 @@ export interface SyncResult extends FileUpdateTotals, WithRefusedCommits, WithGa
   readonly changed?: ReceivedFiles;
   /** Only for a terminal: the commit before the exchange, or null. */
   readonly commit?: string | null;
+  /** Damage in this copy that was healed since the last sync. It is reported once. */
+  readonly healed?: HealedCounts;
   readonly note?: string;
 }

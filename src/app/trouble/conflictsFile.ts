@@ -69,6 +69,7 @@ export async function readListedStaleSaves(storage: Storage): Promise<readonly s
 export async function updateConflictsFile(repository: Repository): Promise<ConflictsFileUpdate> {
   const { replica } = repository;
   const { storage } = replica.ports;
+  replica.knownDamage.refuseCutHistory();
   if (
     (await storage.size(NOTES_PATH)) === null &&
     listConflicts(replica).length + listQuestions(repository).length === 0

@@ -11,7 +11,7 @@ import { LiveWorkspace } from '../live/liveWorkspace.js';
 import { problemText } from '../live/problems.js';
 import { BackgroundRemoteSync } from '../live/remoteSync.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
-import { watchDamage } from './watchDamage.js';
+import { watchDamage } from '../trouble/watchDamage.js';
 import { watchPurges } from './watchPurges.js';
 import { pushUnsentCommits } from '../remotes/catchUp.js';
 import { listenForCommands, UP_LOCK_PATH, type LinkPort } from '../remotes/connect/upLinks.js';

@@ -9,6 +9,9 @@ import type { SharedReplica } from '../../sync/shared.js';
 /** The most that a sync reads for the check while a person waits, and while nobody does. */
 export const SCRUB_BYTES_MAX = { attended: 32 * 1024 ** 2, unattended: 1024 ** 3 } as const;
 
+/** The delay of a server's check after a reader has met damage. Readers may meet it again and again. */
+export const DAMAGE_LOOK_MS = 500;
+
 export interface DamageCheck {
   /** The most bytes of the slow reading. Default: only what readers have met is examined. */
   readonly bytesMax?: number;

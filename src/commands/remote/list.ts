@@ -1,6 +1,7 @@
 /** Lists the remotes, each with the number of commits that it hasn't received yet. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { remoteStatuses, type RemoteStatus } from '../../app/remotes/remotes.js';
+import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 
 interface RemoteListResult {
   readonly items: readonly RemoteStatus[];
@@ -16,7 +17,7 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
     '{items: [{name, url, learned?, ahead, behind, lastOkAt, refusedAt?, lockedAt?}]}';
 
   protected async execute(): Promise<RemoteListResult> {
-    const { replica } = await this.repository();
+    const { replica } = await openRepositoryToHeal(this.context);
     return { items: await remoteStatuses(replica) };
   }
 

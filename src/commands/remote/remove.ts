@@ -7,6 +7,7 @@ import {
   omittedContentsText,
 } from '../../app/results/oldVersions.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
+import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 
 interface RemoteRemoveResult {
   readonly name: string;
@@ -24,7 +25,7 @@ export default class RemoteRemove extends WnCommand<typeof RemoteRemove, RemoteR
   static override readonly result = '{name}';
 
   protected async execute(): Promise<RemoteRemoveResult> {
-    const { replica } = await this.repository();
+    const { replica } = await openRepositoryToHeal(this.context);
     await dropRemote(replica, this.args.name);
     const { length } = await oldVersionsNotHere(replica);
     if (length > 0) {

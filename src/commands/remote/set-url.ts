@@ -1,6 +1,7 @@
 /** Changes the address of a remote. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { changeAddress, type AddressChange } from '../../app/remotes/changeAddress.js';
+import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 
 export default class RemoteSetUrl extends WnCommand<typeof RemoteSetUrl, AddressChange> {
   static override readonly summary = 'Change the address of a remote';
@@ -17,7 +18,12 @@ export default class RemoteSetUrl extends WnCommand<typeof RemoteSetUrl, Address
   static override readonly result = '{name, url, oldUrl, oldUrlDecides}';
 
   protected async execute(): Promise<AddressChange> {
-    return changeAddress(this.context, await this.repository(), this.args.name, this.args.url);
+    return changeAddress(
+      this.context,
+      await openRepositoryToHeal(this.context),
+      this.args.name,
+      this.args.url,
+    );
   }
 
   protected render({ name, url, oldUrlDecides }: AddressChange, out: TextOutput): void {

@@ -147,6 +147,7 @@ function whyCommitInvalid(replica: Replica, commit: Commit): string | null {
     : 'its verdict is not what the index says';
 }
 
+const CHUNK_GONE = 'a chunk of a committed file is gone';
 const CHUNK_REMEDY = 'wn fsck --full --repair';
 
 /** Finds chunks whose files are gone. No sync asks for them, because they had arrived. */
@@ -158,10 +159,14 @@ async function lostChunks(replica: Replica): Promise<readonly LogProblem[]> {
     // The checks of the logs and of the ledger report their damage.
     if (!(error instanceof WnError) || error.code !== 'damage') throw error;
   }
-  const what = 'a chunk of a committed file is gone';
   return [...lost]
     .slice(0, LOG_PROBLEMS_MAX)
-    .map((hash) => ({ file: singleChunkPath(hash), offset: 0, what, remedy: REPAIR_REMEDY }));
+    .map((hash) => ({
+      file: singleChunkPath(hash),
+      offset: 0,
+      what: CHUNK_GONE,
+      remedy: REPAIR_REMEDY,
+    }));
 }
 
 /** Without `full`, reads only the table and the length of each pack. */
@@ -178,7 +183,7 @@ async function checkChunkFiles(replica: Replica, full: boolean): Promise<readonl
     if (size === null) {
       // Another process may have dropped the file since it was listed.
       if (replica.catchUp() && !indexedChunkFiles(replica.tables).has(file)) continue;
-      if (indexed.has(file)) report(0, 'a file with chunks of committed files is gone');
+      if (indexed.has(file)) report(0, isPack(file) ? 'a pack is gone' : CHUNK_GONE);
       continue;
     }
     const last = isPack(file) ? readPackTable(storage, file)?.at(-1) : { offset: 0, length: 0 };

@@ -14,6 +14,7 @@ import {
   segmentAt,
   type IndexedSegment,
 } from '../damage/segments.js';
+import { timeSlicer } from '../../core/retry.js';
 
 const STATE_PATH = 'damage/scrub';
 export const SCRUB_INTERVAL_MS = 3_600_000;
@@ -71,7 +72,9 @@ export async function scrub(replica: ReplicaState, options: ScrubOptions): Promi
   const files = all.filter((file) => file > start);
   const dueFiles = (all.length * elapsedMs) / SCRUB_PASS_MS;
   let [count, bytes] = [0, 0];
+  const pauseIfDue = timeSlicer(clock);
   for (const file of files) {
+    await pauseIfDue();
     const isEnough = bytes >= SLICE_BYTES_MIN && (count >= dueFiles || bytes >= options.bytesMax);
     if (isEnough || options.signal?.aborted === true) break;
     const read = await options.inTurn(() => readFile(replica, file, segments.get(file)));

@@ -422,7 +422,7 @@ function isDamage(file: string): (error: unknown) => boolean {
     assert.equal(error.code, 'damage');
     assert.equal(error.details['file'], file);
     assert.equal(typeof error.details['offset'], 'number');
-    assert.match(error.hint ?? '', /wn fsck --repair/);
+    assert.match(error.hint ?? '', /run wn sync .* wn fsck$/);
     return true;
   };
 }

@@ -1,9 +1,9 @@
-/** Reads a workspace's data again under `wn up`, a slice each hour. Its syncs do the healing. */
+/** Reads a live workspace's data again, a slice each hour. Its syncs do the healing. */
 import { SCRUB_INTERVAL_MS } from '../../repo/upkeep/scrub.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { damageOfCopy, damageText, healedText } from '../results/damage.js';
-import { notify } from '../trouble/notifications.js';
-import { checkForDamage, takeHealed } from '../workspace/healing.js';
+import { notify } from './notifications.js';
+import { checkForDamage, DAMAGE_LOOK_MS, takeHealed } from '../workspace/healing.js';
 
 /** Damage that another device heals within this time needs nobody's attention. */
 const NOTIFY_AFTER_MS = 10 * 60_000;
@@ -36,6 +36,6 @@ export function watchDamage(live: LiveWorkspace, log: (text: string) => void): v
   });
   signal.addEventListener(
     'abort',
-    replica.knownDamage.listen(() => task.schedule()),
+    replica.knownDamage.listen(() => task.schedule(DAMAGE_LOOK_MS)),
   );
 }
