@@ -48,8 +48,8 @@ async function replicaIn(folder: string, signer: Signer): Promise<Replica> {
     rng: nodeRng,
     deflate: nodeDeflate,
     diamondTypes: () => createRequire(import.meta.url)('diamond-types-node') as DiamondTypes,
-    openIndex: (wipe: boolean) => {
-      if (wipe) wipeKeyValue(index);
+    openIndex: async (wipe: boolean) => {
+      if (wipe) await wipeKeyValue(index);
       return openKeyValue(index);
     },
     bootId: bootId(),

@@ -73,7 +73,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'node/relay/webSocket.ts': ['ws'],
   'node/storage/git/gitObjects.ts': ['isomorphic-git'],
   'node/readGit.ts': ['isomorphic-git'],
-  'node/': ['lmdb', 'fs-native-extensions', 'ssh2'],
+  'node/': ['fs-native-extensions', 'ssh2'],
   'board/eventStreams.ts': ['ws'],
   'board/qrCode.ts': ['uqr'],
   'jobs/client/program.ts': ['es-module-lexer'],

@@ -57,7 +57,9 @@ import { printCommandOutcome } from './present.js';
 import { withTerminalDetails } from './terminalDetails.js';
 import { GRACE_MS } from './interrupt.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
+import { forbidRepeating, repeatAfterIndexDamage } from '../app/workspace/repeatAction.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
+import { isRemoteIndexDamage } from '../sync/session/refusal.js';
 
 export { Args, Flags } from './flags.js';
 export { ResultWithExitCode } from '../app/workspace/outcome.js';
@@ -98,6 +100,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
    * True if the text only reports what the command did. `--quiet` then hides it after a success.
    */
   static readonly reports: boolean = false;
+  /** True if running the command twice does no more than running it once. */
+  static readonly idempotent: boolean = false;
 
   protected args!: Interfaces.InferredArgs<Class['args']>;
   protected flags!: Interfaces.InferredFlags<Class['flags'] & typeof globalFlags>;
@@ -122,9 +126,18 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
    * the `CommandEnding`.
    */
   override run(): Promise<CommandEnding<Result>> {
+    const { context } = this;
+    const { idempotent } = this.constructor as unknown as CommandClass;
+    const execute = (): Promise<CommandEnding<Result>> => this.#execute();
+    const isWorthRepeating = ({ exit, failure }: CommandEnding<Result>): boolean =>
+      idempotent &&
+      exit !== EXIT.done &&
+      ((context.shared.session?.indexState ?? 'whole') !== 'whole' ||
+        (failure !== undefined && isRemoteIndexDamage(failure)));
     return withHandIn(
-      this.context,
-      () => this.#execute(),
+      context,
+      // The lines of a batch become durable together, so one of them can't be repeated alone.
+      context.inBatch ? execute : () => repeatAfterIndexDamage(context, execute, isWorthRepeating),
       (failure, ending) => ({ failure, ...ending, exit: ending.exit || failure.exit }),
     );
   }
@@ -166,6 +179,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
 
   /** Prints one item of a stream at once, as a line of JSON or as text. */
   protected async print(item: Result): Promise<void> {
+    forbidRepeating(this.context);
     const ending: CommandEnding<Result> = { result: item, exit: 0 };
     await printCommandOutcome(this.context, ending, () => this.text(ending));
   }
@@ -175,6 +189,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     document: Readonly<Record<string, unknown>>,
     text: string,
   ): Promise<void> {
+    forbidRepeating(this.context);
     const line = this.context.json ? encodeJson(document) : escapeTerminal(text);
     await this.context.stdout.write(`${line}\n`);
   }

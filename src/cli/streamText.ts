@@ -1,4 +1,5 @@
 /** Prints a long text about the history while it is being computed. */
+import { forbidRepeating } from '../app/workspace/repeatAction.js';
 import type { Replica } from '../repo/replica.js';
 import type { CommandContext } from './context.js';
 import { styleFor, TextOutput } from './output.js';
@@ -33,7 +34,10 @@ export async function streamText(
     while (stdout.isClosed !== true) {
       const isDone = await progress.interruptible(runSlice);
       const chunk = out.take();
-      if (chunk.length > 0) yield chunk;
+      if (chunk.length > 0) {
+        forbidRepeating(context);
+        yield chunk;
+      }
       if (isDone) return;
       if (progressLabel !== null) await progress.step(progressLabel, count);
     }

@@ -16,6 +16,7 @@ export default class Pull extends ExchangeCommand {
       description: 'Also fetch the old versions of large files that this copy has left out.',
     }),
   };
+  static override readonly idempotent = true;
   static override readonly examples = ['wn pull', 'wn pull usb', 'wn pull --old-versions'];
 
   protected readonly mode = 'pull';

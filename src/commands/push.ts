@@ -6,6 +6,7 @@ export default class Push extends ExchangeCommand {
   static override readonly purpose = 'sync';
   static override readonly description =
     'Sends each remote the commits that it lacks. The remote then updates its files.';
+  static override readonly idempotent = true;
   static override readonly examples = ['wn push', 'wn push usb'];
 
   protected readonly mode = 'push';

@@ -7,8 +7,8 @@ export default class Reindex extends WnCommand<typeof Reindex, ReindexResult> {
   static override readonly summary = 'Rebuild the index from the logs';
   static override readonly purpose = 'care';
   static override readonly description =
-    'Use this if the index is damaged. The index is only a cache: if it is missing, wn rebuilds ' +
-    'it by itself.';
+    'The index is only a cache. If it is missing or damaged, wn rebuilds it by itself, so you ' +
+    'rarely need this command.';
   static override readonly examples = ['wn reindex'];
   static override readonly reports = true;
   static override readonly result = '{commits, viewHash}';

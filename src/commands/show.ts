@@ -1,5 +1,6 @@
 /** Shows a file, a folder or a commit. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { forbidRepeating } from '../app/workspace/repeatAction.js';
 import { styleFor } from '../cli/output.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
@@ -153,7 +154,10 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
       );
     }
     const { replica } = await this.repository();
-    await forEachPiece(replica.progress, 'writing', file, (piece) => stdout.write(piece));
+    await forEachPiece(replica.progress, 'writing', file, (piece) => {
+      forbidRepeating(this.context);
+      return stdout.write(piece);
+    });
     return undefined;
   }
 

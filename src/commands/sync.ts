@@ -40,6 +40,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
     }),
   };
   static override readonly endless = 'follow';
+  static override readonly idempotent = true;
   static override readonly examples = [
     'wn sync',
     'wn sync usb',

@@ -126,6 +126,18 @@ export function unlessBadSector<T>(read: () => T): T | null {
   }
 }
 
+export function damagedIndexError(cause?: unknown): WnError {
+  return new WnError('damage', 'the index is damaged; it is only a cache, the history is whole', {
+    hint: 'the next command rebuilds it; before you repeat a change, see wn log whether it was made',
+    details: { reason: 'index' },
+    cause,
+  });
+}
+
+export function isDamagedIndexError(error: unknown): boolean {
+  return error instanceof WnError && error.code === 'damage' && error.details['reason'] === 'index';
+}
+
 /**
  * Throws if our own code has a bug. Never use it to check input. `message` names the broken
  * invariant. Pass a function if it includes values, so that the text is only built on failure.

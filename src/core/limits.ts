@@ -152,12 +152,8 @@ export const WORKDIR_FILE_BYTES_MAX = 64_000_000_000;
 export const WORKDIR_READ_BYTES_MAX = 256 * MIB;
 /** Size limit of a file with a key, a passphrase or a device's settings. */
 export const HOME_FILE_BYTES_MAX = 64 * KIB;
-/** LMDB's own limit at its page size of 4,096. */
+/** Two such keys fit into a node of the index's tree. */
 export const INDEX_KEY_BYTES_MAX = 1_978;
-/** Number of attempts for one index write that LMDB aborted because of its own fault. */
-export const INDEX_WRITE_TRIES_MAX = 4;
-/** Address space reserved for the index. The file itself only grows with its content. */
-export const INDEX_MAP_BYTES = 16 * 1024 * MIB;
 
 // Sync sessions and bundles (src/sync): checked before anything is allocated for a peer
 /** Payload bytes of one run. A run ends at a signature, so a sender can't cut it anywhere. */

@@ -118,10 +118,10 @@ export interface KeyValue {
   renew(): void;
   /** True if the map was wiped since it was opened. Other processes then use another one. */
   isWiped?(): boolean;
-  /** Estimates how much of a memory-mapped file the reads have made resident. */
-  mappedBytes?(): number;
-  /** Gives those pages back to the system. No process may wipe the map meanwhile. */
-  unmap?(): void;
+  /** True once a checksum was wrong. All reads and writes throw `damage` from then on. */
+  isDamaged?(): boolean;
+  /** Reads the whole map. Throws `damage`. */
+  verify?(): void;
   close(): Promise<void>;
 }
 

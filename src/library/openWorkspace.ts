@@ -40,6 +40,7 @@ import {
   openRepositoryForCall,
   type Repository,
 } from '../app/workspace/repository.js';
+import { repeatAfterIndexDamage } from '../app/workspace/repeatAction.js';
 import { pushAndReleaseClaim } from '../app/claims/handIn.js';
 import { withoutForeignToken } from '../app/claims/foreignToken.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
@@ -335,7 +336,9 @@ class OpenedWorkspace implements api.Workspace {
   }
 
   #enqueue<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
-    return this.#oneAtATime(() => withHandIn(this.#context, async () => work(await this.#open())));
+    const action = (): Promise<Answer> =>
+      repeatAfterIndexDamage(this.#context, async () => work(await this.#open()));
+    return this.#oneAtATime(() => withHandIn(this.#context, action));
   }
 
   /** Only changes check WN_TOKEN, because that may have to ask the group. */

@@ -16,6 +16,7 @@ import { listTasks, taskDetails, taskNamed, type TaskDetails } from '../app/task
 import type { TaskChoice } from '../app/tasks/ownClaim.js';
 import type { Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
+import { repeatAfterIndexDamage } from '../app/workspace/repeatAction.js';
 import { openRepositoryForCall } from '../app/workspace/repository.js';
 import type { NodeId } from '../core/model/ids.js';
 import { catchUpWithRemotes } from '../app/remotes/catchUp.js';
@@ -193,8 +194,10 @@ export class TaskSession {
   private inTurn<T>(work: (group: ConsensusClient) => T | Promise<T>): Promise<T> {
     return this.oneAtATime(async () => {
       try {
-        const group = new ConsensusClient(this.context, await openRepositoryForCall(this.context));
-        return await withHandIn(this.context, () => work(group));
+        const { context } = this;
+        const action = async (): Promise<T> =>
+          work(new ConsensusClient(context, await openRepositoryForCall(context)));
+        return await withHandIn(context, () => repeatAfterIndexDamage(context, action));
       } finally {
         this.onTokens([...this.tokens.values()]);
       }

@@ -4,7 +4,7 @@
  */
 import { fromHex, toHex } from '../core/bytes.js';
 import type { Signer } from '../core/model/crypto.js';
-import { assert, WnError } from '../core/errors.js';
+import { assert, isDamagedIndexError, WnError } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { CommitAuthor } from './author.js';
@@ -36,6 +36,14 @@ import { IndexCopySchedule } from './indexCopySchedule.js';
 import { CommitIntake } from './intake.js';
 import { reportRebuild, withWriterLock, InProcessSharedLock } from './lock.js';
 import type { FileAppend } from './log/append.js';
+import {
+  catchIndexDamage,
+  INDEX_REBUILT,
+  openEmptyIndex,
+  openSuccessor,
+  openValidIndex,
+  stateOfIndex,
+} from './openIndex.js';
 import type { PurgeLedgerPort } from './purge/state.js';
 import {
   foldLedger,
@@ -126,16 +134,24 @@ export class Replica extends ReplicaState {
 
   /** Opens the repository in `ports.storage`. Rebuilds the index if it is invalid. */
   static async open(ports: ReplicaPorts, lockTimeoutMs = LOCK_TIMEOUT_MS): Promise<Replica> {
-    const indexed = (): Promise<Replica | null> => Replica.openIndexed(ports);
-    // While we waited for the lock, another process may have built the index and may still use it.
-    const openOrBuild = async (): Promise<Replica> =>
-      (await indexed()) ??
-      (await Replica.resume(ports)) ??
-      (await Replica.restore(ports)) ??
-      Replica.build(ports, false);
-    const replica = (await indexed()) ?? (await withWriterLock(ports, lockTimeoutMs, openOrBuild));
-    const isUsable = storedIndexVersion(replica.tables) === INDEX_VERSION;
-    if (isUsable && !replica.tables.has(key.meta('partial'))) return replica;
+    const openOrBuild = async (): Promise<Replica> => {
+      // While we waited for the lock, another process may have built the index and may still use it.
+      const found = await catchIndexDamage(
+        async () => (await Replica.openIndexed(ports)) ?? Replica.resume(ports),
+      );
+      if (found instanceof Replica) return found;
+      const built = (await Replica.restore(ports)) ?? (await Replica.build(ports, false));
+      if (found === 'damaged') ports.onRepair?.(INDEX_REBUILT);
+      return built;
+    };
+    const indexed = await catchIndexDamage(() => Replica.openIndexed(ports));
+    const replica =
+      indexed instanceof Replica
+        ? indexed
+        : await withWriterLock(ports, lockTimeoutMs, openOrBuild);
+    const state = await catchIndexDamage(() => Promise.resolve(stateOfIndex(replica.tables)));
+    if (state === 'whole') return replica;
+    const isUsable = state === 'partial';
     try {
       return await replica.transact(() => Promise.resolve(replica), isUsable ? 0 : lockTimeoutMs);
     } catch (error) {
@@ -146,18 +162,11 @@ export class Replica extends ReplicaState {
     }
   }
 
-  /** Null if the index is invalid. One that is being rebuilt counts as valid. */
   private static async openIndexed(ports: ReplicaPorts): Promise<Replica | null> {
-    // After a reboot the index may be torn, so it isn't even opened.
-    if (!(await isIndexFromThisBoot(ports))) return null;
-    const tables = new Tables(await ports.openIndex(false));
-    return tables.orClose(async () => {
-      const version = storedIndexVersion(tables);
-      if (version === INDEX_VERSION || version === INDEX_VERSION_REBUILDING)
-        return Replica.on(ports, tables);
-      await tables.close();
-      return null;
-    });
+    const stored = await openValidIndex(ports);
+    if (stored === null) return null;
+    const tables = new Tables(stored);
+    return tables.orClose(() => Replica.on(ports, tables));
   }
 
   private static async on(ports: ReplicaPorts, tables: Tables): Promise<Replica> {
@@ -212,7 +221,7 @@ export class Replica extends ReplicaState {
   }
 
   private static async build(ports: ReplicaPorts, tolerant: boolean): Promise<Replica> {
-    const tables = new Tables(await ports.openIndex(true));
+    const tables = new Tables(await openEmptyIndex(ports));
     return tables.orClose(async () => {
       await removeIndexCopies(ports.storage);
       const replica = await Replica.on(ports, tables);
@@ -282,7 +291,7 @@ export class Replica extends ReplicaState {
       this.rewrites += 1;
       await change();
       this.fold.groups.forget();
-      await this.tables.reopen(this.ports.openIndex, true);
+      await this.tables.replace(await this.ports.openIndex(true));
       this.tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
     }).finally(() => (this.rewrites += 1));
   }
@@ -317,11 +326,6 @@ export class Replica extends ReplicaState {
     this.noteClosed();
     this.lock.release();
     await this.tables.close();
-  }
-
-  /** Frees the index's resident pages. Throws `busy` at once if another process is writing. */
-  unmapIndex(): Promise<void> {
-    return this.transact(() => Promise.resolve(this.tables.unmap()), 0);
   }
 
   // The writer lock
@@ -362,7 +366,9 @@ export class Replica extends ReplicaState {
   private async hold(timeoutMs: number): Promise<boolean> {
     if (!(await this.lock.hold(timeoutMs))) return false;
     try {
-      await this.catchUpLocked();
+      // The first try may be the one that finds the damage.
+      if ((await catchIndexDamage(() => this.catchUpLocked())) === 'damaged')
+        await this.catchUpLocked();
     } catch (error) {
       this.abandon();
       this.lock.letGo();
@@ -389,25 +395,20 @@ export class Replica extends ReplicaState {
   }
 
   /**
-   * Switches to the index that a purge in another process has made. Throws `failed` after
-   * `wn reindex`. With the old index, this replica would miss the commits of others, and write over
-   * them.
+   * Leaves an index that is damaged or was wiped. With it, this replica would miss the commits of
+   * others, and write over them.
    */
   private async followNewIndex(): Promise<void> {
-    const { tables, ports, purges } = this;
-    if (!tables.isWiped) return;
-    purges.refresh();
-    if (!purges.isEmpty) {
-      await tables.reopen(ports.openIndex, false);
-      this.store.forgetRead();
-      this.fold.groups.forget();
-      this.rewrites += 2;
-      if (storedIndexVersion(tables) === null) await this.renew();
-      return;
-    }
-    throw new WnError('failed', 'the index was rebuilt or removed while this process used it', {
-      hint: 'nothing is lost; wn up goes on by itself, and other commands must be started again',
-    });
+    if (!this.tables.isDamaged && !this.tables.isWiped) return;
+    const { stored, isEmpty, wasDamaged } = await openSuccessor(this);
+    await this.tables.replace(stored);
+    this.store.forgetRead();
+    this.fold.groups.forget();
+    this.rewrites += 2;
+    this.abandon();
+    this.catchUps += 1;
+    if (isEmpty) await this.renew(() => writeBootId(this.ports));
+    if (wasDamaged) this.ports.onRepair?.(INDEX_REBUILT);
   }
 
   private readGeneration(): string {
@@ -418,6 +419,21 @@ export class Replica extends ReplicaState {
   /** Reads the changes of other processes. Returns false if there are none. */
   catchUp(): boolean {
     return !this.lock.isHeld && this.readOthersWrites();
+  }
+
+  /** Like `catchUp`. Returns false if the index is damaged; call `repairIndex` then. */
+  tryCatchUp(): boolean {
+    try {
+      this.catchUp();
+    } catch (error) {
+      if (!isDamagedIndexError(error)) throw error;
+    }
+    return !this.tables.isDamaged;
+  }
+
+  /** Replaces an index that is damaged or was wiped. Does nothing while this process has the lock. */
+  repairIndex(timeoutMs?: number): Promise<void> {
+    return this.transact(() => Promise.resolve(), timeoutMs);
   }
 
   private readOthersWrites(): boolean {
@@ -456,7 +472,8 @@ export class Replica extends ReplicaState {
     this.store.discard();
     this.tables.discard();
     this.history.forgetUnwritten();
-    this.refresh();
+    // The next `transact` replaces a damaged index, and refreshes then.
+    if (!this.tables.isDamaged) this.refresh();
   }
 
   // Writing
@@ -500,8 +517,6 @@ export class Replica extends ReplicaState {
     } finally {
       this.fold.onDisk = null;
     }
-    // The pages that the fold has read would count as this process's memory.
-    this.tables.unmap();
   }
 
   /** Folds all pending commits that have become ready. The caller flushes. */
@@ -541,18 +556,22 @@ export class Replica extends ReplicaState {
    * Runs `append`, which makes new entries of the strong log durable, and folds them. If the process
    * is killed meanwhile, the next one with the lock folds them.
    */
-  takeStrong(
+  async takeStrong(
     append: () => Promise<StrongLogUpdate>,
     lockTimeoutMs?: number,
   ): Promise<StrongLogUpdate> {
-    return this.transact(async () => {
+    let taken: StrongLogUpdate | undefined;
+    const take = async (): Promise<StrongLogUpdate> => {
       this.tables.mark(key.meta('takingStrong'), PRESENCE_MARKER);
-      const taken = await append();
-      this.strong.take(taken);
+      this.strong.take((taken = await append()));
       await this.settle();
       await this.flush(null);
       return taken;
-    }, lockTimeoutMs);
+    };
+    const result = await catchIndexDamage(() => this.transact(take, lockTimeoutMs));
+    if (result !== 'damaged') return result;
+    // The rebuild folds the entries that were appended.
+    return this.transact(async () => (this.tables.verify(), taken ?? take()), lockTimeoutMs);
   }
 
   /** Stores received chunks durably. Returns the number of chunks that didn't match their hash. */

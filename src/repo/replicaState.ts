@@ -36,6 +36,8 @@ export interface ReplicaStatePorts extends CopyLocation {
   readonly diamondTypes: () => DiamondTypes;
   /** Opens the index. `wipe` starts with an empty one. */
   readonly openIndex: (wipe: boolean) => Promise<KeyValue>;
+  /** Tells the user that damaged data was made again. */
+  readonly onRepair?: (message: string) => void;
   /** Absent where no copy of the index is kept. */
   readonly indexFiles?: IndexFiles | undefined;
   /** Absent where this copy writes no logs of its own. */

@@ -5,6 +5,7 @@
  */
 import type { CapLookup } from '../caps/attenuate.js';
 import { capLookupFromChain } from '../caps/ticket.js';
+import { isDamagedIndexError } from '../core/errors.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { foldReadyPendingCommits } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
@@ -96,8 +97,7 @@ export class SharedReplica {
 
   /** Checks for changes by other processes. Returns true if there were any. */
   async poll(): Promise<boolean> {
-    await this.lock.reading();
-    this.replica.catchUp();
+    await this.catchUp();
     if (this.replica.catchUps === this.polledCatchUps) return false;
     this.polledCatchUps = this.replica.catchUps;
     await this.notify();
@@ -106,7 +106,11 @@ export class SharedReplica {
 
   /** Applies pending commits whose time is no longer in the future. True if there were any. */
   async settle(): Promise<boolean> {
-    const settled = await this.write(() => foldReadyPendingCommits(this.replica));
+    const { replica } = this;
+    const settled = await this.write(async () => {
+      if (!replica.tryCatchUp() || replica.tables.isWiped) await replica.repairIndex();
+      return foldReadyPendingCommits(replica);
+    });
     if (settled) this.announce();
     return settled;
   }
@@ -126,10 +130,23 @@ export class SharedReplica {
 
   /** Runs a read that doesn't belong to a session. */
   async read<T>(work: () => T): Promise<T> {
-    await this.lock.reading();
     // Catches up first, or `work` could see files that another process wrote without their commits.
-    this.replica.catchUp();
+    await this.catchUp();
+    try {
+      return work();
+    } catch (error) {
+      if (!isDamagedIndexError(error)) throw error;
+    }
+    await this.catchUp();
     return work();
+  }
+
+  /** Resolves between two writes, with the changes of other processes and a usable index. */
+  private async catchUp(): Promise<void> {
+    await this.lock.reading();
+    if (this.replica.tryCatchUp()) return;
+    await this.write(() => this.replica.repairIndex());
+    await this.lock.reading();
   }
 
   /** Returns the store for a session. Omit `checkpoints` if there is no peer, as with mail. */

@@ -77,7 +77,7 @@ for (const [name, openDoor] of Object.entries(DOORS)) {
       assert.match(desk.read(CAKE), /Baked/);
     });
 
-    // The board ends with an error instead, as other live commands do.
+    // The board follows the new index with a delay, as other live commands do.
     if (name !== 'board') {
       it('hold after another process has rebuilt the index', async function () {
         needs(this, 'replacing an open file');

@@ -146,12 +146,11 @@ describe('operating systems', () => {
   });
 
   it('a native package that doesn’t load is explained without the loader’s trace', () => {
-    const messageFor = (cause: string) => nativePackageError('lmdb', new Error(cause)).message;
+    const messageFor = (cause: string) => nativePackageError('locks', new Error(cause)).message;
     assert.match(
       messageFor('Cannot find module\nRequire stack:'),
-      /^no build of the package lmdb.*$/,
+      /^no build of the package locks.*$/,
     );
-    assert.match(messageFor("version `GLIBC_2.34' not found"), /this Linux is too old/);
   });
 
   it('a folder is known under another name, as /tmp is /private/tmp on macOS', function () {

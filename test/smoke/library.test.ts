@@ -6,7 +6,6 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { OpenWorkspace, Workspace } from '../../src/library/api.js';
 import { openWorkspace as openFromSource } from '../../src/library/openWorkspace.js';
-import { openPrivateKeyValue } from '../../src/node/index/keyValue.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../support/device.js';
 import { needs } from '../support/needs.js';
@@ -137,17 +136,6 @@ describe('the library', function () {
     });
     await other.close();
     await ended;
-  });
-
-  it('leaves a program’s own lmdb alone', async () => {
-    const own = await openPrivateKeyValue();
-    const [key, value] = [Buffer.from('key'), Buffer.from('value of the program')];
-    own.write([[key, value]]);
-    for (let at = 0; at < 2; at++) {
-      assert.notEqual(await workspace.read('plan.md'), null);
-      assert.deepEqual(Buffer.from(own.get(key) ?? []), value);
-    }
-    await own.close();
   });
 
   it('throws errors with a code', async () => {

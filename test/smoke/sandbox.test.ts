@@ -1,9 +1,8 @@
-/** Processes inside and outside of a sandbox without semaphores and boot id share one workspace. */
+/** Processes inside and outside of a sandbox without a boot id share one workspace. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openWorkspace } from '../../src/library/openWorkspace.js';
-import { treeOriginOf } from '../../src/node/index/treeHeader.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
 import { needs } from '../support/needs.js';
 
@@ -45,7 +44,6 @@ describe('the sandbox of a coding agent', function () {
       assert.match((await inside.run(['log'])).stdout, /afterwards[^]*before/);
       await outside.json(['fsck']);
       assert.equal(stored('index/boot'), boot);
-      assert.ok(treeOriginOf(join(outside.root, '.wn/index/index.mdb')));
     });
   }
 });

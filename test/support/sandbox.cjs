@@ -1,23 +1,10 @@
 'use strict';
 /**
- * For `node --require`: imitates the sandbox of a coding agent on macOS. LMDB gets no semaphores, and
- * the time and the id of the boot are hidden.
+ * For `node --require`: imitates the sandbox of a coding agent on macOS, which hides the time and
+ * the id of the boot.
  */
 const fs = require('node:fs');
 const os = require('node:os');
-
-const EPERM = 1;
-const { dlopen } = process;
-process.dlopen = (addon, file, ...rest) => {
-  dlopen(addon, file, ...rest);
-  if (!file.includes('@lmdb')) return;
-  const { Env, lmdbError } = addon.exports;
-  addon.exports.Env = class extends Env {
-    open() {
-      return lmdbError(EPERM);
-    }
-  };
-};
 
 function refuse() {
   throw Object.assign(new Error('operation not permitted'), { code: 'EPERM' });

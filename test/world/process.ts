@@ -31,6 +31,8 @@ export class Kernel {
   readonly marks: string[] = [];
   /** The number of reboots, by machine. */
   readonly reboots = new Map<string, number>();
+  /** By machine: after how many more reads and writes its index is damaged. */
+  readonly indexUsesLeft = new Map<string, number>();
   #nextPid = FIRST_PID;
 
   newPid(): number {

@@ -12,6 +12,7 @@ import { existsSync } from 'node:fs';
 import { BackgroundTask, type BackgroundWork } from '../../core/backgroundTask.js';
 import { WnError } from '../../core/errors.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
+import { catchIndexDamage } from '../../repo/openIndex.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { Context } from '../workspace/context.js';
@@ -42,6 +43,8 @@ const CHANGES_GAP_MS = 100;
 const FILES_RETRY_MS = 2_000;
 /** A purge in another process holds the lock until it has built the new index. */
 const FOLLOW_INDEX_MS = 600_000;
+/** Pause before work that has met a damaged index runs again. */
+const AFTER_REPAIR_MS = 100;
 const INDEX_FOLDER = 'index';
 
 export interface LiveWorkspaceOptions {
@@ -107,7 +110,7 @@ export class LiveWorkspace {
       // A worker or a board can wait for a folder that is gone, but must notice another index.
       const { replica, location } = repository;
       if (replica.tables.isWiped && existsSync(location.data))
-        await this.commit(() => replica.transact(() => Promise.resolve(), FOLLOW_INDEX_MS));
+        await this.commit(() => replica.repairIndex(FOLLOW_INDEX_MS));
       if (this.subscribers === 0) return undefined;
       if (!this.isNotified) return POLL_MS;
       return this.indexWatch?.missesOpenFiles === true ? POLL_OPEN_INDEX_MS : POLL_NOTIFIED_MS;
@@ -240,7 +243,14 @@ export class LiveWorkspace {
   }
 
   private addTask(work: BackgroundWork): BackgroundTask {
-    const task = new BackgroundTask(this.context.clock, work, (error) => this.fail(error));
+    const run: BackgroundWork = async () => {
+      const pauseMs = await catchIndexDamage(work);
+      if (pauseMs !== 'damaged') return pauseMs;
+      // Polling rebuilds the index.
+      await this.poll();
+      return AFTER_REPAIR_MS;
+    };
+    const task = new BackgroundTask(this.context.clock, run, (error) => this.fail(error));
     this.tasks.add(task);
     return task;
   }

@@ -13,6 +13,8 @@ import type { Bandwidth } from '../../sync/tokenBucket.js';
  * its answers until a common `flush` has made them durable.
  */
 export interface RepositorySession {
+  /** `damaged` until the next use of the session rebuilds the index, and `replaced` from then on. */
+  readonly indexState?: 'whole' | 'damaged' | 'replaced';
   /**
    * A hint for a user in a subfolder who typed a path relative to the workspace's root. Else null.
    */

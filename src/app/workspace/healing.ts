@@ -3,6 +3,7 @@ import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { examineDamage } from '../../repo/upkeep/heal.js';
 import type { HealedCounts } from '../../repo/damage/record.js';
+import { verifyIndex } from '../../repo/openIndex.js';
 import { scrub } from '../../repo/upkeep/scrub.js';
 import type { SharedReplica } from '../../sync/shared.js';
 
@@ -33,6 +34,7 @@ export async function checkForDamage(
   const inTurn = <T>(read: () => T): Promise<T> => shared.read(read);
   const hasEnded =
     bytesMax !== undefined && (await scrub(replica, { bytesMax, inTurn, signal }).catch(putOff));
+  if (hasEnded) await shared.write(() => verifyIndex(replica)).catch(putOff);
   if (knownDamage.hasSuspects || (bytesMax !== undefined && knownDamage.lacksData)) {
     await shared.write(() => examineDamage(replica, dir)).catch(putOff);
     shared.announce();

@@ -8,6 +8,7 @@ import { WnError } from '../../core/errors.js';
 import type { Context } from './context.js';
 import { STDIN_BYTES_MAX } from '../../core/limits.js';
 import { interruptedError } from './failure.js';
+import { forbidRepeating } from './repeatAction.js';
 
 export interface TextArgument {
   readonly text: string;
@@ -91,6 +92,7 @@ export async function readStdin(
 
 /** Standard input as it arrives. An interruption ends it. */
 export async function* stdinChunks(context: Context): AsyncGenerator<Uint8Array> {
+  forbidRepeating(context);
   const { signal } = context.interruption;
   signal.addEventListener('abort', () => process.stdin.destroy(), { once: true });
   try {

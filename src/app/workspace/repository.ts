@@ -25,7 +25,7 @@ import { outerIgnoreRules } from '../../node/workDir/outerRules.js';
 import { isNoLocksError } from '../../node/disk/lock.js';
 import { restoreIndexFile, saveIndexFile } from '../../node/index/indexFiles.js';
 import { COMMITS_PER_INDEX_COPY, openKeyValue, wipeKeyValue } from '../../node/index/keyValue.js';
-import { bootId, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
+import { bootId, inodeIdentity, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
 import { sharedBootId } from '../../node/disk/sharedBootId.js';
 import { checkPrivateFolder, mayBelongToOtherUser } from '../../node/disk/trustedRoot.js';
 import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
@@ -33,9 +33,10 @@ import { openLastWrittenSeqs } from '../../node/disk/writtenLogs.js';
 import { openFileNameCounters } from '../../node/disk/namedCounters.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { hasUnfinishedPurges } from '../../repo/upkeep/erasePurged.js';
-import { BOOT_ID_PATH } from '../../repo/index/boot.js';
+import { BOOT_ID_PATH, BOOT_ID_PREFIX } from '../../repo/index/boot.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
+import { replacedRepositoryError } from '../../repo/openIndex.js';
 import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strongLog.js';
 import { signAndBufferOwnCommits } from '../../repo/writer.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
@@ -47,6 +48,7 @@ import { withoutChangesByGit } from './changesByGit.js';
 import { ledgerStoreOf, readStrongChangesAfter } from './ledger.js';
 import { purgeLedgerOf } from './purgeLedger.js';
 import { openForReading } from './readOnly.js';
+import { forbidRepeating } from './repeatAction.js';
 import { withSandboxHint } from './sandbox.js';
 import {
   findRepository,
@@ -78,6 +80,12 @@ export class Repository implements RepositorySession {
     /** Set for a guest, whose requests to the group are submitted by the device that hosts it. */
     readonly hostDecider: Decider | null = null,
   ) {}
+
+  get indexState(): 'whole' | 'damaged' | 'replaced' {
+    const { isDamaged, wasReplaced } = this.replica.tables;
+    if (isDamaged) return 'damaged';
+    return wasReplaced ? 'replaced' : 'whole';
+  }
 
   get work(): WorkCopyWithoutCommit {
     return this.own;
@@ -206,10 +214,11 @@ export class Repository implements RepositorySession {
 export function openCurrentRepository(context: Context): Repository | Promise<Repository> {
   const { session } = context.shared;
   if (!(session instanceof Repository)) return openHere(context, false);
-  session.replica.catchUp(); // other processes may have written since the batch's last line
   session.own.lockTimeoutMs = context.lockTimeoutMs;
   session.replica.author.tokens = [];
-  return session;
+  // Other processes may have written since the batch's last line.
+  if (session.replica.tryCatchUp()) return session;
+  return session.replica.repairIndex(context.lockTimeoutMs).then(() => session);
 }
 
 /**
@@ -322,16 +331,20 @@ export interface DiskPorts extends ReplicaPorts {
   readonly storage: NodeStorage;
 }
 
+type DiskContext = Pick<Context, 'clock' | 'rng' | 'progress'> &
+  Partial<Pick<Context, 'stderr' | 'quiet'>>;
+
 /** `home` is the device's home, for copies that write logs of their own. */
 export function createDiskPorts(
-  { clock, rng, progress = NO_PROGRESS }: Pick<Context, 'clock' | 'rng' | 'progress'>,
+  { clock, rng, progress = NO_PROGRESS, stderr, quiet }: DiskContext,
   { data }: RepositoryLocation,
   home?: () => string,
 ): DiskPorts {
   checkPrivateFolder(data);
   const index = join(data, 'index');
   const storage = openDiskStorage(data);
-  const boot = sharedBootId(bootId(data), join(data, BOOT_ID_PATH));
+  const boot = sharedBootId(bootId(data), join(data, BOOT_ID_PATH), BOOT_ID_PREFIX);
+  let folder: string | null = null;
   let mark: string | undefined;
   const place = (): string => (mark ??= placeMark(data));
   return {
@@ -341,14 +354,19 @@ export function createDiskPorts(
     progress,
     deflate: nodeDeflate,
     diamondTypes,
-    openIndex: (wipe) => {
-      if (wipe) wipeKeyValue(index);
+    openIndex: async (wipe) => {
+      const found = inodeIdentity(data);
+      if (found !== (folder ??= found)) throw replacedRepositoryError();
+      if (wipe) await wipeKeyValue(index);
       return openKeyValue(index);
+    },
+    onRepair: (message) => {
+      if (quiet !== true) void stderr?.write(`${message}\n`).catch(() => undefined);
     },
     indexFiles: {
       commitsPerCopy: COMMITS_PER_INDEX_COPY,
       save: (path) => saveIndexFile(index, join(data, path)),
-      restore: async (path, checksum) => restoreIndexFile(index, join(data, path), checksum),
+      restore: (path, checksum) => restoreIndexFile(index, join(data, path), checksum),
     },
     get bootId() {
       return boot();
@@ -391,7 +409,12 @@ export function deviceSigner(
   location: RepositoryLocation,
 ): () => Promise<Signer> {
   let signer: Promise<Signer> | undefined;
-  return () => (signer ??= deviceKey(context, location).then((key) => signerFromSeed(key.seed)));
+  const load = async (): Promise<Signer> => {
+    const key = signerFromSeed((await deviceKey(context, location)).seed);
+    const sign: Signer['sign'] = (tagged) => (forbidRepeating(context), key.sign(tagged));
+    return { publicKey: key.publicKey, sign };
+  };
+  return () => (signer ??= load());
 }
 
 /** A file in the repository's data with the path of its device's key folder. */

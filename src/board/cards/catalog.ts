@@ -18,14 +18,11 @@ import {
 } from '../../app/live/changes.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { incompleteCommitIds } from '../../app/results/refusedCommits.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { summariseFile, type FileSummary } from './fileSummary.js';
 import { WordDictionary } from './searchWords.js';
 
 /** Other requests and commits get a turn after this many files. */
 const FILES_PER_TURN = 500;
-/** Reading all files would otherwise leave the whole index in the resident memory. */
-const MAPPED_INDEX_BYTES_MAX = 16_000_000;
 /** Any other control op, such as a revocation, may change every file. */
 const CHANGES_NO_FILE: ReadonlySet<Op['op']> = new Set(['seen', 'grant', 'device']);
 
@@ -54,19 +51,12 @@ export class FileCatalog {
     const { replica } = live.repository;
     await live.poll();
     for (;;) {
-      await this.unmapIndexIfLarge(replica);
       await live.read(() => this.forgetChanged(replica));
       this.files ??= await live.read(() => this.readSomeFiles(replica));
       if (this.files !== null || live.signal.aborted) return this.files ?? [];
       await live.context.trimMemory?.();
       await sleep(live.context.clock, 0);
     }
-  }
-
-  /** Skips it while another process writes, because a search shouldn't wait for that. */
-  private async unmapIndexIfLarge(replica: Replica): Promise<void> {
-    if (replica.tables.mappedBytes > MAPPED_INDEX_BYTES_MAX)
-      await this.live.write(() => replica.unmapIndex()).catch(rethrowIfBug);
   }
 
   private async forgetChanged(replica: Replica): Promise<void> {

@@ -52,6 +52,12 @@ export function inodeMark(path: string): string | null {
   return hashMark(`wn/inode/1\0${inode}\0${stat.birthtimeNs}`);
 }
 
+/** Changes when another file or folder takes the path. For use within one process. */
+export function inodeIdentity(path: string): string | null {
+  const found = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
+  return found === undefined ? null : `${found.ino} ${identityOf(found).birthtimeNs}`;
+}
+
 /** FAT and exFAT round birth times to 10 ms, which is how `hasUnstableInode` recognises them. */
 const FAT_TICK_NS = 10_000_000n;
 

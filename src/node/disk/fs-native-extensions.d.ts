@@ -1,11 +1,11 @@
 /** The part of `fs-native-extensions` that we use; the package has no types. */
 declare module 'fs-native-extensions' {
   const native: {
-    /** An exclusive lock on the whole file, or a part; false if another open file description has one. */
-    tryLock(fd: number, offset?: number, length?: number): boolean;
-    /** Blocks the thread until it has an exclusive lock. Offset and length 0 mean the whole file. */
-    waitForLockSync(fd: number, offset: number, length: number): void;
-    unlock(fd: number, offset: number, length: number): void;
+    /** An exclusive lock on the whole file; false if another open file description has one. */
+    tryLock(fd: number): boolean;
+    /** Blocks the thread until it has an exclusive lock. */
+    waitForLockSync(fd: number): void;
+    unlock(fd: number): void;
     /** Atomic on Linux and macOS. On Windows it takes three renames. */
     swapSync(from: string, to: string): void;
     /** The names of a file's extended attributes. */

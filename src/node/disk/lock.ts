@@ -24,11 +24,7 @@ let lastLocal: { readonly path: string; readonly dev: number } | undefined;
  * wouldn't exclude every writer, and the system's own error if the lock file can't be opened.
  */
 export async function tryLock(path: string): Promise<(() => void) | null> {
-  const fd = fs.openSync(
-    path,
-    fs.constants.O_RDWR | fs.constants.O_CREAT | fs.constants.O_NOFOLLOW,
-    FILE_MODE,
-  );
+  const fd = openLockFile(path);
   let held = false;
   try {
     const opened = fs.fstatSync(fd);
@@ -39,6 +35,11 @@ export async function tryLock(path: string): Promise<(() => void) | null> {
     if (!held) fs.closeSync(fd);
   }
   return held ? releaseOnce(fd) : null;
+}
+
+function openLockFile(path: string): number {
+  const { O_RDWR, O_CREAT, O_NOFOLLOW } = fs.constants;
+  return fs.openSync(path, O_RDWR | O_CREAT | O_NOFOLLOW, FILE_MODE);
 }
 
 /** Closing the only descriptor of the open file description releases the lock. */
@@ -93,17 +94,12 @@ export class BlockingFileLock {
   private readonly fd: number;
   private readonly extensions: NativeCalls;
 
-  /** The file must exist and be writable. Call `loadNativeCalls` first. */
+  /** Creates the file if needed. Call `loadNativeCalls` first. */
   constructor(private readonly path: string) {
     const extensions = loadedNativeCalls();
     assert(extensions !== undefined, 'the native calls must be loaded before a lock is made');
     this.extensions = extensions;
-    this.fd = fs.openSync(path, 'r+');
-  }
-
-  /** True if the path no longer leads to the file that this lock is for. */
-  get isReplaced(): boolean {
-    return fs.fstatSync(this.fd, { bigint: true }).ino !== inodeAt(this.path);
+    this.fd = openLockFile(path);
   }
 
   /**
@@ -116,18 +112,18 @@ export class BlockingFileLock {
 
   private isFree(): boolean {
     const { fd, extensions } = this;
-    const isFree = this.retryInterrupted(() => extensions.tryLock(fd, ...SYSTEM.files.lockRange));
-    if (isFree) extensions.unlock(fd, ...SYSTEM.files.lockRange);
+    const isFree = this.retryInterrupted(() => extensions.tryLock(fd));
+    if (isFree) extensions.unlock(fd);
     return isFree;
   }
 
   withLock<T>(work: () => T): T {
     const { fd, extensions } = this;
-    this.retryInterrupted(() => extensions.waitForLockSync(fd, ...SYSTEM.files.lockRange));
+    this.retryInterrupted(() => extensions.waitForLockSync(fd));
     try {
       return work();
     } finally {
-      extensions.unlock(fd, ...SYSTEM.files.lockRange);
+      extensions.unlock(fd);
     }
   }
 
@@ -143,19 +139,6 @@ export class BlockingFileLock {
 
   close(): void {
     fs.closeSync(this.fd);
-  }
-}
-
-/** Like `BlockingFileLock.withLock`, for a file that the lock's previous holder may have replaced. */
-export function withLockedFile<T>(path: string, work: () => T): T {
-  for (;;) {
-    const lock = new BlockingFileLock(path);
-    try {
-      const done = lock.withLock(() => (lock.isReplaced ? null : { result: work() }));
-      if (done !== null) return done.result;
-    } finally {
-      lock.close();
-    }
   }
 }
 

@@ -16,12 +16,6 @@ export async function loadNativeCalls(): Promise<NativeCalls> {
 
 /** Explains why a package with a native part didn't load. */
 export function nativePackageError(name: string, cause: unknown): WnError {
-  if (/\bGLIBC(XX)?_[\d.]+.? not found/.test(String(cause))) {
-    return new WnError('failed', 'this Linux is too old: wn needs glibc 2.34', {
-      hint: 'nothing is lost; run wn on Debian 12, Ubuntu 22.04, RHEL 9 or newer, or in a container with one of them',
-      cause,
-    });
-  }
   return new WnError('failed', `no build of the package ${name} for this system can be loaded`, {
     hint: 'nothing is lost; wn supports only 64-bit Linux, macOS and Windows (x64 or arm64). On those, install wn again with this Node.js, and without --omit=optional',
     cause,

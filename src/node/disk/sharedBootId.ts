@@ -20,13 +20,15 @@ export function estimateBootId(): string {
 
 /**
  * Returns a function that gives the id in `file` if that is from this boot, and else `own`. It reads
- * the file again until then, because another process may be just about to write it.
+ * the file again until then, because another process may be just about to write it. The
+ * file has `prefix` before the id.
  */
-export function sharedBootId(own: string, file: string): () => string {
+export function sharedBootId(own: string, file: string, prefix = ''): () => string {
   let agreed: string | undefined;
   const read = (): string | undefined => {
-    const stored = readText(file);
-    return stored !== null && isSameBoot(own, stored, file) ? stored : undefined;
+    const text = readText(file) ?? '';
+    const stored = text.startsWith(prefix) ? text.slice(prefix.length) : '';
+    return stored !== '' && isSameBoot(own, stored, file) ? stored : undefined;
   };
   return () => (agreed ??= ignoringSystemErrors(read)) ?? own;
 }

@@ -1,147 +1,216 @@
 /**
- * A B+ tree whose nodes never change. An update appends the new values, and a copy of each node
- * above them. So a root stays readable without a lock, whatever is written later. Nodes that
- * deletions have made small aren't merged; `treeMap.ts` rewrites the whole tree from time to time.
- *
- *   node  = CRC-32 of the rest (4) ‖ 1 for a leaf, else 0 (1) ‖ entry …
- *   entry = offset (6) ‖ length (4) ‖ length of the key (2) ‖ key
+ * A B+ tree whose nodes never change. An update appends a copy of each node on the way to a changed
+ * key. So a root stays readable without a lock, whatever is written later. Each pointer has the
+ * checksum of its target, so the root vouches for all bytes below it.
  */
-import { crc32 } from 'node:zlib';
-import { lowerBound } from '../../core/collections.js';
-import { damagedIndexError } from './mapFile.js';
+import { NodeBuilder, TAG, TreeNode, type Pointer } from './treeNode.js';
 
-const ENTRIES_MAX = 48;
-const CACHED_NODES_MAX = 2_048;
-const NODE = { isLeaf: 4, entries: 5 };
-const ENTRY = { length: 6, keyBytes: 10, key: 12 };
+/** Each change copies whole nodes, and each search reads them. So they are small. */
+const NODE_BYTES_MAX = 4_000;
+const INLINE_VALUE_BYTES_MAX = 1_024;
+const CACHED_NODES_MAX = 1_024;
+const EMPTY_NODE = new TreeNode(Buffer.alloc(0));
 
-/** Where a node or a value is in the file. */
-export interface Extent {
-  readonly offset: number;
-  readonly length: number;
+/** Ascending keys, each once. A null value removes its key. */
+export interface SortedChanges {
+  readonly keys: readonly Uint8Array[];
+  readonly values: readonly (Uint8Array | null)[];
 }
 
-/** A value with its key, or a child with its least key. Keys have one character for each byte. */
-interface Entry extends Extent {
-  readonly key: string;
+export interface TreeOutput {
+  /** Copies the bytes. */
+  append(bytes: Uint8Array): Pointer;
+  /** Notes that the new root no longer leads to these bytes. */
+  release(pointer: Pointer): void;
 }
 
-interface TreeNode {
-  readonly isLeaf: boolean;
-  readonly entries: readonly Entry[];
+/** An entry of a leaf. */
+export interface TreePosition {
+  readonly leaf: TreeNode;
+  readonly entry: number;
 }
-
-/** A null value removes the key. */
-export type KeyChange = readonly [key: string, value: Uint8Array | null];
-type Append = (bytes: Uint8Array) => Extent;
 
 /** A null root is the empty tree. */
 export class AppendOnlyTree {
-  readonly #nodesByOffset = new Map<number, TreeNode>();
+  #cache = new Map<number, { readonly checksum: number; readonly node: TreeNode }>();
+  /** One for each depth, since a node is built while its children are. */
+  readonly #builders: NodeBuilder[] = [];
 
-  constructor(private readonly read: (extent: Extent) => Buffer) {}
+  /** `read` throws unless the bytes have the pointer's checksum. */
+  constructor(private readonly read: (pointer: Pointer) => Buffer) {}
 
-  find(root: Extent | null, key: string): Extent | undefined {
-    const { isLeaf, entries } = this.#node(root);
-    const entry = entries[countUpTo(entries, key) - 1];
-    if (entry === undefined) return undefined;
-    if (!isLeaf) return this.find(entry, key);
-    return entry.key === key ? entry : undefined;
-  }
-
-  /** The values with `low <= key < high`. */
-  *range(root: Extent | null, low: string, high: string, reverse: boolean): Generator<Entry> {
-    const { isLeaf, entries } = this.#node(root);
-    const near = entries.slice(Math.max(0, countUpTo(entries, low) - 1), countUpTo(entries, high));
-    for (const entry of reverse ? near.reverse() : near) {
-      if (!isLeaf) yield* this.range(entry, low, high, reverse);
-      else if (entry.key >= low && entry.key < high) yield entry;
+  get(root: Pointer | null, key: Uint8Array): Uint8Array | undefined {
+    for (let node = this.#node(root); ;) {
+      const entry = node.countBelow(key, true) - 1;
+      if (entry < 0) return undefined;
+      if (node.tag(entry) === TAG.child) node = this.#node(node.pointer(entry));
+      else return node.compare(entry, key) === 0 ? this.value(node, entry) : undefined;
     }
   }
 
-  /** Returns the new root. Of several changes to one key, the last counts. */
-  update(root: Extent | null, changes: readonly KeyChange[], append: Append): Extent | null {
-    let top = this.#replace(root, changes, append);
-    while (top.length > 1) top = appendNodes({ isLeaf: false, entries: top }, append);
-    return top[0] ?? null;
+  /** The bytes belong to the caller. */
+  value(leaf: TreeNode, entry: number): Uint8Array {
+    if (leaf.tag(entry) !== TAG.largeValue) return copyOf(leaf.value(entry));
+    return plainBytes(this.read(leaf.pointer(entry)));
   }
 
-  /** Returns the nodes that take the place of one: none if it is empty now, several if too full. */
-  #replace(extent: Extent | null, changes: readonly KeyChange[], append: Append): Entry[] {
-    const { isLeaf, entries } = this.#node(extent);
-    if (isLeaf) return appendNodes(changedLeaf(entries, changes, append), append);
-    const byChild: (KeyChange[] | undefined)[] = [];
-    for (const change of changes)
-      (byChild[Math.max(0, countUpTo(entries, change[0]) - 1)] ??= []).push(change);
-    const children = entries.flatMap((child, at) => {
-      const ofChild = byChild[at];
-      return ofChild === undefined ? child : this.#replace(child, ofChild, append);
-    });
-    return appendNodes({ isLeaf, entries: children }, append);
+  /** The least key from `key` on, or after it. */
+  first(root: Pointer | null, key: Uint8Array, skipsKey: boolean): TreePosition | null {
+    const node = this.#node(root);
+    if (node.isLeaf) {
+      const entry = node.countBelow(key, skipsKey);
+      return entry < node.count ? { leaf: node, entry } : null;
+    }
+    for (let child = Math.max(0, node.countBelow(key, true) - 1); child < node.count; child++) {
+      const found = this.first(node.pointer(child), key, skipsKey);
+      if (found !== null) return found;
+    }
+    return null;
   }
 
-  #node(extent: Extent | null): TreeNode {
-    if (extent === null) return { isLeaf: true, entries: [] };
-    const cached = this.#nodesByOffset.get(extent.offset);
-    if (cached !== undefined) return cached;
-    if (this.#nodesByOffset.size === CACHED_NODES_MAX) this.#nodesByOffset.clear();
-    const node = decodeNode(this.read(extent));
-    this.#nodesByOffset.set(extent.offset, node);
+  /** The greatest key before `key`. */
+  last(root: Pointer | null, key: Uint8Array): TreePosition | null {
+    const node = this.#node(root);
+    const entry = node.countBelow(key, false) - 1;
+    if (entry < 0) return null;
+    return node.isLeaf ? { leaf: node, entry } : this.last(node.pointer(entry), key);
+  }
+
+  /** Returns the new root. */
+  update(root: Pointer | null, changes: SortedChanges, output: TreeOutput): Pointer | null {
+    this.#rewrite(root, changes, 0, changes.keys.length, 1, output);
+    return this.#finishRoot(output);
+  }
+
+  /** Writes all pairs as a new tree with full nodes, and returns its root. */
+  copy(root: Pointer | null, output: TreeOutput): Pointer | null {
+    const [leaves, leaf] = [this.#builder(0), this.#builder(1)];
+    const visit = (pointer: Pointer): void => {
+      const node = new TreeNode(this.read(pointer));
+      if (!node.isLeaf) {
+        for (let child = 0; child < node.count; child++) visit(node.pointer(child));
+        return;
+      }
+      if (leaf.length + node.bytes.length > NODE_BYTES_MAX) appendNodes(leaf, leaves, output);
+      let from = 0;
+      for (let entry = 0; entry < node.count; entry++) {
+        if (node.tag(entry) !== TAG.largeValue) continue;
+        leaf.addEntries(node, from, entry);
+        const moved = output.append(this.read(node.pointer(entry)));
+        leaf.addPointer(node.key(entry), TAG.largeValue, moved);
+        from = entry + 1;
+      }
+      leaf.addEntries(node, from, node.count);
+    };
+    if (root !== null) visit(root);
+    appendNodes(leaf, leaves, output);
+    return this.#finishRoot(output);
+  }
+
+  /** Call this after `update` or `copy`, also if they have failed. */
+  dropBuffers(): void {
+    this.#builders.length = 0;
+  }
+
+  /** Adds levels above the nodes in the topmost builder, until one node is left. */
+  #finishRoot(output: TreeOutput): Pointer | null {
+    for (let [level, above] = [this.#builder(0), this.#builder(1)]; ;) {
+      const node = new TreeNode(level.take());
+      if (node.count <= 1) return node.count === 0 ? null : node.pointer(0);
+      appendSplit(node, above, output);
+      [level, above] = [above, level];
+    }
+  }
+
+  /** Gives the parent's builder the nodes that replace one: none if empty, several if too full. */
+  #rewrite(
+    pointer: Pointer | null,
+    changes: SortedChanges,
+    from: number,
+    end: number,
+    depth: number,
+    output: TreeOutput,
+  ): void {
+    const node = this.#node(pointer);
+    const builder = this.#builder(depth);
+    if (pointer !== null) {
+      output.release(pointer);
+      this.#cache.delete(pointer.offset);
+    }
+    let kept = 0;
+    for (let next = from; next < end;) {
+      const key = changes.keys[next]!;
+      if (node.isLeaf) {
+        const entry = node.countBelow(key, false);
+        builder.addEntries(node, kept, entry);
+        kept = entry < node.count && node.compare(entry, key) === 0 ? entry + 1 : entry;
+        if (kept > entry && node.tag(entry) === TAG.largeValue) output.release(node.pointer(entry));
+        addPair(builder, key, changes.values[next++]!, output);
+      } else {
+        const child = Math.max(0, node.countBelow(key, true) - 1);
+        builder.addEntries(node, kept, child);
+        kept = child + 1;
+        const first = next++;
+        while (next < end && (kept === node.count || node.compare(kept, changes.keys[next]!) > 0))
+          next++;
+        this.#rewrite(node.pointer(child), changes, first, next, depth + 1, output);
+      }
+    }
+    builder.addEntries(node, kept, node.count);
+    appendNodes(builder, this.#builder(depth - 1), output);
+  }
+
+  #builder(depth: number): NodeBuilder {
+    return (this.#builders[depth] ??= new NodeBuilder());
+  }
+
+  #node(pointer: Pointer | null): TreeNode {
+    if (pointer === null) return EMPTY_NODE;
+    const { offset, checksum } = pointer;
+    const cached = this.#cache.get(offset);
+    if (cached?.checksum === checksum) return cached.node;
+    if (this.#cache.size >= CACHED_NODES_MAX) this.#cache = new Map();
+    const node = new TreeNode(this.read(pointer));
+    this.#cache.set(offset, { checksum, node });
     return node;
   }
 }
 
-function countUpTo(entries: readonly Entry[], key: string): number {
-  return lowerBound(entries.length, (at) => entries[at]!.key <= key);
+function addPair(
+  leaf: NodeBuilder,
+  key: Uint8Array,
+  value: Uint8Array | null,
+  output: TreeOutput,
+): void {
+  if (value === null) return;
+  if (value.length <= INLINE_VALUE_BYTES_MAX) leaf.addValue(key, value);
+  else leaf.addPointer(key, TAG.largeValue, output.append(value));
 }
 
-function changedLeaf(
-  before: readonly Entry[],
-  changes: readonly KeyChange[],
-  append: Append,
-): TreeNode {
-  const values = new Map(changes);
-  const entries = before.filter(({ key }) => !values.has(key));
-  for (const [key, value] of values) if (value !== null) entries.push({ key, ...append(value) });
-  return { isLeaf: true, entries: entries.sort((a, b) => (a.key < b.key ? -1 : 1)) };
+function appendNodes(entries: NodeBuilder, parent: NodeBuilder, output: TreeOutput): void {
+  if (entries.length > 0) appendSplit(new TreeNode(entries.take()), parent, output);
 }
 
-/** Splits the node evenly if it is too full. Returns the entries for its parent. */
-function appendNodes({ isLeaf, entries }: TreeNode, append: Append): Entry[] {
-  const size = Math.ceil(entries.length / Math.ceil(entries.length / ENTRIES_MAX));
-  const nodes: Entry[] = [];
-  for (let at = 0; at < entries.length; at += size) {
-    const bytes = encodeNode({ isLeaf, entries: entries.slice(at, at + size) });
-    nodes.push({ key: entries[at]!.key, ...append(bytes) });
+/** Splits evenly. Each part but the last gets two entries or more, so that each level is smaller. */
+function appendSplit(node: TreeNode, parent: NodeBuilder, output: TreeOutput): void {
+  const { length } = node.bytes;
+  const partBytes = length / Math.ceil(length / NODE_BYTES_MAX);
+  for (let from = 0, limit = partBytes; from < node.count; limit += partBytes) {
+    let end = Math.min(from + 2, node.count);
+    while (end < node.count && node.start(end) < limit) end++;
+    parent.addPointer(node.key(from), TAG.child, output.append(node.entries(from, end)));
+    from = end;
   }
-  return nodes;
 }
 
-function encodeNode({ isLeaf, entries }: TreeNode): Buffer {
-  const size = entries.reduce((sum, { key }) => sum + ENTRY.key + key.length, NODE.entries);
-  const bytes = Buffer.allocUnsafe(size);
-  let at = bytes.writeUInt8(Number(isLeaf), NODE.isLeaf);
-  for (const { offset, length, key } of entries) {
-    bytes.writeUIntLE(offset, at, 6);
-    bytes.writeUInt32LE(length, at + ENTRY.length);
-    bytes.writeUInt16LE(key.length, at + ENTRY.keyBytes);
-    at += ENTRY.key + bytes.write(key, at + ENTRY.key, 'latin1');
-  }
-  bytes.writeUInt32LE(crc32(bytes.subarray(NODE.isLeaf)));
-  return bytes;
+/** Takes the memory from Node's pool, which is faster than an array of its own. */
+export function copyOf(bytes: Uint8Array): Uint8Array {
+  const copy = plainBytes(Buffer.allocUnsafe(bytes.length));
+  copy.set(bytes);
+  return copy;
 }
 
-function decodeNode(bytes: Buffer): TreeNode {
-  if (bytes.readUInt32LE() !== crc32(bytes.subarray(NODE.isLeaf))) throw damagedIndexError();
-  const entries: Entry[] = [];
-  for (let at = NODE.entries; at < bytes.length;) {
-    const end = at + ENTRY.key + bytes.readUInt16LE(at + ENTRY.keyBytes);
-    entries.push({
-      key: bytes.toString('latin1', at + ENTRY.key, end),
-      offset: bytes.readUIntLE(at, 6),
-      length: bytes.readUInt32LE(at + ENTRY.length),
-    });
-    at = end;
-  }
-  return { isLeaf: bytes[NODE.isLeaf] === 1, entries };
+/** Views the bytes as a plain Uint8Array, whose `slice` copies, unlike a Buffer's. */
+function plainBytes(bytes: Buffer): Uint8Array {
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

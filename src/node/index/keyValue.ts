@@ -1,283 +1,296 @@
 /**
- * The disposable index: one file that all processes share. Nothing is synced. After a power cut
- * without a clean close, the caller removes the files (`wipeKeyValue`) and restores or rebuilds them.
- *
- * The file is usually LMDB's. But on macOS, LMDB needs System V semaphores, which the sandboxes of
- * coding agents forbid. A process in such a sandbox converts the file to a `TreeMap`. All other
- * processes then go on with that file, so there are never two indexes that could disagree.
+ * The disposable index: one `TreeFile` that all processes share. Readers take no lock, and nothing
+ * is synced. When a writer has compacted the file, the other processes go on with the new one.
  */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { assert, orNull, WnError } from '../../core/errors.js';
+import { assert, damagedIndexError, orNull, WnError } from '../../core/errors.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
-import { ensureFolder, FILE_MODE } from '../disk/durable.js';
 import {
   errnoOf,
+  freeDiskBytes,
   ignoringSystemErrors,
   READ_ONLY_HINT,
-  toFileError,
   withFileErrors,
 } from '../disk/faults.js';
-import { refuseNetworkDrive, BlockingFileLock, inodeAt, withLockedFile } from '../disk/lock.js';
-import { LmdbMap, loadLmdb } from './lmdbMap.js';
-import { isLmdbFile } from './lmdbPages.js';
-import { replacementOf, type MapFile, type MapPair } from './mapFile.js';
-import { convertToTree, TreeMap } from './treeMap.js';
-import { loadedNativeCalls, loadNativeCalls } from '../disk/nativeCalls.js';
-import { SYSTEM } from '../system/current.js';
+import { inodeAt, refuseNetworkDrive } from '../disk/lock.js';
+import { loadNativeCalls } from '../disk/nativeCalls.js';
+import { copyOf, type SortedChanges } from './appendOnlyTree.js';
+import { IndexFolder, isAsNewAs, newTreeId, withIndexFolder } from './indexFolder.js';
+import { TreeFile, writeTreeFile } from './treeFile.js';
+import type { TreeHeader } from './treeHeader.js';
 
 /** Folding this many commits after a reboot takes about as long as starting a command twice. */
 export const COMMITS_PER_INDEX_COPY = 500;
-export const MAP_FILE_NAME = 'index.mdb';
-/** Number of pairs that a range copies at once. Between two batches, anything may be written. */
-const RANGE_BATCH = 256;
-/** Many callers want only the first pair, so batches begin small. */
-const RANGE_BATCH_FIRST = 4;
-/** How systems refuse semaphores. The file itself was opened before, so it isn't the cause. */
-const NO_SEMAPHORES: ReadonlySet<unknown> = new Set(['EPERM', 'EACCES', 'ENOSYS']);
+/** A file is compacted once its outdated bytes exceed the others by this many. */
+const SPARE_BYTES = 1024 * 1024;
+/**
+ * A file up to this size is checked whole when it is opened, which takes about a millisecond. Its
+ * damage is then found before a command has begun its work.
+ */
+const VERIFIED_AT_OPEN_BYTES_MAX = 2 * 1024 * 1024;
+const NO_WRITE_ACCESS: ReadonlySet<unknown> = new Set(['EROFS', 'EACCES', 'EPERM']);
 
 type Range = Parameters<KeyValue['range']>[0];
+type Change = readonly [key: Uint8Array, value: Uint8Array | null];
 
 /**
  * Opens the map in folder `dir`, and makes the folder if needed. On a read-only disk, an existing
- * map is opened for reading, and `write` throws `read_only`. Throws `damage` for a file that isn't
- * a map: wipe it and open again.
- *
- * Damage further inside may kill the process, as LMDB trusts its pages. So wipe the map before
- * opening it whenever the last writer may have lost power. Several users in one process share one
- * map, and LMDB's lock. Don't open the map while its last user is closing it.
+ * map is opened for reading, and `write` throws `read_only`. Throws `damage` for a file that is
+ * damaged, cut, older than its last write or of another format: wipe it and open again.
  */
 export async function openKeyValue(dir: string): Promise<KeyValue> {
-  const file = `${dir}/${MAP_FILE_NAME}`;
-  const readOnly = prepare(dir, file);
-  // On a network drive, machines would cache different pages, and build on each other's.
-  refuseNetworkDrive(dir);
-  // Before the lock is taken, so that other processes don't wait for it.
-  loadLmdb();
-  if (!readOnly) {
-    await loadNativeCalls();
-    const lock = withFileErrors('index', () => new BlockingFileLock(file));
-    await lock.waitUntilFree().finally(() => lock.close());
+  const folder = new IndexFolder(dir);
+  try {
+    const exists = fs.existsSync(folder.file);
+    const readOnly = exists && isReadOnly(folder.file);
+    if (!exists) withFileErrors('index', () => folder.create());
+    // On a network drive, machines would cache different pages, and build on each other's.
+    refuseNetworkDrive(dir);
+    if (!readOnly) await loadNativeCalls();
+    const open = (): OpenTree | null => withFileErrors('index', () => openTree(folder, readOnly));
+    let found = exists ? open() : null;
+    if (found === null && !readOnly) {
+      // Another process may just be replacing the file.
+      await withFileErrors('index', () => folder.lock).waitUntilFree();
+      found = folder.lock.withLock(() => (createIfMissing(folder), open()));
+    }
+    if (found === null) throw damagedIndexError();
+    return new SharedMap(folder, readOnly, found);
+  } catch (error) {
+    folder.close();
+    throw error;
   }
-  return new SharedMap(file, readOnly);
 }
 
 /** A map for this process alone, which is deleted when it is closed. */
 export async function openPrivateKeyValue(): Promise<KeyValue> {
   const dir = fs.mkdtempSync(join(tmpdir(), 'wn-index-'));
-  const map = await openKeyValue(dir);
+  const map = await openKeyValue(join(dir, 'index'));
   const close = map.close.bind(map);
   map.close = () => close().finally(() => fs.rmSync(dir, { recursive: true, force: true }));
   return map;
 }
 
-/**
- * Removes the map's files from `dir`, and anything in the place of that folder. No process may have
- * them open for writing.
- */
-export function wipeKeyValue(dir: string): void {
+/** Removes the map from `dir`, and anything in the place of that folder. */
+export async function wipeKeyValue(dir: string): Promise<void> {
+  await loadNativeCalls();
+  withFileErrors('index', () => withIndexFolder(dir, (folder) => folder.removeTree()));
+}
+
+function isReadOnly(file: string): boolean {
+  try {
+    fs.accessSync(file, fs.constants.W_OK);
+    return false;
+  } catch (error) {
+    return NO_WRITE_ACCESS.has(errnoOf(error));
+  }
+}
+
+function createIfMissing(folder: IndexFolder): void {
+  if (fs.existsSync(folder.file)) return;
   withFileErrors('index', () => {
-    if (fs.lstatSync(dir, { throwIfNoEntry: false })?.isDirectory() === false) fs.rmSync(dir);
-    const file = `${dir}/${MAP_FILE_NAME}`;
-    const remove = (): boolean => {
-      for (const each of [file, `${file}-lock`, replacementOf(file)]) removeMapFile(each);
-      return true;
-    };
-    // Without the lock, a process that is converting or compacting the file would bring it back.
-    const canLock = SYSTEM.files.replacesOpenFiles && loadedNativeCalls() !== undefined;
-    const isRemoved = canLock && ignoringSystemErrors(() => withLockedFile(file, remove));
-    if (isRemoved !== true) remove();
+    folder.removeTree();
+    writeTreeFile(folder.replacement, { id: newTreeId(), writes: 0 });
+    folder.replaceTree();
   });
 }
 
-function removeMapFile(file: string): void {
-  try {
-    fs.rmSync(file, { force: true });
-  } catch (cause) {
-    const isInUse = ['EBUSY', 'EPERM'].includes(errnoOf(cause) ?? '');
-    if (SYSTEM.files.replacesOpenFiles || !isInUse) throw cause;
-    throw new WnError('busy', 'can’t rebuild the index while another process has it open', {
-      hint: 'nothing is lost; stop the workers and servers of this copy, then run the command again',
-      cause,
-    });
-  }
+interface OpenTree {
+  readonly file: TreeFile;
+  readonly header: TreeHeader;
 }
 
-/** Makes the folder and the file; true if the disk can only be read. */
-function prepare(dir: string, file: string): boolean {
+/** Null if the file is missing, or isn't the one that was written last. Throws `damage`. */
+function openTree(folder: IndexFolder, readOnly: boolean): OpenTree | null {
+  let file: TreeFile | undefined;
   try {
-    if (!fs.existsSync(dir)) ensureFolder(dir);
-    fs.closeSync(fs.openSync(file, 'a', FILE_MODE));
-    return false;
+    const counted = folder.readWriteCount();
+    file = new TreeFile(folder.file, readOnly);
+    const header = file.readHeader();
+    if (header.end <= VERIFIED_AT_OPEN_BYTES_MAX) file.verify(header);
+    else if (file.size < header.end) throw file.noteDamage();
+    if (isAsNewAs(header, counted)) return { file, header };
   } catch (error) {
-    const isRefused = ['EROFS', 'EACCES', 'EPERM'].includes(errnoOf(error) ?? '');
-    if (isRefused && fs.existsSync(file)) return true;
-    throw toFileError(error, 'index');
+    if (errnoOf(error) !== 'ENOENT') throw (file?.close(), error);
   }
-}
-
-interface OpenMap {
-  readonly map: MapFile;
-  /** Null if the map can only be read. */
-  readonly lock: BlockingFileLock | null;
-}
-
-/** Starts again if the file is replaced meanwhile, by this process or another. */
-function openMap(file: string, readOnly: boolean): OpenMap {
-  for (;;) {
-    const lock = readOnly ? null : new BlockingFileLock(file);
-    let open: OpenMap | null = null;
-    try {
-      open = whileLocked(lock, () => {
-        const map = lock?.isReplaced === true ? null : openOrConvert(file, readOnly);
-        return map && { map, lock };
-      });
-      if (open !== null) return open;
-    } finally {
-      if (open === null) lock?.close();
-    }
-  }
-}
-
-/** Null after a conversion. */
-function openOrConvert(file: string, readOnly: boolean): MapFile | null {
-  if (!isLmdbFile(file)) return new TreeMap(file, readOnly);
-  try {
-    return new LmdbMap(file, readOnly);
-  } catch (error) {
-    if (!NO_SEMAPHORES.has(errnoOf(error))) throw error;
-  }
-  if (readOnly) throw readOnlyError();
-  convertToTree(file);
+  file?.close();
   return null;
 }
 
-function closeMap({ map, lock }: OpenMap): void {
-  whileLocked(lock, () => map.close());
-  lock?.close();
-}
-
-function whileLocked<T>(lock: BlockingFileLock | null, work: () => T): T {
-  return lock === null ? work() : lock.withLock(work);
-}
-
 class SharedMap implements KeyValue {
-  #open: OpenMap;
+  #file: TreeFile;
+  readonly #id: string;
+  /** The header that reads use. Without `renew`, it is dropped at the next turn of the event loop. */
+  #snapshot: TreeHeader | null = null;
+  #renewal: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor(
-    private readonly file: string,
+    private readonly folder: IndexFolder,
     private readonly readOnly: boolean,
+    { file, header }: OpenTree,
   ) {
-    this.#open = withFileErrors('index', () => openMap(file, readOnly));
-  }
-
-  isWiped(): boolean {
-    return this.#fileState() === 'wiped';
-  }
-
-  mappedBytes(): number {
-    const stat = withFileErrors('index', () => fs.statSync(this.file, { throwIfNoEntry: false }));
-    return Math.min(stat?.size ?? 0, this.#open.map.mappedBytes);
-  }
-
-  /** Closes the file and opens it again, because lmdb-js has no call for `madvise`. */
-  unmap(): void {
-    const { map, lock } = this.#open;
-    if (!(map instanceof LmdbMap)) return;
-    this.#whileLocked(() => {
-      if (this.#fileState() !== 'current') return;
-      map.close();
-      this.#open = { map: new LmdbMap(this.file, this.readOnly), lock };
-    });
+    this.#file = file;
+    this.#id = header.id;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
     checkKey(key);
-    return this.#open.map.get(key);
+    const { root } = this.#header();
+    return this.#file.tree.get(root, key);
   }
 
-  *range({ from, to, reverse = false, limit = Infinity }: Range): Generator<MapPair> {
-    let [low, high] = [from, to];
-    let after: Uint8Array | undefined;
-    for (
-      let left = limit, size = RANGE_BATCH_FIRST;
-      left > 0;
-      size = Math.min(8 * size, RANGE_BATCH)
-    ) {
-      if (Buffer.compare(low, high) >= 0) return;
-      const skipsLow = !reverse && after !== undefined;
-      const request = { low, high, skipsLow, reverse, limit: Math.min(left, size) };
-      const batch = this.#open.map.batch(request);
-      left -= size;
-      yield* batch;
-      after = batch.at(-1)?.[0];
-      if (after === undefined || batch.length < size) return;
-      if (reverse) high = after;
-      else low = after;
+  /** Searches from the root for each leaf, and after each write, so that it holds on to no file. */
+  *range({
+    from,
+    to,
+    reverse = false,
+    limit = Infinity,
+  }: Range): Generator<[Uint8Array, Uint8Array]> {
+    const step = reverse ? -1 : 1;
+    for (let left = limit, last: Uint8Array | undefined; left > 0;) {
+      const header = this.#header();
+      const { tree } = this.#file;
+      const found = reverse
+        ? tree.last(header.root, last ?? to)
+        : tree.first(header.root, last ?? from, last !== undefined);
+      if (found === null) return;
+      const { leaf } = found;
+      for (let { entry } = found; entry >= 0 && entry < leaf.count; entry += step) {
+        if (reverse ? leaf.compare(entry, from) < 0 : leaf.compare(entry, to) >= 0) return;
+        last = leaf.key(entry);
+        yield [copyOf(last), tree.value(leaf, entry)];
+        if (--left === 0 || this.#snapshot !== header) break;
+      }
     }
   }
 
-  write(changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void {
-    if (this.readOnly) throw readOnlyError();
-    // Not the pairs: after thousands have stayed alive, V8 makes all later ones in its old generation.
-    const [keys, values] = [[] as Uint8Array[], [] as (Uint8Array | null)[]];
-    for (const [key, value] of changes) values[keys.push(key) - 1] = value;
-    keys.forEach(checkKey);
-    const tryWrite = (): boolean => {
-      const state = this.#fileState();
-      if (state === 'continued') return false;
-      this.#open.map.write(keys, values);
-      if (state === 'current') this.#open.map.compactIfDue?.();
-      return true;
-    };
-    while (!this.#whileLocked(tryWrite)) this.#switchFile();
+  write(changes: Iterable<Change>): void {
+    if (this.readOnly) {
+      throw new WnError('read_only', 'can’t write the index: the file system is read-only', {
+        hint: READ_ONLY_HINT,
+      });
+    }
+    const sorted = sortChanges(changes);
+    if (sorted.keys.length === 0) return;
+    withFileErrors('index', () =>
+      this.folder.lock.withLock(() => {
+        this.#snapshot = null;
+        const isCurrent = this.#followCompaction();
+        const before = this.#file.readHeader();
+        if (isCurrent && !isAsNewAs(before, this.folder.readWriteCount()))
+          throw this.#file.noteDamage();
+        const header = this.#file.write(before, sorted);
+        if (!isCurrent) return;
+        this.folder.noteWrite(header);
+        if (header.end > 2 * header.liveBytes + SPARE_BYTES) this.#compact(header);
+        else this.#keep(header);
+      }),
+    );
   }
 
   renew(): void {
-    // A reader keeps its file if it can't reach the folder, as on a drive that was unplugged.
-    if (orNull(() => this.#fileState()) === 'continued') this.#switchFile();
-    this.#open.map.renew();
+    this.#snapshot = null;
+  }
+
+  isDamaged(): boolean {
+    return this.#file.isDamaged;
+  }
+
+  isWiped(): boolean {
+    if (this.#isClosed) return inodeAt(this.folder.file) !== this.#file.inode;
+    const follow = (): boolean => withFileErrors('index', () => this.#followCompaction());
+    if (follow()) return false;
+    // On Windows, a compaction leaves the place empty for a moment.
+    return this.readOnly || ignoringSystemErrors(() => this.folder.lock.withLock(follow)) !== true;
+  }
+
+  verify(): void {
+    this.renew();
+    const header = this.#header();
+    this.#file.verify(header);
   }
 
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    closeMap(this.#open);
+    clearTimeout(this.#renewal);
+    this.#snapshot = null;
+    this.#file.close();
+    this.folder.close();
   }
 
-  /** `continued` if a conversion or a compaction has moved the pairs to a new file. */
-  #fileState(): 'current' | 'continued' | 'wiped' {
-    const { map } = this.#open;
-    if (withFileErrors('index', () => inodeAt(this.file)) === map.inode) return 'current';
-    return !this.#isClosed && map.isContinued() ? 'continued' : 'wiped';
+  #header(): TreeHeader {
+    if (this.#snapshot !== null && !this.#file.isDamaged) return this.#snapshot;
+    // Another file may have the descriptor's number by now.
+    assert(!this.#isClosed, 'the index was used after it was closed');
+    // A reader keeps its file if it can't reach the folder, as on a drive that was unplugged.
+    ignoringSystemErrors(() => this.#followCompaction());
+    return this.#keep(this.#file.readHeader());
   }
 
-  #switchFile(): void {
-    const [old, next] = [
-      this.#open,
-      withFileErrors('index', () => openMap(this.file, this.readOnly)),
-    ];
-    // The index may have been wiped while this process waited for the lock.
-    if (!old.map.isContinued()) return closeMap(next);
-    this.#open = next;
-    closeMap(old);
+  #keep(header: TreeHeader): TreeHeader {
+    (this.#renewal ??= setTimeout(() => this.renew()).unref()).refresh();
+    return (this.#snapshot = header);
   }
 
-  #whileLocked<T>(work: () => T): T {
-    return withFileErrors('index', () => whileLocked(this.#open.lock, work));
+  /** Switches to the file that a compaction has made. False if the map was wiped instead. */
+  #followCompaction(): boolean {
+    assert(!this.#isClosed, 'the index was used after it was closed');
+    const inode = inodeAt(this.folder.file);
+    if (inode === this.#file.inode) return true;
+    if (inode === undefined || this.#file.isDamaged) return false;
+    const counted = this.folder.readWriteCount();
+    const next = new TreeFile(this.folder.file, this.readOnly);
+    const header = orNull(() => next.readHeader());
+    const isContinued = header?.id === this.#id && isAsNewAs(header, counted);
+    (isContinued ? this.#file : next).close();
+    if (!isContinued) return false;
+    this.#file = next;
+    this.#snapshot = null;
+    return true;
   }
+
+  /** The write has succeeded, so this fails nothing. The large file then stays in use. */
+  #compact(header: TreeHeader): void {
+    const { folder } = this;
+    orNull(() =>
+      withFileErrors('index', () => {
+        // With less space, each write would fill the disk in vain.
+        if (freeDiskBytes(folder.path) < header.liveBytes + SPARE_BYTES) return;
+        this.#file.copyTo(folder.replacement, header);
+        folder.replaceTree();
+        this.#followCompaction();
+      }),
+    );
+  }
+}
+
+/** Of several changes to one key, the last counts. */
+function sortChanges(changes: Iterable<Change>): SortedChanges {
+  // Not the pairs: after thousands have stayed alive, V8 makes all later ones in its old generation.
+  const [keys, values] = [[] as Uint8Array[], [] as (Uint8Array | null)[]];
+  for (const change of changes) values[keys.push(change[0]) - 1] = change[1];
+  keys.forEach(checkKey);
+  const compare = (a: number, b: number): number => compareKeys(keys[a]!, keys[b]!);
+  if (keys.every((_, at) => at === 0 || compare(at - 1, at) < 0)) return { keys, values };
+  const order = [...keys.keys()]
+    .sort(compare)
+    .filter((one, at, all) => at === all.length - 1 || compare(one, all[at + 1]!) !== 0);
+  return { keys: order.map((at) => keys[at]!), values: order.map((at) => values[at] ?? null) };
+}
+
+/** For short keys, this is faster than a call of `Buffer.compare`. */
+function compareKeys(a: Uint8Array, b: Uint8Array): number {
+  const common = Math.min(a.length, b.length);
+  for (let at = 0; at < common; at++) if (a[at] !== b[at]) return a[at]! - b[at]!;
+  return a.length - b.length;
 }
 
 function checkKey(key: Uint8Array): void {
   const bytes = key.byteLength;
-  assert(bytes > 0 && bytes <= INDEX_KEY_BYTES_MAX, `an index key of ${bytes} bytes`);
-}
-
-function readOnlyError(): WnError {
-  return new WnError('read_only', 'can’t write the index: the file system is read-only', {
-    hint: READ_ONLY_HINT,
-  });
+  if (bytes === 0 || bytes > INDEX_KEY_BYTES_MAX) assert(false, `an index key of ${bytes} bytes`);
 }

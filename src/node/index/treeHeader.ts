@@ -1,73 +1,53 @@
 /**
- * The first bytes of a `TreeMap`'s file, and the only ones that are overwritten.
+ * The first bytes of the index's file, and the only ones that are overwritten.
  *
- *   header = CRC-32 of the rest (4) ‖ "wn/tree/1" ‖ JSON, padded with spaces
+ *   header = CRC-32 of the rest (4) ‖ "wn/tree/2" ‖ JSON, padded with spaces
  */
-import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { ignoringSystemErrors } from '../disk/faults.js';
-import { withOpenFile } from '../disk/readFile.js';
-import type { Extent } from './appendOnlyTree.js';
-import { damagedIndexError } from './mapFile.js';
+import type { Pointer } from './treeNode.js';
 
 export const TREE_HEADER_BYTES = 256;
-const MAGIC = 'wn/tree/1';
+const MAGIC = 'wn/tree/2';
 const CHECKSUM_BYTES = 4;
 /** A read that overlaps another process's write can get parts of two headers. */
 const READ_TRIES_MAX = 50_000;
 
-/** Tells a process that has an older file open whether this one continues it. */
-export interface TreeOrigin {
-  /** Stays the same when the file is compacted. */
-  readonly id: string;
-  /** The inode of the file of LMDB that was converted. */
-  readonly lmdbInode: string | null;
-}
-
 export interface TreeHeader {
-  readonly origin: TreeOrigin;
-  readonly root: Extent | null;
+  /** Stays the same when the file is compacted, and changes when the index is built again. */
+  readonly id: string;
+  /** The number of writes under this id. */
+  readonly writes: number;
+  readonly root: Pointer | null;
   /** Any bytes from here on are from a write that failed or was killed. */
   readonly end: number;
-  /** The file's size when it had no outdated nodes and values. */
-  readonly compactBytes: number;
+  /** The CRC-32 of all bytes between the header and `end`. */
+  readonly checksum: number;
+  /** How many of those bytes the root leads to. */
+  readonly liveBytes: number;
 }
 
-export function newTreeOrigin(lmdbInode: string | null): TreeOrigin {
-  return { id: randomUUID(), lmdbInode };
-}
-
-/** Null for a file of another format. Throws `damage`. */
+/** Null if the header is damaged, or if the file has another format. */
 export function readTreeHeader(fd: number): TreeHeader | null {
-  const bytes = Buffer.alloc(TREE_HEADER_BYTES);
+  const bytes = Buffer.allocUnsafe(TREE_HEADER_BYTES);
   for (let tries = 0; tries < READ_TRIES_MAX; tries++) {
-    fs.readSync(fd, bytes, 0, bytes.length, 0);
+    if (fs.readSync(fd, bytes, 0, bytes.length, 0) < bytes.length) return null;
     const text = bytes.toString('latin1', CHECKSUM_BYTES);
     if (!text.startsWith(MAGIC)) return null;
     if (bytes.readUInt32LE() === crc32(text))
       return JSON.parse(text.slice(MAGIC.length)) as TreeHeader;
   }
-  throw damagedIndexError();
+  return null;
 }
 
-export function writeTreeHeader(fd: number, { root, ...rest }: TreeHeader): void {
-  const header = { ...rest, root: root && { offset: root.offset, length: root.length } };
-  const bytes = Buffer.alloc(TREE_HEADER_BYTES, ' ');
+export function writeTreeHeader(fd: number, header: TreeHeader): void {
+  const bytes = Buffer.allocUnsafe(TREE_HEADER_BYTES).fill(' ');
   bytes.write(MAGIC + JSON.stringify(header), CHECKSUM_BYTES);
   bytes.writeUInt32LE(crc32(bytes.subarray(CHECKSUM_BYTES)));
   fs.writeSync(fd, bytes, 0, bytes.length, 0);
 }
 
-/** Undefined if the file is missing, or has another format. */
-export function treeOriginOf(file: string): TreeOrigin | undefined {
-  return ignoringSystemErrors(() => withOpenFile(file, 'r', readTreeHeader))?.origin;
-}
-
-/** For a restored copy. It lacks the newest writes, so no running process may go on with it. */
-export function resetTreeOrigin(file: string): void {
-  withOpenFile(file, 'r+', (fd) => {
-    const header = readTreeHeader(fd);
-    if (header !== null) writeTreeHeader(fd, { ...header, origin: newTreeOrigin(null) });
-  });
+/** Makes all processes see that the file is damaged, whichever part of it they read. */
+export function eraseTreeHeader(fd: number): void {
+  fs.writeSync(fd, Buffer.alloc(TREE_HEADER_BYTES), 0, TREE_HEADER_BYTES, 0);
 }

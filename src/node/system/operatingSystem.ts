@@ -36,8 +36,6 @@ export interface FileRules {
   givesCtimeAsBirthTime(): boolean;
   /** Whether the system can watch a whole tree. If not, each folder needs a watch of its own. */
   readonly watchesTrees: boolean;
-  /** The byte range to lock in a file that others must still be able to read. */
-  readonly lockRange: readonly [offset: number, length: number];
   /** The kind of network file system that holds `realPath`. Null for a disk of this machine. */
   networkFileSystem(realPath: string): string | null;
   /** Whether the kind of file system at `folder` keeps modes. `likely` and `maybe` need a probe. */

@@ -37,8 +37,6 @@ export const POSIX: OperatingSystem = {
     renumbersFatFiles: false,
     watchesTrees: false,
     givesCtimeAsBirthTime: () => false,
-    // Length 0 is the whole file. macOS has only flock(2), which knows no ranges.
-    lockRange: [0, 0],
     networkFileSystem: () => null,
     keepsModes: () => 'likely',
     whyNoSocket: (path) => whyTooLongForSocket(path, 103),

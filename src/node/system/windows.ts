@@ -34,8 +34,6 @@ export const WINDOWS: OperatingSystem = {
     renumbersFatFiles: false,
     watchesTrees: true,
     givesCtimeAsBirthTime: () => false,
-    // Nobody else can read a locked byte, so the range lies beyond any content.
-    lockRange: [Number.MAX_SAFE_INTEGER - 1, 1],
     // The real path of a mapped drive is that of its share, too.
     networkFileSystem: (path) => (/^[\\/]{2}(?![?.][\\/])/.test(path) ? 'network share' : null),
     keepsModes: () => 'never',

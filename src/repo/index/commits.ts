@@ -12,7 +12,7 @@ import {
 } from './records.js';
 import { key, seqOfKey, type Key, type Tables } from './tables.js';
 
-/** Records in each block. Four blocks fill an LMDB page. */
+/** Records in each block. Four blocks fill a node of the index. */
 const BLOCK_COMMITS = 16;
 const BLOCK_BYTES = BLOCK_COMMITS * COMMIT_RECORD_BYTES;
 

@@ -19,7 +19,7 @@ export interface CommitRefByLogNumber {
 }
 
 const ENTRY_BYTES = 14;
-/** Fills one LMDB page. */
+/** About the size of a node of the index. */
 const BUFFER_BYTES_MAX = 256 * ENTRY_BYTES;
 /** Hex digits of a whole id, and of the part that is stored here. */
 const ID_DIGITS = 64;

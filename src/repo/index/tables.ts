@@ -6,7 +6,6 @@
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import type { Codec } from '../../core/encoding/codec.js';
-import { assert } from '../../core/errors.js';
 import type { ClaimKey } from '../../core/model/claimMark.js';
 import { hlcToHex } from '../../core/model/hlc.js';
 import type { CapId, LogId, NodeId } from '../../core/model/ids.js';
@@ -268,20 +267,13 @@ function bucketDigits(at: Key): number {
 /** Digits of the table number, with which every prefix begins. */
 const TABLE_DIGITS = 2;
 
-const NO_INDEX: KeyValue = {
-  get: () => undefined,
-  range: () => [],
-  write: () => assert(false, 'the index was written while it was being reopened'),
-  renew: () => undefined,
-  close: () => Promise.resolve(),
-};
-
 export class Tables {
   private changed = new Map<Key, Uint8Array | null>();
   /** Changed keys by table, then by their first digits. */
   private buckets = new Map<string, Map<string, Key[]>>();
   /** Changed keys that aren't in a bucket yet. Sorting them only on a search keeps writes cheap. */
   private unsorted: Key[] = [];
+  wasReplaced = false;
 
   constructor(private stored: KeyValue) {}
 
@@ -469,29 +461,21 @@ export class Tables {
     return this.stored.isWiped?.() === true;
   }
 
-  get mappedBytes(): number {
-    return this.stored.mappedBytes?.() ?? 0;
+  get isDamaged(): boolean {
+    return this.stored.isDamaged?.() === true;
   }
 
-  unmap(): void {
-    this.stored.unmap?.();
+  verify(): void {
+    this.stored.verify?.();
   }
 
-  /**
-   * Goes on with the file that is in the index's place now, or with an empty one. Readers see an
-   * empty index meanwhile. Windows can't remove an open file, so the old one is closed first.
-   */
-  async reopen(open: (wipe: boolean) => Promise<KeyValue>, wipe: boolean): Promise<void> {
+  /** Goes on with another map, and drops unwritten changes. */
+  async replace(stored: KeyValue): Promise<void> {
     const old = this.stored;
     this.discard();
-    this.stored = NO_INDEX;
+    this.stored = stored;
+    this.wasReplaced = true;
     await old.close();
-    try {
-      this.stored = await open(wipe);
-    } catch (error) {
-      this.stored = await open(false);
-      throw error;
-    }
   }
 
   /** Drops unwritten changes. */

@@ -12,6 +12,7 @@ import { key } from '../index/tables.js';
 import { whyForged } from '../purge/standIns.js';
 import type { Replica } from '../replica.js';
 import { incompleteCommits, whyIncomplete } from '../history/incomplete.js';
+import { verifyIndex } from '../openIndex.js';
 
 export interface FsckResult {
   readonly ok: boolean;
@@ -32,6 +33,7 @@ export interface FsckOptions {
  * suspects for the next sync.
  */
 export async function fsck(replica: Replica, { full }: FsckOptions): Promise<FsckResult> {
+  await verifyIndex(replica);
   const { history, store, knownDamage } = replica;
   // A writer that failed, was killed or still runs may have appended commits that the index lacks.
   // That is no damage: the next writer adds them to the index.

@@ -2,7 +2,7 @@
  * Errors for sessions that end early, for the caller and for the peer. `details.refusal` has the
  * kind. The exit code is 12 for a denial, 130 for an interruption and 15 otherwise.
  */
-import { WnError, type ErrorCode } from '../../core/errors.js';
+import { isDamagedIndexError, WnError, type ErrorCode } from '../../core/errors.js';
 import type { RefusalCode } from './frames.js';
 
 export const RESUME_HINT = 'wn keeps what has arrived; to continue, run the command again';
@@ -40,9 +40,17 @@ const STORE_FAULTS: Partial<Record<ErrorCode, string>> = {
   busy: 'another program is writing there',
 };
 
+const INDEX_FAULT = 'its index was damaged';
+
 /** Returns the error to send when this side's store has failed. */
-export function storeFailedError({ code }: WnError): WnError {
-  return refusalError('failed', STORE_FAULTS[code] ?? 'its store failed');
+export function storeFailedError(error: WnError): WnError {
+  if (isDamagedIndexError(error)) return refusalError('failed', INDEX_FAULT);
+  return refusalError('failed', STORE_FAULTS[error.code] ?? 'its store failed');
+}
+
+/** True if the other side has met a damaged index. It rebuilds the index for the next session. */
+export function isRemoteIndexDamage({ message, cause }: WnError): boolean {
+  return message.includes(INDEX_FAULT) || isDamagedIndexError(cause);
 }
 
 /**

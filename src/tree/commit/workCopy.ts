@@ -13,6 +13,7 @@ import { ITEMS_PER_STEP } from '../../core/progress.js';
 import type { Value } from '../../crdt/value.js';
 import type { Draft, OpSink } from '../../repo/draft.js';
 import { finishPurges } from '../../repo/upkeep/erasePurged.js';
+import { catchIndexDamage } from '../../repo/openIndex.js';
 import type { Replica } from '../../repo/replica.js';
 import type { BoundFile } from './boundFiles.js';
 import { claimedInDraft, type ClaimedFile } from './claimedFiles.js';
@@ -20,6 +21,7 @@ import { restampFutureCommits } from './clockAhead.js';
 import { refuseWhileDeciding } from './decidingLock.js';
 import { findOvertakenEdits } from './overtakenEdits.js';
 import { closeSaves, noteSave, type SaveKind } from './saveRecord.js';
+import { commitDespiteIndexDamage, type BeforeWrite } from './indexDamage.js';
 import { keepEditedFiles } from './keepEdited.js';
 import { unmergedByGitTest } from '../scan/mergeAttributes.js';
 import { withoutMassChange, type HeldChange, type Supervision } from '../scan/massChange.js';
@@ -290,7 +292,10 @@ export class WorkCopy {
   /** Makes the files match the view. */
   async updateFiles(): Promise<MaterialiseResult> {
     if (this.replica.knownDamage.isHistoryCut) return NOTHING_MATERIALISED;
-    return this.transact((_state, finished) => Promise.resolve(finished));
+    const update = (): Promise<MaterialiseResult> =>
+      this.transact((_state, finished) => Promise.resolve(finished));
+    const result = await catchIndexDamage(update);
+    return result === 'damaged' ? update() : result;
   }
 
   /** Compacts the record of the working directory. */
@@ -351,7 +356,14 @@ export class WorkCopy {
   }
 
   /** Commits changes on disk; durable when resolved. */
-  async commit(options: CommitOptions): Promise<CommitOutcome> {
+  commit(options: CommitOptions): Promise<CommitOutcome> {
+    return commitDespiteIndexDamage(this, (beforeWrite) => this.commitOnce(options, beforeWrite));
+  }
+
+  private async commitOnce(
+    options: CommitOptions,
+    beforeWrite: BeforeWrite,
+  ): Promise<CommitOutcome> {
     const remade = await restampFutureCommits(this);
     return this.transact(async (state) => {
       const { replica } = this;
@@ -362,6 +374,7 @@ export class WorkCopy {
         draft,
         options,
       );
+      beforeWrite({ commit: last, ...outcome, remade, materialised: null });
       if (records.length > 0) await replica.flush(last && (await this.signer()), records.splice(0));
       if (options.save === undefined) await closeSaves(replica, options.under);
       else if (last !== null) await noteSave(replica, last, options.save, options.message);
@@ -477,14 +490,19 @@ export class WorkCopy {
 
   /** Commits a change that doesn't come from a scan, and updates the files. */
   change(message: string | null, fill: Fill): CommitOutcome | Promise<CommitOutcome> {
-    if (!this.grouped) return this.changeAlone(message, fill);
+    if (!this.grouped)
+      return commitDespiteIndexDamage(this, (note) => this.changeAlone(message, fill, note));
     // Skips the awaits for state that is loaded already. A batch makes thousands of changes a
     // second.
     if (this.replica.inGroup) return this.commitFilled(message, fill);
     return this.beginGroup().then(() => this.commitFilled(message, fill));
   }
 
-  private async changeAlone(message: string | null, fill: Fill): Promise<CommitOutcome> {
+  private async changeAlone(
+    message: string | null,
+    fill: Fill,
+    beforeWrite: BeforeWrite,
+  ): Promise<CommitOutcome> {
     await restampFutureCommits(this);
     return this.transact(async (state, before) => {
       await this.replica.author.ownLog();
@@ -493,6 +511,7 @@ export class WorkCopy {
         this.commitFilled(message, fill),
       );
       if (committed.commit === null) return committed;
+      beforeWrite(committed);
       await this.replica.flush(await this.signer());
       return {
         ...committed,

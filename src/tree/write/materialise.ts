@@ -226,11 +226,7 @@ async function writeNodes(input: MaterialiseInput, dirty: readonly NodeId[]): Pr
       const node = state.entries.get(path)?.node;
       if (node !== undefined && targets.has(node)) replica.markOutdated(node);
     }
-    if (upToDate.length >= MARKS_PER_WRITE) {
-      await unmark(replica, upToDate.splice(0));
-      // The pages with the texts that were written would count as this process's memory.
-      replica.tables.unmap();
-    }
+    if (upToDate.length >= MARKS_PER_WRITE) await unmark(replica, upToDate.splice(0));
     addPass(outcome, pass);
     // Packs the entries of the files that were written so far.
     if (dirty.length > FILES_PER_BATCH) await state.compactIfDoubled();

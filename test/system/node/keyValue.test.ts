@@ -1,10 +1,8 @@
-/** Features of LMDB on a real disk: other processes, full and read-only disks, damage. */
+/** The index on a real disk: other processes, full and read-only disks, damage. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import native from 'fs-native-extensions';
-import { INDEX_WRITE_TRIES_MAX } from '../../../src/core/limits.js';
 import { openKeyValue, wipeKeyValue } from '../../../src/node/index/keyValue.js';
-import { retryAborted } from '../../../src/node/index/lmdbMap.js';
 import type { KeyValue } from '../../../src/core/ports.js';
 import { bytes, rejects, text, throws } from '../../conform/expect.js';
 import { skip } from '../../support/skip.js';
@@ -18,7 +16,7 @@ function locksHeld(): number {
   return lines.filter((line) => line.includes(` ${process.pid} `)).length;
 }
 
-describe('key-value store on LMDB', () => {
+describe('the index on a real disk', () => {
   let folder: string;
   let dir: string;
   beforeEach(() => {
@@ -36,32 +34,6 @@ describe('key-value store on LMDB', () => {
     for (const name of fs.readdirSync(dir)) {
       assert.equal(fs.statSync(`${dir}/${name}`).mode & 0o777, 0o600, name);
     }
-    await map.close();
-  });
-
-  it('gives its pages back, and goes on reading and writing', async function () {
-    if (!fs.existsSync('/proc/self/smaps')) skip(this, 'this system has no /proc/self/smaps');
-    const residentKb = (): number => {
-      const maps = fs.readFileSync('/proc/self/smaps', 'utf8').split(`${dir}/index.mdb\n`);
-      return maps.slice(1).reduce((sum, map) => sum + Number(/Rss: +(\d+)/.exec(map)![1]), 0);
-    };
-    const map = await openKeyValue(dir);
-    const keys = Array.from({ length: 2_000 }, (_, at) => bytes(`key ${at}`));
-    map.write(keys.map((key) => [key, new Uint8Array(1_500)] as const));
-    const range = map.range({ from: bytes('key'), to: bytes('kez') })[Symbol.iterator]();
-    range.next();
-    for (const key of keys) map.get(key);
-    assert.ok(residentKb() > 2_500 && map.mappedBytes!() > 2_500_000);
-    map.unmap!();
-    assert.ok(residentKb() < 500, `${residentKb()} KiB`);
-    assert.equal(map.mappedBytes!(), 0);
-    assert.equal([...{ [Symbol.iterator]: () => range }].length, keys.length - 1);
-    put(map, 'later', 'written');
-    // The new file in the place of a wiped one belongs to other processes.
-    wipeKeyValue(dir);
-    map.unmap!();
-    assert.deepEqual(map.get(bytes('later')), bytes('written'));
-    assert.deepEqual(fs.readdirSync(dir), []);
     await map.close();
   });
 
@@ -112,9 +84,9 @@ describe('key-value store on LMDB', () => {
   });
 
   it('is waited for where somebody was stopped in his turn, and signals are heard meanwhile', async () => {
-    await (await openKeyValue(dir)).close();
-    const fd = fs.openSync(`${dir}/index.mdb`, 'r+');
-    native.waitForLockSync(fd, Number.MAX_SAFE_INTEGER - 1, 1);
+    await wipeKeyValue(dir);
+    const fd = fs.openSync(`${dir}/lock`, 'r+');
+    native.waitForLockSync(fd);
     let isHeld = true;
     setTimeout(() => {
       isHeld = false;
@@ -155,9 +127,9 @@ describe('key-value store on LMDB', () => {
     let map = await openKeyValue(dir);
     put(map, 'a', 'x');
     await map.close();
-    wipeKeyValue(dir);
-    wipeKeyValue(dir);
-    assert.deepEqual(fs.readdirSync(dir), []);
+    await wipeKeyValue(dir);
+    await wipeKeyValue(dir);
+    assert.deepEqual(fs.readdirSync(dir), ['lock']);
     map = await openKeyValue(dir);
     assert.equal(map.get(bytes('a')), undefined);
     await map.close();
@@ -166,7 +138,7 @@ describe('key-value store on LMDB', () => {
   it('refuses a file that is no map, and keeps the process alive', async () => {
     const file = `${dir}/index.mdb`;
     const map = await openKeyValue(dir);
-    put(map, 'a', new Uint8Array(50_000));
+    put(map, 'a', new Uint8Array(50_000).fill(1));
     await map.close();
     const whole = fs.readFileSync(file);
     const zeroed = (from: number, to: number): Buffer => Buffer.from(whole).fill(0, from, to);
@@ -186,29 +158,6 @@ describe('key-value store on LMDB', () => {
     const again = await openKeyValue(dir);
     assert.equal(again.get(bytes('a'))?.byteLength, 50_000);
     await again.close();
-  });
-
-  it('tries again what LMDB gave up by its own fault, and nothing else, and not for ever', () => {
-    const failing = (code: number, times: number): { tries: number; run: () => void } => {
-      const transaction = {
-        tries: 0,
-        run: () => {
-          transaction.tries += 1;
-          if (transaction.tries <= times) throw Object.assign(new Error('given up'), { code });
-        },
-      };
-      return transaction;
-    };
-    const [MDB_BAD_TXN, ENOSPC] = [-30782, 28];
-    const twice = failing(MDB_BAD_TXN, 2);
-    retryAborted(twice.run);
-    assert.equal(twice.tries, 3);
-    const always = failing(MDB_BAD_TXN, Infinity);
-    assert.throws(() => retryAborted(always.run), /given up/);
-    assert.equal(always.tries, INDEX_WRITE_TRIES_MAX);
-    const full = failing(ENOSPC, 1);
-    assert.throws(() => retryAborted(full.run), /given up/);
-    assert.equal(full.tries, 1);
   });
 
   it('survives a full disk with what it had', async function () {
@@ -231,13 +180,11 @@ describe('key-value store on LMDB', () => {
     return undefined;
   });
 
-  // lmdb 3.5.6 wrote the numbers of a failed write past the end of a buffer.
   it('keeps the process alive when large writes meet a full disk', async function () {
     const disk = smallDisk('13m');
     if (disk === null) return skip(this, 'no small disk can be mounted here');
     try {
-      const quiet = ['sh', '-c', 'exec "$@" 2>/dev/null', 'sh']; // LMDB prints each failure
-      const child = startChild('overfill-index', `${disk.folder}/index`, quiet);
+      const child = startChild('overfill-index', `${disk.folder}/index`);
       assert.deepEqual(await child.next(), [{ code: 'disk_full' }]);
     } finally {
       disk.unmount();

@@ -165,7 +165,7 @@ async function besideWorker(user: User): Promise<void> {
   const worker = user.wn(here, 'worker', '--once');
   await user.untilExists('C:\\My Notes\\beat');
   await user.type(here, 'echo Two.>> a.md', 'wn commit -m two', 'wn gc');
-  assert.match((await user.machine.type('wn reindex', here)).output, /stop the workers/);
+  await user.type(here, 'wn reindex');
   await user.type(here, 'wn job cancel long');
   assert.match(await worker, /cancelled/);
   fs.rmSync(user.machine.unixPath('C:\\My Notes\\beat'));

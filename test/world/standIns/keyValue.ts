@@ -1,4 +1,5 @@
-/** The real index, which a simulated process closes when it ends. */
+/** The real index, with snapshots and damage that follow the simulated process. */
+import { truncateSync } from 'node:fs';
 import type { KeyValue } from '../../../src/core/ports.js';
 import { openKeyValue as openReal } from '../../../src/node/index/keyValue.js';
 import { currentProcess } from '../process.js';
@@ -12,23 +13,30 @@ export async function openKeyValue(folder: string): Promise<KeyValue> {
   const owner = currentProcess();
   const index = await openReal(folder);
   let renewedAt = owner.events;
-  // LMDB renews its snapshot by a real timer, so what a reader sees would differ between runs.
+  const used = (): KeyValue => {
+    const { indexUsesLeft } = owner.kernel;
+    const left = indexUsesLeft.get(owner.machine);
+    if (left === 0) {
+      indexUsesLeft.delete(owner.machine);
+      truncateSync(`${folder}/index.mdb`);
+      index.renew();
+    } else if (left !== undefined) indexUsesLeft.set(owner.machine, left - 1);
+    return index;
+  };
+  // The index renews its snapshot by a real timer, so what a reader sees would differ between runs.
   const renewed = (): KeyValue => {
     if (renewedAt !== owner.events) index.renew();
     renewedAt = owner.events;
-    return index;
+    return used();
   };
-  const close = (): Promise<void> => {
-    owner.resources.delete(index);
-    return index.close();
-  };
-  owner.resources.set(index, close);
   return {
     get: (key) => renewed().get(key),
     range: (options) => renewed().range(options),
-    write: (changes) => index.write(changes),
+    write: (changes) => used().write(changes),
     renew: () => index.renew(),
     isWiped: () => index.isWiped?.() === true,
-    close,
+    isDamaged: () => index.isDamaged?.() === true,
+    verify: () => index.verify?.(),
+    close: () => index.close(),
   };
 }

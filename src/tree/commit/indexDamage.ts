@@ -1,0 +1,26 @@
+/** Finishes a commit that has met a damaged index, without making it twice. */
+import { isDamagedIndexError } from '../../core/errors.js';
+import type { CommitOutcome, WorkCopy } from './workCopy.js';
+
+export type BeforeWrite = (outcome: CommitOutcome) => void;
+
+/**
+ * `commit` reports its outcome to `beforeWrite` before it appends to the log. After the rebuild, the
+ * index shows whether that append has happened.
+ */
+export async function commitDespiteIndexDamage(
+  work: Pick<WorkCopy, 'replica' | 'updateFiles'>,
+  commit: (beforeWrite: BeforeWrite) => Promise<CommitOutcome>,
+): Promise<CommitOutcome> {
+  const planned: CommitOutcome[] = [];
+  try {
+    return await commit((outcome) => planned.push(outcome));
+  } catch (error) {
+    if (!isDamagedIndexError(error)) throw error;
+  }
+  const materialised = await work.updateFiles();
+  const [outcome] = planned;
+  if (outcome?.commit && work.replica.history.find(outcome.commit.id) !== null)
+    return { ...outcome, materialised };
+  return commit(() => undefined);
+}
