@@ -166,11 +166,14 @@ describe('the index on a real disk', () => {
     try {
       const map = await openKeyValue(`${disk.folder}/index`);
       put(map, 'kept', 'x');
+      fs.writeFileSync(`${disk.folder}/other`, new Uint8Array(50_000));
       const fill = (): void => {
         for (let index = 0; ; index++) put(map, `k${index}`, new Uint8Array(5_000));
       };
       throws(fill, 'disk_full');
       assert.equal(text(map.get(bytes('kept'))), 'x');
+      // The tree only appends, so even a change of a value needs free space.
+      fs.rmSync(`${disk.folder}/other`);
       put(map, 'kept', 'y');
       assert.equal(text(map.get(bytes('kept'))), 'y');
       await map.close();
