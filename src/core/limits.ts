@@ -381,6 +381,11 @@ export const MDNS_RECORDS_MAX = 256;
 // The strong log in an exchange (src/sync/session/strong.ts)
 /** Size limit of the ledger records (entries and certificates) accepted from a peer at once. */
 export const STRONG_RECEIVED_BYTES_MAX = 64 * MIB;
+/** The branches of a forked strong log that a side sends in one session, and the size of each. */
+export const STRONG_BRANCHES_MAX = 4;
+export const STRONG_BRANCH_BYTES_MAX = 12 * MIB;
+/** Two sides compare so many bytes of an entry's hash. */
+export const TRAIL_HASH_BYTES = 8;
 
 // Storages that know nothing of `wn` (FileStorage)
 /** Largest file that is read from a storage. The files that this program writes are smaller. */

@@ -53,7 +53,7 @@ import {
 } from './rebuild.js';
 import { ReplicaState, type ReplicaStatePorts } from './replicaState.js';
 import { KEPT_STARTING_POINT } from './index/startingPointContents.js';
-import type { StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
+import type { StrongForkStore, StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
 import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCommands.js';
 import { writeCommits } from './writer.js';
 import { ForkRepair } from './forkRepair.js';
@@ -63,7 +63,11 @@ import { ForkRepair } from './forkRepair.js';
  * decode them.
  */
 export interface StrongLogSyncPort {
-  isHeld(replica: Replica): boolean;
+  /** Looks at the ledger's file, for `heldUpTo`. Never throws a `WnError`. */
+  prepare(replica: Replica): Promise<void>;
+  /** The entry after which the ledger is damaged or missing. Infinity if it is whole. */
+  heldUpTo(replica: Replica): number;
+  forks(replica: Replica): StrongForkStore;
   /** The next records after an entry; empty at the end. Throws `damage`. */
   read(replica: Replica, after: number, upTo?: number): Promise<StrongRecordBatch>;
   /**

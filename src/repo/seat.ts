@@ -6,11 +6,9 @@
  *   strong/seat = SEAT PLACE [FOLDER LEDGER]      marks; LEDGER is `-` before there is a ledger
  *
  * An anchor's seat is tied to the inodes of its folder and of its ledger. So it keeps its vote in a
- * new container, and loses it in a copy. A backup that is copied into the same files keeps the
- * inodes, so the anchor also notes the size that its ledger has reached. A file's ctime is no sign of a
- * restore: `chown` and the relabelling of a container's volume change it, too.
- *
- *   strong/reached/SEAT-LEDGER.BYTES              an empty file
+ * new container, and loses it in a copy. A file's ctime is no sign of a restore: `chown` and the
+ * relabelling of a container's volume change it, too. A ledger that is lost, or overwritten by an
+ * older one, costs no seat: `ledgerNotes.ts` says which entries the anchor must get back first.
  *
  * All other seats are tied to the place mark, which includes the machine.
  */
@@ -38,8 +36,8 @@ export interface CopyLocation {
   /** Marks of the data folder and its ledger, which copies don't share. */
   readonly seatMarks?: () => SeatInodeMarks;
   /**
-   * Sizes that an anchor's ledger has reached. They survive when a backup is copied over the
-   * folder, and so reveal the restore.
+   * How far the ledger and a voter's write-ahead log have reached. The notes survive when a backup
+   * is copied over the folder, and so reveal the restore.
    */
   readonly reached?: LogHighWaterMarks;
   /** True if the repository belongs to another user. Only the superuser can see that case. */
@@ -98,25 +96,30 @@ export async function giveUpSeat({ storage }: Pick<Ports, 'storage'>): Promise<v
   await storage.remove(SEAT);
 }
 
-/** Notes the size of an anchor's ledger. Call it once these bytes are durable. */
-export function noteLedgerSize(ports: Ports, seat: Seat, bytes: number): void {
-  ports.reached?.note(ledgerSizeKey(ports, seat), bytes);
+/** True if this directory has, or once had, a seat. */
+export function hasSeatFile({ storage }: Pick<Ports, 'storage'>): boolean {
+  return storage.readSync(SEAT, 0, 1) !== null;
 }
 
-/** Gives up an anchor's seat if its ledger is shorter than it was. Call it before the ledger grows. */
+/** Unties an anchor's seat from a ledger whose loss is known, so that a new file may follow it. */
+export async function untieSeatFromLedger({ storage }: Pick<Ports, 'storage'>): Promise<void> {
+  const text = Buffer.from((await storage.read(SEAT)) ?? []).toString();
+  const marks = text.trim().split(' ');
+  if (marks.length <= 2 || marks[3] === NONE) return;
+  await storage.replace(SEAT, utf8(`${[...marks.slice(0, 3), NONE].join(' ')}\n`));
+}
+
+/**
+ * Gives up an anchor's seat if its ledger is shorter than an earlier version has noted, as
+ * `strong/reached/SEAT-LEDGER.BYTES`. Call it before the ledger grows, and only while there is no note
+ * of entries: bytes don't say which entries are lost.
+ */
 export async function giveUpSeatIfRolledBack(ports: Ports): Promise<void> {
   const seat = await readSeat(ports);
   if (seat === null) return;
   const bytes = (await ports.storage.size('strong/log')) ?? 0;
-  if (bytes < (ports.reached?.last(ledgerSizeKey(ports, seat)) ?? 0)) await giveUpSeat(ports);
-}
-
-/**
- * The key for a ledger's noted size. It includes the file's mark, because a recovery that drops
- * entries writes a new, shorter file, which must not look like a restore.
- */
-function ledgerSizeKey({ seatMarks }: Ports, seat: Seat): string {
-  return `${seat}-${seatMarks?.().ledger ?? NONE}`;
+  const key = `${seat}-${ports.seatMarks?.().ledger ?? NONE}`;
+  if (bytes < (ports.reached?.last(key) ?? 0)) await giveUpSeat(ports);
 }
 
 /** Keeps an anchor's seat while `work` replaces the ledger by another file. */
@@ -129,7 +132,7 @@ export async function keepSeatWhileReplacingLedger(
   const marks = text.trim().split(' ');
   if (seat === null || marks.length <= 2) return work();
   // Unties the seat from the old file first, so that a kill in between doesn't cost the vote.
-  await ports.storage.replace(SEAT, utf8(`${[...marks.slice(0, 3), NONE].join(' ')}\n`));
+  await untieSeatFromLedger(ports);
   await work();
   await writeAnchorSeat(ports, seat);
 }

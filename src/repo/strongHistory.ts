@@ -130,6 +130,11 @@ export class StrongHistory {
     return change;
   }
 
+  /** Null for an entry that changed no worknode. */
+  requestAt(index: number): string | null {
+    return this.tables.has(key.strongChange(index)) ? this.change(index).request : null;
+  }
+
   /** All entries, oldest first. */
   *changes(): Iterable<StrongChange> {
     for (const [at] of this.tables.prefix(key.table('strongChange')))

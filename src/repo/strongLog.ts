@@ -1,6 +1,7 @@
 /** The folded part of the strong log. Its records are opaque to this layer. */
 import { asUint, decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
 import { hex, id, list, record, text, uint, type Decoded } from '../core/encoding/codec.js';
+import type { WnError } from '../core/errors.js';
 import { rootNode, type NodeId } from '../core/model/ids.js';
 import { erasedEffects, purgePlaceholderId } from '../core/model/purge.js';
 import type { StrongChange } from '../core/model/strong.js';
@@ -44,6 +45,24 @@ export interface StrongLogUpdate {
 export interface StrongRecordBatch {
   readonly records: readonly Uint8Array[];
   readonly upTo: number;
+}
+
+/** Records after an entry, of this copy's strong log or of one that contradicts it. */
+export interface StrongBranch {
+  readonly after: number;
+  readonly records: readonly Uint8Array[];
+}
+
+/** What a sync needs to find a fork of the strong log, and to exchange its branches. */
+export interface StrongForkStore {
+  /** The first bytes of an entry's hash, in hex. Null if the entry isn't here. */
+  hashAt(index: number): string | null;
+  /** Not null if this copy has proof of a fork. */
+  error(): WnError | null;
+  /** This copy's records after entry `shared`, and the other branches that it has seen. */
+  branches(shared: number | null): Promise<readonly StrongBranch[]>;
+  /** Keeps proof of a fork, and switches to a branch that ends in a recovery. Ignores the rest. */
+  take(branches: readonly StrongBranch[], isWithoutCommits: boolean): Promise<void>;
 }
 
 export const EMPTY_STRONG_LOG_UPDATE: StrongLogUpdate = { index: 0, changes: [], successions: [] };
@@ -99,8 +118,10 @@ export class StrongLog {
     return last === undefined ? 0 : asUint(decodeCanonical(last), 'token');
   }
 
-  /** Folds the entries after `index`. */
+  /** Folds the entries after `index`. The decisions that a damaged ledger has lost stay folded. */
   take({ index, changes: decided, successions, storage }: StrongLogUpdate): void {
+    this.tables.remove(key.meta('takingStrong'));
+    if (index < this.index) return;
     this.noteOrders(decided);
     const changes = this.withoutPurged(decided);
     this.handedIn.take(changes, (node) => this.fold.node(node).strong?.claim?.owner);
@@ -119,7 +140,6 @@ export class StrongLog {
     else if (this.storage !== null) this.tables.remove(key.meta('strongStorage'));
     this.tables.put(key.meta('strong'), encodeSeq(index));
     this.folded = index;
-    this.tables.remove(key.meta('takingStrong'));
   }
 
   /** The purge orders among the folded entries that nobody has accepted or refused here yet. */

@@ -24,7 +24,7 @@ import {
 } from './session/frames.js';
 import { compareWithStore, vectorOf } from './session/have.js';
 import { HavePageAssembler, encodeHavePages } from './session/havePages.js';
-import { readStrongLogFrames } from './session/strong.js';
+import { readStrongLogFrames } from './session/strongRecords.js';
 import { packBlobs, packRuns, type PackedFrame } from './session/pack.js';
 import type { BundleSource, AdvertisedLogHead, SyncStore } from './session/store.js';
 import { FrameImporter, MessageAssemblers } from './intake.js';

@@ -100,12 +100,14 @@ export interface SyncReport extends SyncOutcome {
 }
 
 /** Runs a session to its end and closes the channel. Throws only for bugs. */
-export function runSync(
+export async function runSync(
   store: SyncStore,
   channel: SecureChannel,
   ports: SyncClockAndRng,
   options: SyncOptions,
 ): Promise<SyncReport> {
+  const preparing = store.strong?.prepare?.();
+  if (preparing !== undefined) await preparing;
   return new Promise((resolve, reject) => {
     new Drive(store, channel, ports, options, resolve, reject).start();
   });
@@ -236,6 +238,19 @@ class Drive {
           (error) => ({ on: 'strongFailed', error }),
         );
         return;
+      case 'readBranches':
+        void this.work(
+          () => store.strong!.forks!.branches(effect.shared),
+          (branches) => ({ on: 'branchesRead', branches }),
+          () => ({ on: 'branchesRead', branches: [] }),
+        );
+        return;
+      case 'takeBranches': {
+        const stored = (): SyncEvent => ({ on: 'tookBranches' });
+        const { branches, isWithoutCommits } = effect;
+        void this.work(() => store.strong!.forks!.take(branches, isWithoutCommits), stored, stored);
+        return;
+      }
       case 'reportFork':
         this.forks.push(effect.evidence);
         store.forks?.note(effect.evidence);

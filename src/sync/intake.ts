@@ -7,7 +7,7 @@ import { SYNC_CREDIT_BYTES } from '../core/limits.js';
 import type { SyncMessage } from './session/frames.js';
 import { PartAssembler, countCommitsInRuns } from './session/pack.js';
 import type { Chunk, RejectedRun, CommitRun, SyncStore } from './session/store.js';
-import { StrongRecordAssembler } from './session/strong.js';
+import { StrongRecordAssembler } from './session/strongRecords.js';
 
 /** Buffers for messages that are split over several frames. Each source of frames needs its own. */
 export class MessageAssemblers {

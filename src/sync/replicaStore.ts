@@ -82,25 +82,20 @@ export class ReplicaStore implements SyncStore, BundleSource {
     const { replica } = this;
     const { strongRecords: records } = replica.ports;
     if (records === undefined) return undefined;
-    // If the ledger file was moved away, this side reports index 0, so that the peer sends the
-    // whole strong log again, even if the index still has its entries.
-    let isHeld = records.isHeld(replica);
+    const forks = records.forks(replica);
     return {
-      index: () => {
-        if (replica.authority.genesis() === null) return null;
-        // Checks again, since the first entry may appear while a session follows for days.
-        isHeld ||= replica.strong.index > 0 && records.isHeld(replica);
-        return isHeld ? replica.strong.index : 0;
-      },
+      prepare: () => (replica.strong.index === 0 ? undefined : records.prepare(replica)),
+      forks: { ...forks, take: (...branches) => this.inTurn(() => forks.take(...branches)) },
+      // Leaves out what the ledger has lost, so that the peer sends it again.
+      index: () =>
+        replica.authority.genesis() === null
+          ? null
+          : Math.min(replica.strong.index, records.heldUpTo(replica)),
       successions: () => replica.strong.successions,
       storage: () => replica.strong.storage,
       format: () => repositoryFormat(replica.ports.storage),
       read: (...range) => records.read(replica, ...range),
-      take: async (...batch) => {
-        const taken = await this.inTurn(() => records.take(replica, ...batch));
-        isHeld = true;
-        return taken;
-      },
+      take: (...batch) => this.inTurn(() => records.take(replica, ...batch)),
     };
   }
 

@@ -75,15 +75,15 @@ describe('a damaged copy whose remote is no folder here', function () {
     assert.equal(fs.existsSync(left), false);
   });
 
-  it('asks no remote for what none could mend', async () => {
+  it('names the remote that lacks the damaged decisions, too', async () => {
     const strong = join(lap.folder, '.wn/strong');
     fs.mkdirSync(strong, { mode: 0o700, recursive: true });
     fs.writeFileSync(join(strong, 'log'), Buffer.alloc(64, 7), { mode: 0o600 });
     const { exit, result } = await lap.run('fsck', '--repair');
     fs.rmSync(strong, { recursive: true });
     assert.equal(exit, 16);
-    assert.match(result.problems[0].remedy, /the folder \.wn\/strong/);
-    assert.deepEqual([result.mended, result.failed], [[], []]);
+    assert.match(result.problems[0].remedy, /wn sync/);
+    assert.deepEqual(result.failed, [{ name: 'desk', message: 'it lacks the damaged data, too' }]);
   });
 
   it('is told which remotes could not help, and why', async () => {

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createDiskPorts } from '../../src/app/workspace/repository.js';
 import { realWorld } from '../../src/node/world/world.js';
-import { ledgerStoreOf } from '../../src/app/workspace/ledger.js';
+import { recordsForSync, takeFromSync } from '../../src/app/workspace/ledgerSync.js';
 import type { KeyValue, Storage } from '../../src/core/ports.js';
 import { compareSuccessions } from '../../src/core/model/successions.js';
 import { Replica, type ReplicaPorts } from '../../src/repo/replica.js';
@@ -75,8 +75,8 @@ describe('a recovery that takes entries away', function () {
     const take = async (replica: Replica): Promise<void> => {
       const { upTo } = compareSuccessions(replica.strong.successions, source.strong.successions);
       if (upTo === Infinity) return;
-      const { records } = await ledgerStoreOf(source).recordsForSync(upTo);
-      await ledgerStoreOf(replica).takeFromSync(upTo, records);
+      const { records } = await recordsForSync(source, upTo);
+      await takeFromSync(replica, upTo, records);
     };
     const seen = new Set<string>();
     let steps = 0;

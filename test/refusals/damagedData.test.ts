@@ -16,15 +16,10 @@ const OUTCOMES: readonly Row[] = [
     const file = join(desk.folder, '.wn/strong/outcomes');
     fs.writeFileSync(file, fs.readFileSync(file).fill(0, 1_000, 2_000));
   },
-  ['fsck --full', /remove \.wn\/strong\/state; wn rebuilds it from the log/, 'status'],
   ['log --limit 0'],
-  [
-    'fsck --full',
-    'damage',
-    /remove \.wn\/strong\/state; wn rebuilds it from the log/,
-    ({ folder }) => fs.rmSync(join(folder, '.wn/strong/state')),
-  ],
   ['fsck --full'],
+  ['reindex'],
+  ['show a.md --strong --receipt'],
 ];
 
 const CONTENT: readonly Row[] = [

@@ -108,6 +108,12 @@ export class SimDisk {
     }
   }
 
+  /** Cuts a file on disk, as damage does. */
+  cutTo(path: Path, length: number): void {
+    for (const { content } of this.#files.get(path) ?? [])
+      if (content !== null) content.bytes = content.bytes.slice(0, length);
+  }
+
   /** Returns a file's current content, including writes in progress; null if it doesn't exist. */
   bytes(path: Path): Uint8Array | null {
     return this.#files.get(path)?.at(-1)?.content?.bytes ?? null;

@@ -80,6 +80,14 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
     isSuspected: fc.boolean(),
   }),
   fc.constant({ type: 'awaited' as const, hashes: ['ab'.repeat(32)] }),
+  fc.constant({
+    type: 'trail' as const,
+    isForked: true,
+    samples: [{ index: 7, hash: 'ab'.repeat(8) }],
+  }),
+  fc.constant({ type: 'forked' as const, shared: 3 }),
+  fc.constant({ type: 'branch' as const, after: 3, last: true, bytes: Uint8Array.of(1) }),
+  fc.constant({ type: 'compared' as const }),
   fc.record({
     type: fc.constant('about' as const),
     program: fc.constant('1.20.3-rc.1'),
@@ -192,6 +200,10 @@ const NUMBER = {
   piece: 135,
   awaited: 136,
   damage: 137,
+  trail: 138,
+  forked: 139,
+  branch: 140,
+  compared: 141,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

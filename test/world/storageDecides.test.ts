@@ -1,6 +1,6 @@
 /** A storage that decides, under faults. `npm run soak -- storage-lock` uses real servers. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SimBucket } from '../sim/filestorage.js';
 import { rounds } from '../support/seed.js';
@@ -189,9 +189,10 @@ describe('a storage that decides', function () {
       bucket.files = older;
       assert.match(
         await refusal(ben, 13, 'release', 'lock.md'),
-        /move the folder \.wn\/strong away/,
+        /wn anchors recover --follow-storage/,
       );
-      rmSync(join(ben.folder, '.wn/strong'), { recursive: true });
+      await refusal(ann, 14, 'anchors', 'recover', '--follow-storage');
+      await ben.ok('anchors', 'recover', '--follow-storage');
       await ben.ok('sync');
       await ben.ok('claim', 'lock.md');
       assert.equal(await count(ben), 2);

@@ -6,6 +6,7 @@ import { slotWriterName } from '../../sync/storage/names.js';
 import type { ConsensusClient } from '../group/client.js';
 import type { StorageRemote } from '../remotes/decidingStorage.js';
 import { loadMissingKeySince } from '../remotes/remotes.js';
+import { isForkedError } from '../workspace/ledgerForks.js';
 
 /** A place that may have decisions which this copy couldn't get. */
 export interface DroppedDecisions {
@@ -31,6 +32,8 @@ export async function collectDecisions(
   const dropped: DroppedDecisions[] = [];
   for (const { place, error } of await Promise.all(pulls)) {
     if (error?.code === 'interrupted') throw error;
+    // The session has brought the other branch, and the recovery chooses between them.
+    if (isForkedError(error)) continue;
     const why = error?.message ?? (await whyNotAllTaken(group, place));
     if (why !== null) dropped.push({ place: place.name, why });
   }

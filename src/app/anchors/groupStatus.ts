@@ -21,6 +21,7 @@ import { voterRemotes } from '../group/contacts.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { openLedger } from '../workspace/ledger.js';
+import { isForked } from '../workspace/ledgerForks.js';
 import {
   ownGroupMember,
   lacksMajorityWithout,
@@ -66,6 +67,8 @@ export interface GroupStatusResult {
   readonly lost: readonly LostEntriesFile[];
   /** Present if the voters that still have a valid right to vote are too few for a majority. */
   readonly needsRecovery?: true;
+  /** Present if the decisions have forked, so that the group needs a recovery. */
+  readonly forked?: true;
 }
 
 export async function fetchGroupStatus(
@@ -83,31 +86,44 @@ export async function fetchGroupStatus(
   const answers = new Map<DeviceId, GroupStatus>();
   const voteless = new Set<DeviceId>();
   const holdings = new Map<DeviceId, Holdings>();
-  await Promise.all(
-    known.map(async (member) => {
-      const answer = await probeMember(context, replica, member, timeoutMs);
-      if (answer === 'voteless') voteless.add(member.device);
-      else if (answer !== null) answers.set(member.device, answer);
-      const held = answer && (await fetchHoldings(context, replica, member, timeoutMs));
-      if (held !== null) holdings.set(member.device, held);
-    }),
-  );
+  const ask = async (member: Member): Promise<void> => {
+    const answer = await probeMember(context, replica, member, timeoutMs);
+    voteless.delete(member.device);
+    if (answer === 'voteless') voteless.add(member.device);
+    else if (answer !== null) answers.set(member.device, answer);
+    const held = answer && (await fetchHoldings(context, replica, member, timeoutMs));
+    if (held !== null) holdings.set(member.device, held);
+  };
+  await Promise.all(known.map(ask));
   const voters = known.filter(({ device }) => voteless.has(device));
   const withoutVote = voterRemotes(repository, { ...configuration, voters, outgoing: [] });
   // An anchor is also voteless after a move that this copy has missed, and while its disk is full.
   if (await hasNewerConfiguration(context, repository, withoutVote, timeoutMs))
     return fetchGroupStatus(context, repository, timeoutMs);
+  // That exchange may have brought an anchor the entries that it had lost.
+  await Promise.all(voters.map(ask));
   const probes = await Promise.all(
     withoutVote.map((one) => probeRemote(context, repository, one, timeoutMs)),
   );
+  const forked = isForked(replica);
+  const isFull = (device: DeviceId): boolean =>
+    probes.some((probe) => probe.device === device && probe.isDiskFull === true);
+  const gone = voters.filter(({ device }) => voteless.has(device) && !isFull(device));
+  const silent = known.filter(({ device, address }) => address !== '' && !answers.has(device));
+  const majority: MajorityState =
+    forked || lacksMajorityWithout(configuration, gone)
+      ? 'gone'
+      : lacksMajorityWithout(configuration, silent)
+        ? 'silent'
+        : 'answers';
   const repairFor = (device: DeviceId): Pick<MemberStatusResult, 'hint' | 'diskFull'> =>
-    probes.some((probe) => probe.device === device && probe.isDiskFull === true)
+    isFull(device)
       ? { diskFull: true, hint: 'free some space there' }
-      : { hint: rejoinGroupHint(configuration, device) };
+      : { hint: rejoinGroupHint(majority, device) };
   // A member that missed the last election may still report the previous leader.
   const [newest] = [...answers.values()].sort((a, b) => b.term - a.term || b.commit - a.commit);
   const decidesAlone = here !== null && configuration.voters.length === 1;
-  const leader = decidesAlone ? here.device : (newest?.leader ?? null);
+  const leader = forked ? null : decidesAlone ? here.device : (newest?.leader ?? null);
   const rightless = new Set(
     membersWithoutVoteRight(replica, configuration).map(({ device }) => device),
   );
@@ -119,6 +135,7 @@ export async function fetchGroupStatus(
     commit: Math.max(index, ...[...answers.values()].map(({ commit }) => commit)),
     lost: await listLostEntries(replica.ports.storage),
     ...((await lacksAuthorisedMajority(replica)) && { needsRecovery: true as const }),
+    ...(forked && { forked }),
     members: members.map(({ device, address, role, state: seen }) => ({
       ...deviceAndName(replica, device),
       address,
@@ -208,10 +225,16 @@ export async function lacksAuthorisedMajority(replica: Replica): Promise<boolean
   return lacksMajorityWithout(configuration, membersWithoutVoteRight(replica, configuration));
 }
 
+type MajorityState = 'answers' | 'silent' | 'gone';
+
 /** The commands that let an anchor vote again after its data was restored or copied. */
-export function rejoinGroupHint({ voters }: Configuration, device: DeviceId): string {
-  const isMajorityLeft = voters.filter((one) => one.device !== device).length > voters.length / 2;
-  const first = isMajorityLeft ? `wn anchors remove ${showDevice(device)}` : 'wn anchors recover';
+function rejoinGroupHint(majority: MajorityState, device: DeviceId): string {
+  const first = {
+    answers: `wn anchors remove ${showDevice(device)}`,
+    silent:
+      'start the anchors that don’t answer, and look again; only if they are lost for good: wn anchors recover',
+    gone: 'wn anchors recover',
+  }[majority];
   return `${first}, then wn anchors add with its address`;
 }
 

@@ -1,6 +1,6 @@
 /**
  * `wn anchors recover`: continues the group from this repository after a majority of its voters is
- * lost for good. Only the device that made the workspace may do this, or a user with the recovery
+ * lost for good, or after its decisions have forked. Only the device that made the workspace may do this, or a user with the recovery
  * key. First fetches ledger entries from everybody within reach.
  */
 import { assert, WnError } from '../../core/errors.js';
@@ -24,10 +24,15 @@ import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { wasDeviceRevoked } from '../remotes/refusals.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
+import { firstUnreadableEntry, lacksEntries } from '../workspace/ledgerDamage.js';
+import { isForked, removeKeptBranches } from '../workspace/ledgerForks.js';
+import { takeRecovery } from '../workspace/ledgerSync.js';
 import { genesisControlGroup, holdsAnyCapability } from '../group/requests/rights.js';
 import { beginNewGroup } from '../group/rollback.js';
+import type { Replica } from '../../repo/replica.js';
 import { readOrMakeSeat } from '../../repo/seat.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
+import { chooseBranch, raiseNumbers, type NumberWrite } from './settleFork.js';
 import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
 
 const SLOW_STORAGE_MS = 60_000;
@@ -42,6 +47,14 @@ export interface GroupRecoveryResult {
   readonly without: number;
   /** The places whose later decisions are void, if they have any. */
   readonly dropped: readonly DroppedDecisions[];
+  /** The number of known decisions that are void: on another branch of a fork, or lost to damage. */
+  readonly voided?: number;
+  /** Fields that now have the number which a void decision had given them. */
+  readonly raised?: readonly {
+    readonly path: string;
+    readonly field: string;
+    readonly value: number;
+  }[];
   /** Present if the group wasn't replaced. `group` is then the same as `predecessor`. */
   readonly dryRun?: true;
 }
@@ -72,18 +85,41 @@ export async function recoverLostGroup(
   // A storage that a patient pull could read may only be slow.
   if (storage !== null && dropped.every(({ place }) => place !== storage.name))
     await checkGroupIsLost(group, Math.max(timeoutMs, SLOW_STORAGE_MS));
-  if (dryRun) return { group: showId(state.group.id), ...endOf(state), dropped, dryRun };
+  // No other copy has brought the damaged entry, so the log can only go on from the one before it.
+  if (!dryRun) await ledgerStoreOf(replica).setAsideUnreadable();
+  const unreadable = firstUnreadableEntry(replica.ports.storage);
+  const { replacement, upTo, voided, numbers } = await chooseBranch(replica, await group.ledger());
+  const losses = { dropped, ...(voided > 0 && { voided }) };
+  if (dryRun)
+    return {
+      group: showId(state.group.id),
+      ...endOf(state),
+      upTo: Math.min(upTo, unreadable - 1),
+      ...losses,
+      dryRun,
+    };
+  if (replacement !== null) await takeRecovery(replica, replacement, true);
   const { ports, device } = replica;
   const seat = await readOrMakeSeat(ports);
   const own = await signer();
-  return ledgerStoreOf(replica).grow(context.lockTimeoutMs, async (ledger) => {
+  const result = await ledgerStoreOf(replica).grow(context.lockTimeoutMs, async (ledger) => {
     const old = ledger.state;
     const voter = { device, seat, address: '' };
     const options = { nowMs: ports.clock.wallMs(), voter, signer: own, by };
     await beginNewGroup(replica, ledger, options);
     if (storageOf(old.configuration) !== null) await vouchForRecoveredEntries(ledger, options);
-    return { group: showId(ledger.state.group.id), ...endOf(old), dropped };
+    const raised = await raiseNumbers(replica, ledger, own, numbers);
+    return { group: showId(ledger.state.group.id), ...endOf(old), raised };
   });
+  await removeKeptBranches(replica);
+  if (voided > 0 || replacement !== null) await group.updateFiles();
+  const { raised, ...recovered } = result;
+  const shown = raised.map((write) => showNumber(replica, write));
+  return { ...recovered, ...losses, ...(shown.length > 0 && { raised: shown }) };
+}
+
+function showNumber(replica: Replica, { node, path, value }: NumberWrite) {
+  return { path: replica.view.pathOf(node) ?? showId(node), field: path.join('.'), value };
 }
 
 function endOf({
@@ -97,7 +133,11 @@ function endOf({
 /** Throws `conflict` if a majority answers or this repository decides alone. */
 async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
-  if ((await ownMemberIfAlone(replica, await group.ledger())) === null) {
+  const ledger = await group.ledger();
+  if (isForked(replica)) return;
+  const isAlone = (await ownMemberIfAlone(replica, ledger)) !== null;
+  if (isAlone && firstUnreadableEntry(replica.ports.storage) !== Infinity) return;
+  if (!isAlone || lacksEntries(replica, ledger)) {
     // Asks the group even if its known voters are revoked, because it may have new voters by now.
     const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
     if (await isMajorityRevoked(group)) return;

@@ -16,7 +16,7 @@ import {
   withRepositoryAt,
   type Repository,
 } from '../workspace/repository.js';
-import { checkLedger } from '../workspace/ledger.js';
+import { checkLedger } from '../workspace/ledgerCheck.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import { acceptLoss } from '../../repo/upkeep/acceptLoss.js';
 import { damageText, dataLosses } from '../results/damage.js';

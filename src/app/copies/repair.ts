@@ -13,6 +13,7 @@ import { AnchorFolder } from '../servers/anchorFolder.js';
 import { otherAnchors } from '../servers/anchorPeers.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
+import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { checkForDamage } from '../workspace/healing.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
@@ -57,7 +58,11 @@ export async function healFromRemotes(
 }
 
 function lacksData({ knownDamage, history }: Replica): boolean {
-  return knownDamage.lacksData || incompleteCommits(history).length > 0;
+  return (
+    knownDamage.lacksData ||
+    LEDGER_SUBJECT in knownDamage.state.others ||
+    incompleteCommits(history).length > 0
+  );
 }
 
 function remotesOf(exchange: ExchangeContext): readonly Source[] {

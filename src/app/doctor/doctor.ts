@@ -5,12 +5,14 @@
 import { WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
+import { SharedReplica } from '../../sync/shared.js';
 import { repairOf, type CopyFinding } from '../findings/finding.js';
 import { listFindings } from '../findings/listFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { watchLedger } from '../workspace/ledgerCheck.js';
 import type { Repository } from '../workspace/repository.js';
 import { checkBeforeSync } from '../sync/healStep.js';
 import { checkDamage } from './damageCheck.js';
@@ -34,6 +36,7 @@ export async function runChecks(
   timeoutMs: number,
 ): Promise<DoctorResult> {
   await checkBeforeSync(context, here);
+  await watchLedger(new SharedReplica(here.replica, context.clock)).catch(rethrowIfBug);
   const listed = await listFindings(here).catch(rethrowIfBug);
   const probes = await probeRemotes(context, here, timeoutMs);
   const checks: Record<string, () => readonly Finding[] | Promise<readonly Finding[]>> = {

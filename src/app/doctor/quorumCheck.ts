@@ -10,11 +10,13 @@ import {
 } from '../anchors/groupStatus.js';
 import { anchorLagText } from '../anchors/holdings.js';
 import { ConsensusClient } from '../group/client.js';
+import { FORKED_SUBJECT } from '../findings/historyFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
+import { FORKED_REPAIR, FORKED_TEXT } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
@@ -22,6 +24,14 @@ import type { RemoteProbe } from '../remotes/probe.js';
 const STOPPED = 'strong commits and claims don’t work';
 /** A voter begins an election after at most two time-outs. The third is for the election itself. */
 const ELECTION_MS = 3 * RAFT_ELECTION_TICKS * STRONG_TICK_MS;
+
+const FORKED_FINDING = {
+  level: 'problem',
+  kind: 'forked_decisions',
+  subject: FORKED_SUBJECT,
+  message: FORKED_TEXT,
+  repair: FORKED_REPAIR,
+} as const;
 
 export async function checkQuorum(
   context: Context,
@@ -48,11 +58,13 @@ async function checkVoters(
   here: Repository,
   timeoutMs: number,
 ): Promise<readonly Finding[]> {
-  const { members, leader, commit, needsRecovery } = await statusAfterElection(
+  const { members, leader, commit, needsRecovery, forked } = await statusAfterElection(
     context,
     here,
     timeoutMs,
   );
+  // The status may only just have found the fork, after the list of findings was made.
+  if (forked) return [FORKED_FINDING];
   if (needsRecovery)
     return [problem('most voters have lost their right to vote', 'wn anchors recover')];
   const voters = members.filter(({ role }) => role === 'voter');

@@ -50,6 +50,7 @@ const KINDS = {
   right_ended: { check: 'rights', level: 'problem', holdsWork: true },
   right_ends: { check: 'rights', level: 'problem', holdsWork: false },
   rightless_voter: { check: 'quorum', level: 'problem', holdsWork: false },
+  forked_decisions: { check: 'quorum', level: 'problem', holdsWork: true },
   unsettled: { check: 'quorum', level: 'warning', holdsWork: true },
 
   refused_device: { check: 'remotes', level: 'problem', holdsWork: true },

@@ -16,10 +16,12 @@ import { countWithNoun } from '../results/counted.js';
 import { damageOfCopy } from '../results/damage.js';
 import { countRecentQuarantine, quarantineText } from '../results/quarantined.js';
 import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
+import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
 
 /** The subject of findings about this device's own right. */
 export const THIS_DEVICE = 'this device';
+export const FORKED_SUBJECT = 'the decisions';
 export const CORRECT_CLOCK =
   'correct the wrong clock (on Linux: timedatectl set-ntp true), then run in each copy on that machine: wn commit && wn sync';
 const RIGHT_WARNING_MS = 2 * 86_400_000;
@@ -94,6 +96,10 @@ export function historyFindings(
   }
   const lacking = incompleteCommitsText(incompleteCommits);
   if (lacking !== null) found.push(findingFromText('incomplete_commits', lacking, 'wn sync'));
+  if (isForked(replica)) {
+    const wording = { subject: FORKED_SUBJECT, message: FORKED_TEXT, repair: FORKED_REPAIR };
+    found.push(finding('forked_decisions', wording));
+  }
   for (const subject of group?.rightless ?? []) {
     const message = `${subject} is still a voter on strong commits, though its right has ended`;
     const repair = `wn anchors remove ${subject}`;

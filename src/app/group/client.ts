@@ -58,11 +58,10 @@ export class ConsensusClient {
     return this.logged(requests, async () => {
       await this.decider.submit(requests, { ...within(timeoutMs), ledgerOnly });
       const ledger = await this.route.copy.open();
-      return requests.map((signed) => {
-        const settled = outcomeIn(ledger, signed);
-        if (settled === null) throw missingOutcomeError();
-        return settled;
-      });
+      const outcomes = requests.flatMap((signed) => outcomeIn(ledger, signed) ?? []);
+      if (outcomes.length === requests.length) return outcomes;
+      await this.route.guard.checkForFork();
+      throw missingOutcomeError();
     });
   }
 

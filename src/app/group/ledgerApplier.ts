@@ -11,7 +11,7 @@ import { mergeBases } from '../../consensus/strong/basis.js';
 import { isWriteBlocked, sleep, waitAtMost } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import type { Replica } from '../../repo/replica.js';
-import { ledgerChangesAfter } from '../workspace/ledger.js';
+import { ledgerChangesAfter } from '../workspace/ledgerChanges.js';
 import type { ExclusiveWriteRunner } from './ledgerCopy.js';
 import type { VoterCommits } from './voterCommits.js';
 

@@ -26,8 +26,10 @@ import type { Replica } from '../../repo/replica.js';
 import { takeFounderSeat } from '../../repo/seat.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import type { Context } from '../workspace/context.js';
+import { lacksEntries } from '../workspace/ledgerDamage.js';
+import { isForked } from '../workspace/ledgerForks.js';
 import type { LedgerCopy } from './ledgerCopy.js';
-import { isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
+import { checkMayDecide, isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
 import { expiryRequests } from './requests/requests.js';
 
 /**
@@ -112,6 +114,7 @@ export class LocalDecider extends DeciderWrapper {
     const ledger = await this.copy.open();
     const voter = await ownMemberIfAlone(this.replica, ledger);
     if (voter === null) return this.next.attest(inquiry, options);
+    checkMayDecide(this.replica, ledger);
     return [attestLastChange(ledger.state, voter.id, inquiry, await this.copy.repository.signer())];
   }
 
@@ -119,7 +122,8 @@ export class LocalDecider extends DeciderWrapper {
   async isCurrent(): Promise<boolean> {
     const { replica } = this;
     const ledger = await this.copy.open();
-    if (this.isVoterRunning || replica.strong.index < ledger.head().index) return false;
+    if (this.isVoterRunning || replica.strong.index !== ledger.head().index) return false;
+    if (isForked(replica) || lacksEntries(replica, ledger)) return false;
     return (await ownMemberIfAlone(replica, ledger)) !== null && areLeasesCurrent(replica, ledger);
   }
 
@@ -170,6 +174,7 @@ export class LocalDecider extends DeciderWrapper {
     if (member === null || genesis === null) return null;
     const signer = await this.copy.repository.signer();
     if (signer.publicKey !== member.device) return null;
+    checkMayDecide(this.replica, ledger);
     const raft = await WriteAheadLog.left(ports.storage, ledger);
     // A killed voter has left entries in Raft's log. Those entries already have their indexes, so a
     // Raft voter must commit them before anything else is appended to the ledger.

@@ -7,8 +7,11 @@ import { isMajority, membersOf } from '../../consensus/strong/configuration.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import type { StrongState } from '../../consensus/strong/state.js';
 import type { Configuration, Member, MemberId } from '../../consensus/strong/types.js';
+import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { readSeat, seatOf } from '../../repo/seat.js';
+import { checkLacksNoEntries } from '../workspace/ledgerDamage.js';
+import { forkedError, isForked } from '../workspace/ledgerForks.js';
 import { workspaceWideCapFilter } from './requests/rights.js';
 
 /**
@@ -41,6 +44,12 @@ export async function ownMemberIfAlone(replica: Replica, ledger: Ledger): Promis
     : null;
 }
 
+/** Throws `no_quorum` if this copy's ledger has lost entries, or has forked. */
+export function checkMayDecide(replica: Replica, ledger: Ledger): void {
+  if (isForked(replica)) throw forkedError('no_quorum');
+  checkLacksNoEntries(replica, ledger);
+}
+
 /**
  * This repository's new identity in the group, as named in a member's call. The call is how a new
  * member learns that it was added. Null if the call names another seat, or the caller may not call.
@@ -68,9 +77,13 @@ export function mayConnectAsMember(
 ): boolean {
   const member = known.find((one) => one.id === id);
   if (member !== undefined) return member.device === device && member.seat === seat;
+  return id >= nextMember && hasRightToVote(replica, device);
+}
+
+export function hasRightToVote(replica: Replica, device: DeviceId): boolean {
   const mayVote = workspaceWideCapFilter(replica, RIGHT_BITS.vote);
   const cap = replica.authority.actingCap(device, replica.ports.clock.wallMs(), mayVote);
-  return id >= nextMember && cap !== null && mayVote(cap.cap);
+  return cap !== null && mayVote(cap.cap);
 }
 
 /**

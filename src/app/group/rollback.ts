@@ -3,6 +3,9 @@
  * lost indexes to new entries, and could grant a claim twice. The device's home (`WN_HOME`) isn't
  * part of the backup, so wn records the ledger's last index there. A shorter ledger must have been
  * restored.
+ *
+ * Also fetches the entries that a damaged ledger has lost, and sends no request once the strong log
+ * has forked.
  */
 import {
   DeciderWrapper,
@@ -12,24 +15,35 @@ import {
 } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { recoverGroup, type RecoveryOptions } from '../../consensus/ledger/succession.js';
+import { isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
+import { WnError } from '../../core/errors.js';
 import { tokenLowerBoundAt } from '../../repo/fencingTokens.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat } from '../../repo/seat.js';
 import { strongLogHighWaterKey, tokenHighWaterKey } from '../../repo/log/highWaterMarks.js';
+import { lacksEntries } from '../workspace/ledgerDamage.js';
+import { forkedError, isForked } from '../workspace/ledgerForks.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 import type { LocalDecider } from './local.js';
 import { isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
+
+/** A command opens the ledger several times, and should wait for absent remotes only once. */
+const PULL_PAUSE_MS = 5_000;
 
 export class RollbackGuard extends DeciderWrapper {
   /** Stays set after success: a repository that has given up its seat still looks rolled back. */
   private recovery: Promise<void> | null = null;
 
-  /** `collect` fetches the entries that other devices have. */
+  private refetch: Promise<void> | null = null;
+  private nextPullMs = -Infinity;
+
+  /** `collect` fetches the entries that other devices have. `pull` syncs with them and with storages. */
   constructor(
     private readonly copy: LedgerCopy,
     private readonly local: LocalDecider,
     private readonly collect: () => Promise<void>,
+    private readonly pull: () => Promise<void>,
   ) {
     super(local);
   }
@@ -38,8 +52,7 @@ export class RollbackGuard extends DeciderWrapper {
     requests: readonly SignedRequest[],
     options: SubmitOptions,
   ): Promise<number> {
-    await this.ledger();
-    const index = await this.next.submit(requests, options);
+    const index = await this.unlessForked(() => this.next.submit(requests, options));
     noteDecided(this.copy.repository.replica, await this.copy.open());
     return index;
   }
@@ -47,8 +60,22 @@ export class RollbackGuard extends DeciderWrapper {
   /** A lone voter's refresh can add entries, too: those that end expired claims. */
   override async refresh(options: RefreshOptions): Promise<number> {
     if (await this.local.isCurrent()) return (await this.copy.open()).head().index;
+    return this.unlessForked(() => this.next.refresh(options));
+  }
+
+  private async unlessForked(call: () => Promise<number>): Promise<number> {
     await this.ledger();
-    return this.next.refresh(options);
+    if (isForked(this.copy.repository.replica)) throw forkedError('no_quorum');
+    return call().catch(async (error: unknown) => {
+      if (error instanceof WnError && isRefusedRecordsError(error.cause)) await this.checkForFork();
+      throw error;
+    });
+  }
+
+  /** Call this if the group's answer doesn't fit the ledger. A sync shows both sides why. */
+  async checkForFork(): Promise<void> {
+    await this.pull();
+    if (isForked(this.copy.repository.replica)) throw forkedError('no_quorum');
   }
 
   override async records(after: number, options: CallOptions): Promise<readonly Uint8Array[]> {
@@ -58,8 +85,20 @@ export class RollbackGuard extends DeciderWrapper {
 
   /** Opens the ledger. Recovers first if it was rolled back. */
   async ledger(): Promise<Ledger> {
-    const ledger = await this.copy.open();
-    if (!isRolledBack(this.copy.repository.replica, ledger)) return ledger;
+    const { replica } = this.copy.repository;
+    let ledger = await this.copy.open();
+    // A sync may bring the lost entries, or the recovery that ends a fork.
+    const isDue = replica.ports.clock.monotonicMs() >= this.nextPullMs;
+    if (isDue && (lacksEntries(replica, ledger) || isForked(replica))) {
+      await (this.refetch ??= this.pull().finally(() => {
+        this.refetch = null;
+        this.nextPullMs = replica.ports.clock.monotonicMs() + PULL_PAUSE_MS;
+      }));
+      ledger = await this.copy.open();
+    }
+    // Only the user may give up decisions that are known to be lost, or one branch of a fork.
+    if (!isRolledBack(replica, ledger) || lacksEntries(replica, ledger) || isForked(replica))
+      return ledger;
     this.recovery ??= this.recover().catch((error: unknown) => {
       this.recovery = null;
       throw error;
@@ -80,7 +119,7 @@ export class RollbackGuard extends DeciderWrapper {
     const { ports, genesis } = replica;
     await this.copy.grow(async (ledger) => {
       const member = await ownMemberIfAlone(replica, ledger);
-      if (member === null || !isRolledBack(replica, ledger)) return;
+      if (member === null || !isRolledBack(replica, ledger) || isForked(replica)) return;
       const key = await signer();
       if (key.publicKey !== genesis?.header.dev || isBehindNote(replica, ledger, 'others')) {
         return giveUpSeat(ports);

@@ -66,7 +66,12 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
   const voter = new TemporaryVoter(context, copy, remote, carrier.shared);
   const storage = new StorageDecider(context, copy, carrier, voter);
   const local = new LocalDecider(context, copy, storage);
-  const guard = new RollbackGuard(copy, local, () => remote.collect(STRONG_TIMEOUT_MS));
+  const pull = async (): Promise<void> => {
+    const places = await carrier.sources();
+    await Promise.all(places.map((place) => carrier.exchange(place, 'pull', STRONG_TIMEOUT_MS)));
+    await copy.showFetched();
+  };
+  const guard = new RollbackGuard(copy, local, () => remote.collect(STRONG_TIMEOUT_MS), pull);
   const decider = hostDecider === null ? guard : new GuestDecider(replica, hostDecider);
   return { decider, copy, carrier, guard, local, storage, voter, remote };
 }

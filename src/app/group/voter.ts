@@ -4,12 +4,13 @@
  * ledger's lock until it stops. It stops by itself if a write fails, or if the group contradicts
  * its ledger.
  */
-import { assert, WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { STRONG_RESUBMIT_MS, STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { every, sleep } from '../../core/retry.js';
 import { RunningMember } from '../../consensus/driver/member.js';
+import { MemberRecall } from '../../consensus/driver/recall.js';
 import type { MemberOptions } from '../../consensus/driver/options.js';
 import type {
   Decider,
@@ -25,8 +26,7 @@ import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { basisOfRecords } from '../../consensus/ledger/recordBases.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import { attestLastChange } from '../../consensus/strong/fresh.js';
-import { genesisOf } from '../../consensus/strong/group.js';
-import { Ledger } from '../../consensus/ledger/ledger.js';
+import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type {
   Attestation,
   Configuration,
@@ -35,13 +35,21 @@ import type {
   MemberId,
   SignedRequest,
 } from '../../consensus/strong/types.js';
+import { noteEntriesReached } from '../../repo/ledgerNotes.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import { takeFounderSeat } from '../../repo/seat.js';
 import type { ExclusiveWriteRunner } from './ledgerCopy.js';
 import { LedgerApplier } from './ledgerApplier.js';
 import { ledgerStoreOf, recordBatchAfter, LEDGER_LOCK_PATH } from '../workspace/ledger.js';
-import { ownMemberFromCall, mayConnectAsMember, ownGroupMember, roleOf } from './membership.js';
+import { forkedError, isForkedError } from '../workspace/ledgerForks.js';
+import {
+  checkMayDecide,
+  ownMemberFromCall,
+  mayConnectAsMember,
+  ownGroupMember,
+  roleOf,
+} from './membership.js';
 import { commitsToHandIn } from './requests/basisHere.js';
 import { expiryRequests } from './requests/requests.js';
 import { checkReceivedRequests, usesRevokedCapability } from './requests/rights.js';
@@ -68,12 +76,14 @@ export interface VoterOptions {
   readonly decided?: (ms: number) => void;
   /** Receives the time that it took to make a batch durable. */
   readonly synced?: (ms: number) => void;
-  /** Receives the ledger's size whenever new entries are durable there. */
-  readonly grown?: (bytes: number) => void;
+  /** Called when the voter has lost records of Raft's state, and again once it votes after that. */
+  readonly recalling?: (isDone: boolean) => void;
 }
 
 export class Voter implements Decider {
   private member: RunningMember | null = null;
+  /** Runs in place of `member`, until the others have said what this voter may have promised. */
+  private recall: MemberRecall | null = null;
   private stopping: Promise<void> | null = null;
   private readonly ending = new AbortController();
   /** False for a member that was just added, and has yet to receive its own configuration. */
@@ -100,7 +110,8 @@ export class Voter implements Decider {
 
   /**
    * Null if this repository isn't a member. `call` is a member's call, which can arrive before the
-   * ledger that adds this repository. Throws `busy` or `damage`.
+   * ledger that adds this repository. Throws `busy`, and `no_quorum` if the ledger has lost entries
+   * or has forked.
    */
   static async start(
     options: VoterOptions,
@@ -111,13 +122,15 @@ export class Voter implements Decider {
     if (genesis === null) return null;
     const release = await waitForLock(ports, options.lockTimeoutMs, LEDGER_LOCK_PATH);
     try {
-      const { storage } = ports;
-      const ledger = await Ledger.open({ storage, genesis: genesisOf(genesis), writer: true });
+      const ledger = await ledgerStoreOf(replica).openForVoter();
       const known = await ownGroupMember(replica, ledger.state.configuration);
       const self =
         known ?? (call === null ? null : await ownMemberFromCall(call, replica, ledger.state));
       await takeFounderSeat(ports, genesis.header.epoch);
-      if (self !== null) return await Voter.begin(options, ledger, self, release);
+      if (self !== null) {
+        checkMayDecide(replica, ledger);
+        return await Voter.begin(options, ledger, self, release);
+      }
     } catch (error) {
       release();
       throw error;
@@ -133,27 +146,41 @@ export class Voter implements Decider {
     release: () => void,
   ): Promise<Voter> {
     const { replica, signer, dial } = options;
-    const { clock, rng } = replica.ports;
+    const { clock, rng, reached } = replica.ports;
     const storage = withTimedAppends(replica.ports, options.synced);
     const links = new MemberLinks({
       ...{ self, clock, rng, dial },
       isMember: (caller) => voter.isMember(caller),
-      received: (frame, from) => voter.member?.receive(frame, from),
+      received: (frame, from) => (voter.member ?? voter.recall)?.receive(frame, from),
     });
     const voter: Voter = new Voter(options, ledger, self, links, release);
-    voter.member = await RunningMember.start({
+    const counter = `raft-${self.seat}-${self.id}`;
+    const memberOptions: MemberOptions = {
+      records: {
+        last: () => reached?.last(counter) ?? -1,
+        note: (count) => reached?.note(counter, count),
+      },
       ...{ id: self.id, ledger, storage, clock, rng, signer, tickMs: STRONG_TICK_MS },
       send: (to, frame) => links.send(to, frame),
       admits: (signed) => !usesRevokedCapability(replica, ledger, signed),
       expire: (expired) => expiryRequests(replica, ledger, signer, expired),
       settled: (settled) => voter.settled(settled),
       failed: (error) => void voter.fail(error),
-    });
+    };
+    const startMember = async (): Promise<void> => {
+      voter.member = await RunningMember.start(memberOptions);
+      if (voter.recall !== null) options.recalling?.(true);
+    };
+    if (replica.ports.isBare === true) noteEntriesReached(replica.ports, ledger.state);
+    voter.recall = await MemberRecall.ifNeeded(memberOptions, startMember);
+    if (voter.recall === null) await startMember();
+    else options.recalling?.(false);
     links.setMembers(voter.linkedMembers);
     const supersede = voter.supersede.bind(voter);
-    const lastIndex = (): number => voter.running().lastIndex;
+    const lastIndex = (): number => voter.member?.lastIndex ?? Infinity;
     ledgerStoreOf(replica).voter = { ledger, id: self.id, lastIndex, supersede };
     voter.applier.schedule();
+    await voter.recall?.start();
     return voter;
   }
 
@@ -198,6 +225,7 @@ export class Voter implements Decider {
     const { replica, commits } = this.options;
     const { clock } = replica.ports;
     const untilMs = clock.monotonicMs() + timeoutMs;
+    if (this.member === null) await this.untilRecalled(untilMs);
     const basis = commitsToHandIn(replica, requests);
     if (basis.size > 0 && !(await commits.spread(this.configuration, basis, timeoutMs))) {
       throw new WnError('no_quorum', 'no majority has the commits that go with the request');
@@ -213,6 +241,14 @@ export class Voter implements Decider {
     } finally {
       cancel();
     }
+  }
+
+  /** Throws `no_quorum` if the recall isn't done in time. */
+  private async untilRecalled(untilMs: number): Promise<void> {
+    const { clock } = this.options.replica.ports;
+    while (this.member === null && this.stopping === null && clock.monotonicMs() < untilMs)
+      await sleep(clock, STRONG_TICK_MS);
+    this.running();
   }
 
   /** Resolves once this copy's ledger has the entry `index`, or the voter stops. */
@@ -369,8 +405,14 @@ export class Voter implements Decider {
   }
 
   private running(): RunningMember {
-    assert(this.member !== null, `voter ${this.self.id} was used before its Raft member started`);
-    return this.member;
+    if (this.member !== null) return this.member;
+    throw new WnError(
+      'no_quorum',
+      'this voter has lost its votes, and waits for all other members',
+      {
+        hint: 'nothing was changed; to see who doesn’t answer: wn anchors status',
+      },
+    );
   }
 
   private isMember(caller: GroupMember): boolean {
@@ -387,7 +429,9 @@ export class Voter implements Decider {
   }
 
   private settled(settled: readonly SettledEntry[]): void {
-    if (settled.length > 0) this.options.grown?.(this.ledger.bytes);
+    const { ports } = this.options.replica;
+    // A device has such a note in its home (`rollback.ts`).
+    if (settled.length > 0 && ports.isBare === true) noteEntriesReached(ports, this.ledger.state);
     this.wakeWriteWaiters();
     if (settled.length === 0) return;
     this.applier.schedule();
@@ -403,8 +447,11 @@ export class Voter implements Decider {
 
   private async supersede(why: string, details = {}): Promise<void> {
     this.applier.cancel();
-    const hint = 'to let it vote again: wn anchors add';
-    await this.fail(new WnError('conflict', why, { hint, details }));
+    const error = new WnError('conflict', why, {
+      hint: 'to let it vote again: wn anchors add',
+      details,
+    });
+    await this.fail(isForkedError(error) ? forkedError('no_quorum') : error);
   }
 
   private async fail(error: unknown): Promise<void> {
@@ -416,6 +463,7 @@ export class Voter implements Decider {
   private shutDown(): Promise<void> {
     this.stopping ??= (async () => {
       this.ending.abort();
+      await this.recall?.stop();
       await this.member?.stop();
       this.wakeWriteWaiters();
       this.links.close();

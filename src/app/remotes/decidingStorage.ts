@@ -110,13 +110,16 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
         'no_quorum',
         `${name} has lost decisions that this copy has seen: a push was forced, or an older state was restored`,
         {
-          hint:
-            `nothing was changed; put the newer state back, or go on from this copy: ${GO_ON} ${name}; ` +
-            'to drop those decisions here instead, move the folder .wn/strong away, then run wn sync',
-          details,
+          hint: `nothing was changed; put the newer state back, or go on from this copy: ${GO_ON} ${name}; to drop those decisions here instead: wn anchors recover --follow-storage`,
+          details: { ...details, rolledBack: true },
         },
       );
   }
+}
+
+/** True if the storage has an earlier or another log than this copy. */
+export function isRolledBackStorage({ details }: WnError): boolean {
+  return details['rolledBack'] === true;
 }
 
 /** True if the storage answers, but can't decide for this copy until somebody acts. */

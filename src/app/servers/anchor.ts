@@ -81,7 +81,13 @@ export interface AnchorReadyResult {
 const TRIM_MS = 10_000;
 const DISK_CHECK_MS = 10_000;
 
-type AnchorState = 'starting' | 'ready' | 'draining' | 'the disk is full' | 'data is damaged';
+type AnchorState =
+  | 'starting'
+  | 'ready'
+  | 'draining'
+  | 'the disk is full'
+  | 'data is damaged'
+  | 'decisions have forked';
 
 /** Runs until it is interrupted. Throws `usage`. */
 export async function runAnchor(
@@ -178,8 +184,9 @@ export async function runAnchor(
   unlock();
 }
 
-function troubleOf({ disk, damage }: AnchorHost): AnchorState | null {
+function troubleOf({ disk, damage, voters }: AnchorHost): AnchorState | null {
   if (disk.check()) return 'the disk is full';
+  if (voters.hasSeenFork) return 'decisions have forked';
   return damage.isDamaged ? 'data is damaged' : null;
 }
 

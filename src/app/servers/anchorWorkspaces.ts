@@ -2,6 +2,7 @@
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
 import { hasUnfinishedPurges } from '../../repo/upkeep/erasePurged.js';
+import { entriesReached } from '../../repo/ledgerNotes.js';
 import { Replica } from '../../repo/replica.js';
 import { giveUpSeatIfRolledBack } from '../../repo/seat.js';
 import { SharedReplica } from '../../sync/shared.js';
@@ -70,7 +71,8 @@ async function openReplica(
 ): Promise<PooledWorkspace> {
   const ports = Object.assign(createDiskPorts(context, location), { isBare: true, heals: true });
   await checkRepositoryFormat(ports.storage);
-  await giveUpSeatIfRolledBack(ports);
+  const hasNotes = entriesReached(ports, { successions: [] }) >= 0;
+  if (!hasNotes) await giveUpSeatIfRolledBack(ports);
   const replica = await Replica.open(ports, context.lockTimeoutMs);
   const shared = new SharedReplica(replica, context.clock);
   return { shared, close: () => shared.write(() => replica.close()) };

@@ -1,7 +1,8 @@
 /**
  * An anchor's voters: one for each workspace whose group has the anchor as a member. A voter that
  * fails is logged and stays stopped until the anchor restarts. The others continue. A voter that
- * has forgotten entries gives up its seat instead, so that it can join again at once.
+ * has forgotten entries gives up its seat instead, so that it can join again at once. One whose
+ * ledger is damaged or has forked starts again by itself, once a sync has repaired that.
  */
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
@@ -16,10 +17,13 @@ import type { Member } from '../../consensus/strong/types.js';
 import type { Context } from '../workspace/context.js';
 import { connectToMember } from '../group/callMember.js';
 import { readMemberGreeting, type IncomingMemberConnection } from '../../consensus/driver/links.js';
-import { rejoinGroupHint } from '../anchors/groupStatus.js';
 import { openLedger } from '../workspace/ledger.js';
-import { giveUpSeat, noteLedgerSize, readSeat, writeAnchorSeat } from '../../repo/seat.js';
-import { membersWithoutVoteRight } from '../group/membership.js';
+import { checkForDamage } from '../workspace/healing.js';
+import { isLostDecisionsError } from '../workspace/ledgerDamage.js';
+import { FORKED_REPAIR, FORKED_TEXT, isForkedError } from '../workspace/ledgerForks.js';
+import { giveUpSeat, readSeat, writeAnchorSeat } from '../../repo/seat.js';
+import { checkMayDecide, hasRightToVote, membersWithoutVoteRight } from '../group/membership.js';
+import { syncWithMember } from '../group/syncWithMember.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
 import { VoterCommits } from '../group/voterCommits.js';
 import type { AnchorPeers } from './anchorPeers.js';
@@ -29,6 +33,10 @@ import type { ServerLog } from './log.js';
 
 /** Time that a removed member still answers others that may not know of its removal. */
 const LINGER_MS = 10_000;
+/** The interval at which a voter that waits for a repair of its ledger tries to start. */
+const RESTART_MS = 2_000;
+/** A waiting voter syncs with one of the members that call it at most this often. */
+const REPAIR_SYNC_MS = 5_000;
 
 export interface AnchorVotersOptions {
   /** A context whose `WN_HOME` is the folder with the anchor's own key. */
@@ -39,6 +47,12 @@ export interface AnchorVotersOptions {
   readonly peers: AnchorPeers;
   readonly onError: (error: unknown) => void;
   readonly metrics: Pick<AnchorMetrics, 'decided' | 'synced'>;
+}
+
+interface WaitingVoter {
+  readonly isForked: boolean;
+  nextSyncMs: number;
+  readonly cancelRestart: () => void;
 }
 
 export class AnchorVoters {
@@ -54,6 +68,10 @@ export class AnchorVoters {
   private readonly erasing = new Map<WorkspaceId, Promise<void>>();
   /** The workspaces that running voters hold open. */
   private readonly held = new Map<WorkspaceId, HostedWorkspace>();
+  /** Workspaces whose voter waits for a repair of its ledger. */
+  private readonly waiting = new Map<WorkspaceId, WaitingVoter>();
+  private readonly repairSyncs = new Set<Promise<unknown>>();
+  private readonly stopping = new AbortController();
   private isStopping = false;
 
   constructor(private readonly options: AnchorVotersOptions) {}
@@ -73,6 +91,11 @@ export class AnchorVoters {
       workspace: labelOf(workspace),
       ...voter.gauges(),
     }));
+  }
+
+  /** True if the decisions of some workspace have forked. */
+  get hasSeenFork(): boolean {
+    return [...this.waiting.values()].some(({ isForked }) => isForked);
   }
 
   /** The workspaces in which this anchor votes, by their labels in the metrics. */
@@ -116,6 +139,14 @@ export class AnchorVoters {
     let voter: Voter | null = null;
     try {
       const { ports } = shared.replica;
+      // Comes first, because a ledger that has lost entries may name an earlier seat, or none.
+      if (shared.replica.genesis !== null) {
+        await checkForDamage(shared);
+        const ledger = await openLedger(shared.replica);
+        await shared.read(() => checkMayDecide(shared.replica, ledger));
+      }
+      this.waiting.get(workspace)?.cancelRestart();
+      this.waiting.delete(workspace);
       const seat = await readSeat(ports);
       if (seat === null) {
         await this.reportMissingSeat(shared.replica);
@@ -138,7 +169,7 @@ export class AnchorVoters {
         dial: (to) => this.call(shared.replica, to),
         left: () => void this.leave(workspace, hosted),
         failed: (error) => void this.onVoterFailed(workspace, hosted, error),
-        grown: (bytes) => noteLedgerSize(ports, seat, bytes),
+        recalling: (isDone) => this.reportRecall(workspace, isDone),
         decided: (ms) => metrics.decided(labelOf(workspace), ms),
         synced: (ms) => {
           metrics.synced(labelOf(workspace), ms);
@@ -160,6 +191,16 @@ export class AnchorVoters {
     } finally {
       if (voter === null) hosted.release();
     }
+  }
+
+  private reportRecall(id: WorkspaceId, isDone: boolean): void {
+    const [{ log }, workspace] = [this.options, showId(id)];
+    if (isDone) return log.info('votes_again', { workspace });
+    log.warn('votes_lost', {
+      workspace,
+      why: 'its record of votes is damaged, cut or missing',
+      next: 'it votes again once all other members have answered it',
+    });
   }
 
   /** Carries out a workspace's purges. Its voter pauses if entries of the ledger must be replaced. */
@@ -217,7 +258,7 @@ export class AnchorVoters {
     this.options.log.error('cannot_vote', {
       workspace: showId(ws),
       why: 'its data was copied, restored or made anew after it began to vote, so it may have forgotten its votes',
-      next: `on a member: ${rejoinGroupHint(configuration, device)}`,
+      next: 'on a member, to see what to type: wn anchors status',
     });
   }
 
@@ -280,7 +321,49 @@ export class AnchorVoters {
     hosted.release();
   }
 
+  /** Tries to start the voter at intervals, since any kind of session may bring the repair. */
+  private waitForRepair(workspace: WorkspaceId, error: WnError): void {
+    const { context, log, onError } = this.options;
+    const known = this.waiting.get(workspace);
+    known?.cancelRestart();
+    if (this.isStopping) return;
+    // `damageWatch.ts` logs damage.
+    if (isForkedError(error) && known?.isForked !== true)
+      log.error('forked', { workspace: showId(workspace), why: FORKED_TEXT, next: FORKED_REPAIR });
+    const restart = (): void => void this.look(workspace).catch(onError);
+    this.waiting.set(workspace, {
+      isForked: isForkedError(error),
+      nextSyncMs: known?.nextSyncMs ?? 0,
+      cancelRestart: context.clock.after(RESTART_MS, restart),
+    });
+  }
+
+  /**
+   * Fetches lost entries from a member that calls, or shows it the proof of a fork. A damaged ledger
+   * may not even name the other anchors.
+   */
+  private async syncForRepair(workspace: WorkspaceId, caller: Member): Promise<void> {
+    const { context, workspaces } = this.options;
+    const waiting = this.waiting.get(workspace);
+    const nowMs = context.clock.monotonicMs();
+    if (waiting === undefined || nowMs < waiting.nextSyncMs || caller.address === '') return;
+    const hosted = await workspaces.acquire(workspace);
+    if (hosted === null) return;
+    try {
+      // Only a device that may vote can make this anchor dial an address.
+      if (!(await hosted.shared.read(() => hasRightToVote(hosted.shared.replica, caller.device))))
+        return;
+      waiting.nextSyncMs = nowMs + REPAIR_SYNC_MS;
+      const options = { mode: 'sync', signal: this.stopping.signal, isSingle: true } as const;
+      await syncWithMember(context, hosted.shared, caller, options);
+    } finally {
+      hosted.release();
+    }
+  }
+
   private failed(workspace: WorkspaceId, error: unknown): void {
+    if (error instanceof WnError && (isLostDecisionsError(error) || isForkedError(error)))
+      return this.waitForRepair(workspace, error);
     // Two failures aren't final: a recovery that left this anchor out, and a blocked write such as
     // a full disk. After those, a later call may start the voter again.
     const isConflict = error instanceof WnError && error.code === 'conflict';
@@ -295,6 +378,11 @@ export class AnchorVoters {
   async accept(workspace: WorkspaceId, channel: SecureChannel): Promise<void> {
     const call = await readMemberGreeting(channel, this.options.context.clock);
     if (call === null) return;
+    if (this.waiting.has(workspace) && !this.isStopping) {
+      const syncing = this.syncForRepair(workspace, call.caller);
+      this.repairSyncs.add(syncing);
+      await syncing.finally(() => this.repairSyncs.delete(syncing));
+    }
     await this.look(workspace, call);
     const voter = await this.of(workspace);
     // The group has added this anchor again, as a new member. The caller will try again.
@@ -305,7 +393,9 @@ export class AnchorVoters {
   async stop(): Promise<void> {
     this.isStopping = true;
     for (const lingering of this.lingering.values()) lingering.abort();
-    await Promise.allSettled(this.erasing.values());
+    for (const { cancelRestart } of this.waiting.values()) cancelRestart();
+    this.stopping.abort();
+    await Promise.allSettled([...this.erasing.values(), ...this.repairSyncs]);
     await Promise.all(this.voters.values());
     await Promise.all([...this.running.values()].map(({ voter }) => voter.stop()));
   }

@@ -6,6 +6,7 @@ import { withGaps } from '../remotes/gaps.js';
 import { damageText, dataLosses, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { checkForDamage, SCRUB_BYTES_MAX, takeHealed } from '../workspace/healing.js';
+import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import type { Repository } from '../workspace/repository.js';
 import type { SyncResult } from './types.js';
 
@@ -39,8 +40,10 @@ export async function withDamageReport(
     kind: loss.kind,
     message: damageText(loss),
   }));
+  const ledger = replica.knownDamage.state.others[LEDGER_SUBJECT];
+  const lost = ledger ? [{ kind: 'decision' as const, message: damageText(ledger) }] : [];
   const told = healed && { healed, notes: [...result.notes, healedText(healed)] };
-  return { ...result, ...told, ...withGaps([...losses, ...(result.gaps ?? [])]) };
+  return { ...result, ...told, ...withGaps([...losses, ...lost, ...(result.gaps ?? [])]) };
 }
 
 /** For a sync that damage has stopped: says what is lost, instead of which bytes were being read. */

@@ -6,6 +6,7 @@ import type { HealedCounts } from '../../repo/damage/record.js';
 import { verifyIndex } from '../../repo/openIndex.js';
 import { scrub } from '../../repo/upkeep/scrub.js';
 import type { SharedReplica } from '../../sync/shared.js';
+import { watchLedger } from './ledgerCheck.js';
 
 /** The most that a sync reads for the check while a person waits, and while nobody does. */
 export const SCRUB_BYTES_MAX = { attended: 32 * 1024 ** 2, unattended: 1024 ** 3 } as const;
@@ -39,6 +40,7 @@ export async function checkForDamage(
     await shared.write(() => examineDamage(replica, dir)).catch(putOff);
     shared.announce();
   }
+  await watchLedger(shared, bytesMax).catch(putOff);
   return hasEnded;
 }
 

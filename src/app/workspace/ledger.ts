@@ -2,53 +2,43 @@
  * A repository's ledger on disk. `LedgerStore` keeps it open, lets one writer at a time add
  * entries, and applies them to the replica. Commands, syncs and a running voter all go through it.
  */
-import { toHex } from '../../core/bytes.js';
-import { assert, WnError } from '../../core/errors.js';
+import { assert, orNull, WnError } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import {
   STRONG_RECORDS_BATCH_BYTES,
   COMMAND_CHECKPOINT_ENTRIES_MIN,
 } from '../../consensus/limits.js';
-import { mappedStorage } from '../../core/mappedStorage.js';
 import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
 import { semaphore } from '../../core/pool.js';
-import type { Storage } from '../../core/ports.js';
-import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
-import { LOST_ENTRIES_ERROR_DETAILS } from '../../consensus/raft/log.js';
-import { type Basis } from '../../consensus/strong/basis.js';
-import { whyInvalidCertificate } from '../../consensus/strong/certificate.js';
-import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { genesisOf } from '../../consensus/strong/group.js';
-import { Ledger } from '../../consensus/ledger/ledger.js';
-import {
-  recordsBeforeWaitingEntry,
-  standInsAmongRecords,
-} from '../../consensus/ledger/recordBases.js';
-import { decodeLedgerRecord, LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
-import {
-  configurationAfterRecords,
-  refusedRecordsError,
-  type StorageSourceCheck,
-} from '../../consensus/ledger/stagedAppend.js';
-import {
-  containsNewRecovery,
-  prepareReplacementLedger,
-} from '../../consensus/ledger/succession.js';
-import type { Configuration, Effect, MemberId } from '../../consensus/strong/types.js';
+import { Ledger, type LedgerDamageHandler } from '../../consensus/ledger/ledger.js';
+import { standInsAmongRecords } from '../../consensus/ledger/recordBases.js';
+import { refusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
+import type { MemberId } from '../../consensus/strong/types.js';
 import { raiseRepositoryFormat } from '../../repo/config/configFiles.js';
-import { missingCommits } from '../../repo/history/frontier.js';
-import type { LogProblem } from '../../repo/log/check.js';
 import { waitForLock } from '../../repo/lock.js';
-import type { Replica, StrongLogSyncPort } from '../../repo/replica.js';
-import { giveUpSeat, keepSeatWhileReplacingLedger } from '../../repo/seat.js';
-import type { StrongRecordBatch, StrongLogUpdate } from '../../repo/strongLog.js';
+import type { Replica } from '../../repo/replica.js';
+import type { StrongLogUpdate } from '../../repo/strongLog.js';
+import { rethrowIfBug } from './failure.js';
+import { ledgerChangesAfter } from './ledgerChanges.js';
+import {
+  contradictsIndex,
+  damageNotes,
+  exposeUnreadableEntry,
+  firstUnreadableEntry,
+  isBehindIndex,
+  lacksEntries,
+  LEDGER_DAMAGE_DETAILS,
+  noteLossOfVoter,
+  recordLedgerDamage,
+  setAside,
+  takeSetAside,
+} from './ledgerDamage.js';
 
 /**
  * The lock for writing to the ledger. A command holds it for a moment, a voter as long as it runs.
  */
 export const LEDGER_LOCK_PATH = 'strong/lock';
-/** A sync waits this long for the ledger's lock. Then it leaves the records to a later sync. */
-const SYNC_LOCK_TIMEOUT_MS = 500;
 /**
  * A checkpoint of a large ledger is expensive. So the store writes one only when the entries since
  * the last checkpoint exceed this share of the items in the ledger's state.
@@ -67,10 +57,6 @@ export interface AttachedVoter {
    */
   readonly supersede: (why: string, details?: WnError['details']) => Promise<void>;
 }
-
-type TakeResult = Awaited<ReturnType<StrongLogSyncPort['take']>>;
-
-const NOTHING_TAKEN: TakeResult = { count: 0, upTo: 0 };
 
 /** Returns the replica's `LedgerStore`, and creates it at the first call. */
 export function ledgerStoreOf(replica: Replica): LedgerStore {
@@ -96,7 +82,24 @@ export class LedgerStore {
   private appending: Ledger | null = null;
   private readonly oneAtATime = semaphore(1);
 
-  constructor(private readonly replica: Replica) {}
+  private intactUpTo = Infinity;
+  /** The last write that notes damage. */
+  private noting: Promise<void> = Promise.resolve();
+  private readonly onDamage: LedgerDamageHandler;
+
+  constructor(private readonly replica: Replica) {
+    const notes = damageNotes(replica.ports.storage, (written) => (this.noting = written));
+    this.onDamage = {
+      ...notes,
+      beforeCut: (ledger, rest) => setAside(replica, ledger, rest),
+      indexDamaged: () => {
+        notes.indexDamaged();
+        this.forget();
+        // Otherwise the voter's next checkpoint would build on the damaged files.
+        void this.voter?.supersede('an index of its strong log is damaged', LEDGER_DAMAGE_DETAILS);
+      },
+    };
+  }
 
   /** The ledger for reading, with the entries that other processes have added. */
   open(): Promise<Ledger> {
@@ -112,9 +115,17 @@ export class LedgerStore {
     let result!: T;
     let isReplaced = false;
     const underLocks = async (ledger: Ledger): Promise<StrongLogUpdate> => {
-      const wasMovedAway = ledger.head().index === 0 && replica.strong.index > 0;
+      const { index: before, group } = ledger.state;
+      const [wasBehind, lacked] = [before < replica.strong.index, lacksEntries(replica, ledger)];
       result = await work(ledger);
-      isReplaced = wasMovedAway && ledger.head().index > 0;
+      if (lacked) await takeSetAside(replica, ledger);
+      isReplaced = wasBehind && contradictsIndex(replica, ledger, before);
+      if (lacked)
+        await recordLedgerDamage(
+          replica,
+          ledger,
+          !isReplaced && ledger.state.group.id === group.id,
+        );
       // Reads the bases now, because a checkpoint drops the new entries from memory.
       const update = ledgerChangesAfter(ledger, replica.strong.index);
       const changes = update.changes.map((change) => ({ ...change }));
@@ -124,8 +135,9 @@ export class LedgerStore {
       return { ...update, changes };
     };
     await replica.takeStrong(() => this.append(lockTimeoutMs, underLocks), lockTimeoutMs);
-    // The replica still has the effects of the earlier ledger, which may have had other entries.
+    // The replica still has the effects of the lost entries, which were other ones.
     if (isReplaced) await replica.transact(() => replica.renew(), lockTimeoutMs);
+    if (this.intactUpTo !== Infinity) await this.prepare();
     return result;
   }
 
@@ -143,67 +155,43 @@ export class LedgerStore {
     }
   }
 
-  /**
-   * The records that a sync sends. Leaves out entries that the replica lacks: another process may
-   * be writing them, and a power cut could still undo that. Or a voter is still fetching the commits
-   * that they rest on.
-   */
-  async recordsForSync(after: number, upTo = Infinity): Promise<StrongRecordBatch> {
-    const records = await recordBatchAfter(
-      await this.open(),
-      after,
-      Math.min(upTo, this.replica.strong.index),
-    );
-    const last = records.at(-1);
-    const end = last === undefined ? null : decodeLedgerRecord(last);
-    return { records, upTo: end?.record === 'certificate' ? end.certificate.index : after };
+  /** Looks at the ledger before a sync. If that fails, the sync goes on with the commits. */
+  async prepare(): Promise<void> {
+    const { replica } = this;
+    const ledger = await this.open().catch(rethrowIfBug);
+    if (ledger instanceof WnError) return;
+    const end = isBehindIndex(replica, ledger) ? ledger.head().index : Infinity;
+    this.intactUpTo = Math.min(end, firstUnreadableEntry(replica.ports.storage) - 1);
   }
 
-  /**
-   * Adds the records that a sync has received. A running voter gets its entries from its group
-   * instead, but the records can show that it must stop. If the sync brings no commits, or some were
-   * refused (`isWithoutCommits`), entries that rest on missing commits are left to a later sync.
-   */
-  async takeFromSync(
-    after: number,
-    records: readonly Uint8Array[],
-    isWithoutCommits = false,
-    isSource?: StorageSourceCheck,
-  ): Promise<TakeResult> {
-    const { replica, voter } = this;
-    // The purge order travels with the commits.
-    if (isWithoutCommits && hasUnlistedStandIn(replica, records)) return NOTHING_TAKEN;
-    this.checkStandIns(records);
-    const ledger = await this.open();
-    const mayDiverge =
-      voter !== null || after < Math.max(ledger.head().index, replica.strong.index);
-    if (mayDiverge && containsNewRecovery(ledger, { after, records })) {
-      return this.takeRecovery(after, records);
-    }
-    // Checks for a restored backup first. `wasRemoved` would throw if the restored voter has since
-    // written entries that contradict these records.
-    if (voter !== null && hasForgotten(voter, records)) {
-      await giveUpSeat(replica.ports);
-      await voter.supersede(
-        'its data is older than what it has signed: a backup was restored',
-        LOST_ENTRIES_ERROR_DETAILS,
-      );
-    } else if (voter !== null && wasRemoved(voter, after, records)) {
-      await voter.supersede('this member was removed');
-    }
-    // Waiting for the voter's lock would be in vain, and would hold up all users of the replica.
-    if (this.voter !== null) return NOTHING_TAKEN;
-    const mustWait = (index: number, basis: () => Basis): boolean =>
-      index > ledger.head().index && missingCommits(replica.history, basis()).size > 0;
-    const ready = isWithoutCommits ? recordsBeforeWaitingEntry(after, records, mustWait) : records;
-    const taken = await this.grow(SYNC_LOCK_TIMEOUT_MS, async (locked) => {
-      // An anchor shows nobody its entries, and others check what it passes on.
-      const isTrusted = replica.ports.isBare === true ? () => true : isSource;
-      const settled = await locked.take(after, ready, isTrusted);
-      replica.strong.hasUnconfirmed ||= locked.hasUnconfirmed;
-      return settled;
-    });
-    return { count: taken.length, upTo: taken.at(-1)?.index ?? 0 };
+  /** The entry after which the ledger is damaged or missing, as last seen. Infinity if it is whole. */
+  get heldUpTo(): number {
+    return this.intactUpTo;
+  }
+
+  /** Null if the ledger isn't open, or lacks the entry. */
+  entryHashIfOpen(index: number): Uint8Array | null {
+    const ledger = this.voter?.ledger ?? this.cached;
+    if (ledger === null || index > ledger.head().index) return null;
+    return orNull(() => ledger.entryHash(index));
+  }
+
+  /** Call this when another copy offers the entries. The ledger then ends before the damaged one. */
+  async setAsideUnreadable(): Promise<void> {
+    const { storage } = this.replica.ports;
+    if (firstUnreadableEntry(storage) === Infinity) return;
+    await this.voter?.supersede('its strong log is damaged', LEDGER_DAMAGE_DETAILS);
+    await exposeUnreadableEntry(storage);
+    this.forget();
+    // Notes how far the ledger went. If another process has the lock, the next writer does.
+    await this.grow(0, () => Promise.resolve()).catch(rethrowIfBug);
+    await this.prepare();
+  }
+
+  /** Opens the ledger for a voter, which holds the lock. */
+  async openForVoter(): Promise<Ledger> {
+    await this.noting;
+    return this.openFile(true);
   }
 
   /** No certificate covers what a stand-in says, so an order must list it. Throws `invalid`. */
@@ -217,37 +205,6 @@ export class LedgerStore {
     this.cached = null;
   }
 
-  /** Switches to the ledger of a recovered group, which may lack entries that this one has. */
-  private async takeRecovery(after: number, records: readonly Uint8Array[]): Promise<TakeResult> {
-    const { replica, voter } = this;
-    const { ports } = replica;
-    const genesis = this.genesis();
-    const offered = { storage: ports.storage, genesis: genesisOf(genesis), after, records };
-    if (voter !== null) {
-      // Forged records must not stop a voter.
-      if ((await prepareReplacementLedger(offered)) === null) return NOTHING_TAKEN;
-      await voter.supersede('the group was recovered without this member');
-    }
-    return replica.transact(async () => {
-      const release = await waitForLock(ports, SYNC_LOCK_TIMEOUT_MS, LEDGER_LOCK_PATH);
-      try {
-        const successor = await prepareReplacementLedger(offered);
-        if (successor === null) return NOTHING_TAKEN;
-        const before = replica.strong.index;
-        const { index, loses, hasMove } = successor;
-        if (hasMove) await raiseRepositoryFormat(ports.storage, FORMAT_WITH_MOVES);
-        const put = (): Promise<void> => keepSeatWhileReplacingLedger(ports, successor.put);
-        // Rebuilds the replica if it has effects of entries that the new ledger may lack. That
-        // includes a ledger file that was moved away, for which `loses` is false.
-        if (loses || after < before) await replica.renew(put);
-        else await replica.takeStrong(() => put().then(() => ports.strong(before, genesis)));
-        return { count: Math.max(1, index - before), upTo: index };
-      } finally {
-        release();
-      }
-    });
-  }
-
   private async load(writer: boolean): Promise<Ledger> {
     const inUse = (): Ledger | null => this.voter?.ledger ?? this.appending;
     // Two concurrent reads of the file would add the same entries to the cached ledger twice.
@@ -255,14 +212,22 @@ export class LedgerStore {
   }
 
   private async readFile(writer: boolean): Promise<Ledger> {
+    await this.noting;
+    let ledger = this.cached;
+    if (ledger === null || !(await ledger.catchUp(writer)))
+      ledger = this.cached = await this.openFile(writer);
+    if (writer) this.appending = ledger;
+    return ledger;
+  }
+
+  private async openFile(writer: boolean): Promise<Ledger> {
     const { storage } = this.replica.ports;
-    const genesis = this.genesis();
-    if (this.cached === null || !(await this.cached.catchUp(writer))) {
-      const beforeMove = (): Promise<void> => raiseRepositoryFormat(storage, FORMAT_WITH_MOVES);
-      this.cached = await Ledger.open({ storage, genesis: genesisOf(genesis), writer, beforeMove });
-    }
-    if (writer) this.appending = this.cached;
-    return this.cached;
+    const beforeMove = (): Promise<void> => raiseRepositoryFormat(storage, FORMAT_WITH_MOVES);
+    const genesis = genesisOf(this.genesis());
+    const { onDamage } = this;
+    const ledger = await Ledger.open({ storage, genesis, writer, beforeMove, onDamage });
+    await noteLossOfVoter(this.replica, ledger);
+    return ledger;
   }
 
   private genesis(): Commit {
@@ -283,118 +248,4 @@ export function recordBatchAfter(
   upTo?: number,
 ): Promise<readonly Uint8Array[]> {
   return ledger.records(after, STRONG_RECORDS_BATCH_BYTES, upTo);
-}
-
-/**
- * True if the records show that the group has removed this voter. The leader doesn't tell removed
- * members, so they learn it from a sync. A voter that knows it already keeps answering the others
- * for a while, but not past the next change: that may be a move, which members must find here.
- */
-function wasRemoved(
-  { ledger: { state }, id: self }: AttachedVoter,
-  after: number,
-  records: readonly Uint8Array[],
-): boolean {
-  const isIn = (configuration: Configuration): boolean =>
-    membersOf(configuration).some(({ id }) => id === self);
-  // A member that was just added isn't in its own configuration yet.
-  if (self >= state.nextMember) return false;
-  const later = configurationAfterRecords(state, after, records);
-  return later.index > state.configuration.index && !isIn(later);
-}
-
-/**
- * True if a valid certificate has this voter's signature for an entry that it lacks. Then its data
- * was restored from a backup.
- */
-function hasForgotten(
-  { ledger: { state }, id: self, lastIndex }: AttachedVoter,
-  records: readonly Uint8Array[],
-): boolean {
-  const { configuration, group } = state;
-  return records.map(decodeLedgerRecord).some((record) => {
-    if (record.record !== 'certificate') return false;
-    const { certificate } = record;
-    if (certificate.index <= lastIndex()) return false;
-    const isOwn = certificate.signatures.some(({ member }) => member === self);
-    return isOwn && whyInvalidCertificate(group.id, configuration, certificate) === null;
-  });
-}
-
-/** The effects of the ledger in `storage` after an entry. */
-export async function readStrongChangesAfter(
-  storage: Storage,
-  after: number,
-  genesis: Commit,
-): Promise<StrongLogUpdate> {
-  const ledger = await Ledger.open({ storage, genesis: genesisOf(genesis), writer: false });
-  return ledgerChangesAfter(ledger, after);
-}
-
-/** What the entries after `after` change in the replica. */
-export function ledgerChangesAfter(ledger: Ledger, after: number): StrongLogUpdate {
-  const { index, successions, configuration, entryHash } = ledger.state;
-  const update = { index, changes: changesOf(ledger, after), successions };
-  const storage = storageOf(configuration);
-  if (storage === null) return update;
-  const { seat, address } = storage;
-  const head = toHex(entryHash);
-  return { ...update, storage: { seat, address, since: configuration.index, head } };
-}
-
-function changesOf(ledger: Ledger, after: number): readonly StrongChange[] {
-  const changes: StrongChange[] = [];
-  for (const { index, request, author, timeMs, hlc, outcome } of ledger.effects(after)) {
-    if (outcome.outcome !== 'accepted' || request === null) continue;
-    if (hlc === null || author === null) continue;
-    const effects = outcome.effects.filter(isOfWorknode);
-    if (effects.length === 0) continue;
-    let basis: Basis | undefined;
-    changes.push({
-      index,
-      request,
-      author,
-      hlc,
-      timeMs,
-      effects,
-      // Read on demand, because it may need the entry from disk, and views of the past don't use it.
-      get basis(): Basis {
-        return (basis ??= ledger.basisOf(index));
-      },
-    });
-  }
-  return changes;
-}
-
-function isOfWorknode(effect: Effect): effect is StrongEffect {
-  return effect.effect !== 'configured';
-}
-
-/**
- * Finds damage in this copy's strong log. With `full`, evaluates the whole log again, and reads the
- * outcomes that are stored beside it.
- */
-export async function checkLedger(replica: Replica, full: boolean): Promise<readonly LogProblem[]> {
-  const { storage } = replica.ports;
-  const { genesis } = replica;
-  if (genesis === null || (await storage.size(LEDGER_LOG_PATH)) === null) return [];
-  try {
-    const checked = full ? withoutCheckpoint(storage) : storage;
-    await Ledger.open({ storage: checked, genesis: genesisOf(genesis), writer: false });
-    if (!full) return [];
-    const ledger = await openLedger(replica);
-    for (let index = ledger.head().index; index > 0; index--) ledger.settled(index);
-    return [];
-  } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
-    const offset = Number(error.details['offset'] ?? 0);
-    return [
-      { file: LEDGER_LOG_PATH, offset, what: error.message, remedy: error.hint ?? 'wn sync' },
-    ];
-  }
-}
-
-/** Hides the checkpoint, so that the ledger is evaluated from its start. */
-function withoutCheckpoint(storage: Storage): Storage {
-  return mappedStorage(storage, (path) => (path === 'strong/state' ? 'strong/none' : path));
 }

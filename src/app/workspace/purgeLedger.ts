@@ -30,6 +30,8 @@ import type { PurgeLedgerPort } from '../../repo/purge/state.js';
 import type { Replica } from '../../repo/replica.js';
 import { keepSeatWhileReplacingLedger } from '../../repo/seat.js';
 import { ledgerStoreOf, openLedger } from './ledger.js';
+import { SET_ASIDE_FOLDER } from './ledgerDamage.js';
+import { FORKS_FOLDER } from './ledgerForks.js';
 
 /** A command holds the ledger's lock for a moment. A voter keeps it, and erases by itself. */
 const LOCK_TIMEOUT_MS = 500;
@@ -60,6 +62,9 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
     const store = ledgerStoreOf(replica);
     await removePendingRequests(replica);
     await eraseLostEntries(ports.storage, purges.scope);
+    // Other copies have these records, too.
+    for (const folder of [SET_ASIDE_FOLDER, FORKS_FOLDER])
+      for (const file of await ports.storage.list(folder)) await ports.storage.remove(file);
     if (listedEntries(replica, await store.open()).length === 0) return true;
     if (store.voter !== null) return false;
     try {
@@ -133,8 +138,7 @@ async function replaceLog(replica: Replica, ledger: Ledger): Promise<void> {
   const erased = listedEntries(replica, ledger);
   const log = await logWithStandIns(storage, ledger, genesisOf(genesis!), erased);
   if (log === null) return;
-  // Opening rewrites the file without the entries that the ledger has.
-  if ((await storage.size('strong/raft')) !== null) await WriteAheadLog.open(storage, ledger);
+  if ((await storage.size('strong/raft')) !== null) await WriteAheadLog.compact(storage, ledger);
   ledgerStoreOf(replica).forget();
   await removeLedgerCaches(storage);
   await storage.sweep?.((path) => /^strong\/[^/]+$/.test(path));

@@ -45,7 +45,9 @@ import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
 import { withoutChangesByGit } from './changesByGit.js';
-import { ledgerStoreOf, readStrongChangesAfter } from './ledger.js';
+import { ledgerStoreOf } from './ledger.js';
+import { readStrongChangesAfter } from './ledgerChanges.js';
+import { forkStoreOf, recordsForSync, takeFromSync } from './ledgerSync.js';
 import { purgeLedgerOf } from './purgeLedger.js';
 import { openForReading } from './readOnly.js';
 import { forbidRepeating } from './repeatAction.js';
@@ -389,9 +391,11 @@ export function createDiskPorts(
     },
     purgeLedger: async (replica) => purgeLedgerOf(replica),
     strongRecords: {
-      isHeld: () => storage.readSync('strong/log', 0, 1) !== null,
-      read: async (replica, ...range) => ledgerStoreOf(replica).recordsForSync(...range),
-      take: async (replica, ...batch) => ledgerStoreOf(replica).takeFromSync(...batch),
+      prepare: (replica) => ledgerStoreOf(replica).prepare(),
+      heldUpTo: (replica) => ledgerStoreOf(replica).heldUpTo,
+      forks: (replica) => forkStoreOf(replica),
+      read: async (replica, ...range) => recordsForSync(replica, ...range),
+      take: async (replica, ...batch) => takeFromSync(replica, ...batch),
     },
   };
 }

@@ -7,6 +7,7 @@ import {
   type GroupStatusResult,
 } from '../../app/anchors/groupStatus.js';
 import { anchorLagText } from '../../app/anchors/holdings.js';
+import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupStatusResult> {
   static override readonly summary = 'Show who votes, who answers, and who lags';
@@ -20,7 +21,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   static override readonly flags = { timeout: timeoutFlag };
   static override readonly examples = ['wn anchors status'];
   static override readonly result =
-    '{group, term, leader, commit, members: [{device, address, role, state, hint?, diskFull?, rightless?, lacks?: {commits, chunks}, storage?, problem?}], lost: [{file, from, entries}], needsRecovery?}';
+    '{group, term, leader, commit, members: [{device, address, role, state, hint?, diskFull?, rightless?, lacks?: {commits, chunks}, storage?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?}';
 
   protected async execute(): Promise<GroupStatusResult> {
     const repository = await this.repository();
@@ -28,7 +29,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   }
 
   protected render(shown: GroupStatusResult, out: TextOutput): void {
-    const { members, leader, commit, lost, needsRecovery = false } = shown;
+    const { members, leader, commit, lost, needsRecovery = false, forked = false } = shown;
     for (const { device, name, address, role, state, storage, problem, lacks } of members) {
       if (storage === true) {
         out.line`${out.style.bold(name ?? '')} decides: ${address}`;
@@ -41,15 +42,21 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
     }
     for (const member of members) {
       const { device, hint } = member;
-      if (hint === undefined) continue;
+      if (hint === undefined || forked) continue;
       out.line`${device} answers, but can’t vote: ${whyVoteless(member)}; to let it vote again: ${hint}`;
     }
     for (const { device } of members.filter(({ rightless }) => rightless === true)) {
       const next = needsRecovery ? 'recover' : `remove ${device}`;
       out.line`${device} is still a voter, though its right has ended; to remove it: wn anchors ${next}`;
     }
+    if (forked) out.line`${FORKED_TEXT}; ${FORKED_REPAIR}`;
     out.line`${leader === null ? 'no leader; ' : ''}decided up to entry ${commit}`;
-    if (leader === null && !needsRecovery && members.some(({ state }) => state === 'unreachable'))
+    if (
+      leader === null &&
+      !needsRecovery &&
+      !forked &&
+      members.some(({ state }) => state === 'unreachable')
+    )
       out.line`if an address has changed: wn anchors add ADDRESS; for a place that is lost for good, see: wn help anchors`;
     for (const { file, from, entries } of lost) {
       out.line`the recovered group lacks ${entries} that were decided here, from entry ${from} on: they are void, and kept in ${file}`;

@@ -31,6 +31,7 @@ import { MemberDirectory } from './peers.js';
 import { isLeaderClockTooFarAhead } from './proposals.js';
 import { Proposer } from './proposer.js';
 import { noQuorumError, PendingReads } from './reads.js';
+import { isLessUpToDate } from './recall.js';
 import { confChangeToApply } from './translate.js';
 import { VoteSigner } from './voteSigner.js';
 import { WriteAheadLog, type WalBatch } from './wal.js';
@@ -46,6 +47,7 @@ export class RunningMember {
   private readonly peers: MemberDirectory;
   private readonly certifier: Certifier;
   private readonly inbox: Message[] = [];
+  private readonly inquiries = new Map<MemberId, { from: GroupMember; nonce: Uint8Array }>();
   private readonly proposer: Proposer;
   private readonly outbox: Outbox;
   private readonly leaseTimer: LeaseTimer;
@@ -105,7 +107,7 @@ export class RunningMember {
 
   /** Opens the stored log and starts the member. Throws `damage`. */
   static async start(options: MemberOptions): Promise<RunningMember> {
-    const log = await WriteAheadLog.open(options.storage, options.ledger);
+    const log = await WriteAheadLog.open(options.storage, options.ledger, options.records);
     const member = new RunningMember(options, log);
     const { voters, outgoing } = options.ledger.state.configuration;
     // A single voter can lead at once, without waiting for an election timeout.
@@ -214,6 +216,7 @@ export class RunningMember {
         ) {
           return;
         }
+        if (this.isBelowFloor(read.message)) return;
         this.peers.met(from);
         this.inbox.push(read.message);
         return this.kick();
@@ -233,7 +236,25 @@ export class RunningMember {
       case 'records':
         this.certifier.offer(read);
         return this.kick();
+      case 'inquiry':
+        this.inquiries.set(from.id, { from, nonce: read.nonce });
+        return this.kick();
+      case 'position':
+        return;
     }
+  }
+
+  /** True for a candidate that may lack entries which this member has confirmed and then lost. */
+  private isBelowFloor({ type, logTerm: term, index }: Message): boolean {
+    const isRequest = type === 'MsgVote' || type === 'MsgPreVote';
+    return isRequest && isLessUpToDate({ term, index }, this.log.floor);
+  }
+
+  /** Call this between batches, when every entry that this member has sent is on its disk. */
+  private answerInquiries(): void {
+    for (const { from, nonce } of this.inquiries.values())
+      this.send(from, { frame: 'position', nonce, ...this.log.position });
+    this.inquiries.clear();
   }
 
   // The batch loop
@@ -290,6 +311,7 @@ export class RunningMember {
   private async run(): Promise<void> {
     for (;;) {
       this.kicked = false;
+      this.answerInquiries();
       this.stepRaft();
       await this.catchUp();
       this.certifier.certify(this.raft.raft.log.applied);
@@ -412,6 +434,7 @@ export class RunningMember {
   }
 
   private sendRaft(message: Message): void {
+    if (this.isBelowFloor(message)) return;
     this.send(this.peers.find(message.to), { frame: 'raft', message });
   }
 

@@ -7,11 +7,22 @@ import type { ExpiredClaim } from './leases.js';
 import type { Ledger } from '../ledger/ledger.js';
 import type { Member, MemberId, SignedRequest } from '../strong/types.js';
 
+/**
+ * Counts the records of the write-ahead log, outside of its file. A file that was cut or replaced by
+ * an older one looks whole, and only this count shows the loss.
+ */
+export interface WalRecordCounter {
+  /** -1 if nothing was noted. */
+  readonly last: () => number;
+  readonly note: (count: number) => void;
+}
+
 export interface MemberOptions {
   readonly id: MemberId;
   /** The ledger, opened for writing. */
   readonly ledger: Ledger;
   readonly storage: Pick<Storage, 'read' | 'append' | 'replace'>;
+  readonly records?: WalRecordCounter;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly signer: Signer;

@@ -8,9 +8,11 @@
  *
  *   "wnraft-1\n" record…
  *   record = [0, term, vote, commit] | [1, index, term, type, data] | [3, group]
+ *          | [4, records ever written, records of this rewrite] | [5, term, index]
  *
  * Kind 3 is written after a recovery of the group: state written for another group is ignored. Kind
- * 2 held votes in older versions; votes follow from the entries, so it is skipped.
+ * 2 held votes in older versions; votes follow from the entries, so it is skipped. Kind 4 begins the
+ * file, and lets `WalRecordCounter` show lost records. Kind 5 is the floor that `recall.ts` found.
  */
 import {
   asArray,
@@ -27,15 +29,14 @@ import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { RAFT_RECORD_BYTES_MAX } from '../limits.js';
 import type { Path } from '../../core/ports.js';
 import { isInterruptedAppend } from '../../core/model/tornTail.js';
-import { limitSize } from '../raft/entries.js';
-import { REPLACE_VOTER_HINT } from '../raft/log.js';
+import { limitSize, type EntryId } from '../raft/entries.js';
 import type { ConfState, RaftEntry, HardState, Index, LogStorage, Term } from '../raft/types.js';
 import { raftConfState } from '../strong/configuration.js';
 import { RAFT_ENTRY_FIELD_CODECS, typeNumber } from '../strong/entry.js';
 import { groupId } from '../strong/group.js';
 import type { Ledger } from '../ledger/ledger.js';
 import type { GroupId } from '../strong/types.js';
-import type { MemberOptions } from './options.js';
+import type { MemberOptions, WalRecordCounter } from './options.js';
 import { toRaftEntry } from './translate.js';
 
 /** At this size, the write-ahead log is rewritten without entries that the ledger holds. */
@@ -62,12 +63,19 @@ export class WriteAheadLog implements LogStorage {
   /** The group that the records belong to; the original group if the file names none. */
   private group: GroupId;
   private bytes = 0;
+  /** The number of records that this member has ever made durable. */
+  private count = 0;
+  /** True if the file is damaged, or lacks records that it once had. */
+  hasLostRecords = false;
+  /** After such a loss: the member votes as if its log ended with this entry, or a later one. */
+  floor: EntryId = { term: 0, index: 0 };
   /** File size at which the file is rewritten. */
   private bytesMax = WAL_BYTES_TARGET;
 
   private constructor(
     private readonly storage: MemberOptions['storage'],
     private readonly ledger: Ledger,
+    private readonly counter: WalRecordCounter | undefined,
   ) {
     this.base = ledger.head().index;
     this.group = groupId(ledger.state.group.ws);
@@ -75,58 +83,81 @@ export class WriteAheadLog implements LogStorage {
 
   /**
    * Opens the log and rewrites the file. A killed process may have left its last write in memory
-   * only, so the rewrite makes it durable. Throws `damage` if the file is damaged before its end.
+   * only, so the rewrite makes it durable. Throws `damage` if the log has lost records.
    */
-  static async open(storage: MemberOptions['storage'], ledger: Ledger): Promise<WriteAheadLog> {
-    const log = await WriteAheadLog.read(storage, ledger);
+  static async open(
+    storage: MemberOptions['storage'],
+    ledger: Ledger,
+    counter?: WalRecordCounter,
+  ): Promise<WriteAheadLog> {
+    const log = await WriteAheadLog.read(storage, ledger, counter);
+    if (log.hasLostRecords) throw new WnError('damage', `${PATH} has lost records`);
     await log.rewrite();
     return log;
   }
 
+  /** Removes the entries that the ledger holds from the file. A damaged file stays recognisable. */
+  static async compact(storage: MemberOptions['storage'], ledger: Ledger): Promise<void> {
+    const log = await WriteAheadLog.read(storage, ledger);
+    await (log.hasLostRecords ? storage.replace(PATH, new Uint8Array()) : log.rewrite());
+  }
+
   /**
-   * Reads the stored log without writing. Returns Raft's last term, and whether the log has entries
-   * that the ledger lacks.
+   * Reads the stored log without writing. Returns Raft's last term, and whether the log may have
+   * entries that the ledger lacks.
    */
   static async left(
     storage: MemberOptions['storage'],
     ledger: Ledger,
   ): Promise<{ readonly term: Term; readonly hasEntries: boolean }> {
-    const { hard, tail } = await WriteAheadLog.read(storage, ledger);
-    return { term: hard.term, hasEntries: tail.length > 0 };
+    const { hard, tail, hasLostRecords } = await WriteAheadLog.read(storage, ledger);
+    return { term: hard.term, hasEntries: tail.length > 0 || hasLostRecords };
   }
 
-  private static async read(
+  /** Reads the records up to the first damaged one, without writing. */
+  static async read(
     storage: MemberOptions['storage'],
     ledger: Ledger,
+    counter?: WalRecordCounter,
   ): Promise<WriteAheadLog> {
-    const log = new WriteAheadLog(storage, ledger);
+    const log = new WriteAheadLog(storage, ledger, counter);
     const bytes = await storage.read(PATH);
-    if (bytes !== null) log.load(bytes);
+    const noted = counter?.last() ?? -1;
+    if (bytes === null) log.hasLostRecords = noted >= 0;
+    else log.load(bytes, noted);
     return log;
   }
 
-  private load(bytes: Uint8Array): void {
+  private load(bytes: Uint8Array, noted: number): void {
     let at = MAGIC.byteLength;
-    if (!equalBytes(bytes.subarray(0, at), MAGIC)) throw damaged(0);
+    this.hasLostRecords = !equalBytes(bytes.subarray(0, at), MAGIC);
     const entries: RaftEntry[] = [];
-    for (;;) {
+    let isCounted = true;
+    while (!this.hasLostRecords) {
       const read = readRecord(bytes, at, RAFT_RECORD_BYTES_MAX);
       if (!read.ok) break;
-      const entry = this.take(read.payload);
-      if (entry !== null && !placed(entries, entry)) throw damaged(at);
+      const parts = asArray(decodeCanonical(read.payload, RAFT_RECORD_BYTES_MAX), 'record of Raft');
+      if (at === MAGIC.byteLength) isCounted = parts[0] === 4;
+      const entry = this.take(parts);
+      this.hasLostRecords = entry !== null && !placed(entries, entry);
+      this.count += 1;
       at = read.next;
     }
-    if (at < bytes.byteLength && !isInterruptedAppend(bytes.subarray(at), at)) throw damaged(at);
+    const isWhole = at >= bytes.byteLength || isInterruptedAppend(bytes.subarray(at), at);
+    // Every file is written with a first record. Earlier versions wrote no count.
+    this.hasLostRecords ||=
+      !isWhole || at === MAGIC.byteLength || (isCounted && this.count < noted);
+    this.count = Math.max(this.count, isCounted ? 0 : noted);
     if (this.group === this.ledger.state.group.id) return this.follow(entries);
     this.hard = { term: 0, vote: 0, commit: 0 };
+    this.floor = { term: 0, index: 0 };
   }
 
   /**
-   * Decodes a record. Returns an entry to the caller. Stores a hard state or a group id in this
-   * object, replacing the earlier one, and returns null.
+   * Decodes a record. Returns an entry to the caller. Stores any other record in this object,
+   * replacing the earlier one of its kind, and returns null.
    */
-  private take(payload: Uint8Array): RaftEntry | null {
-    const parts = asArray(decodeCanonical(payload, RAFT_RECORD_BYTES_MAX), 'record of Raft');
+  private take(parts: readonly Canonical[]): RaftEntry | null {
     if (parts[0] === 0) {
       const [, term, vote, commit] = parts.map((part) => asUint(part, 'hard state'));
       this.hard = { term: term ?? 0, vote: vote ?? 0, commit: commit ?? 0 };
@@ -134,6 +165,10 @@ export class WriteAheadLog implements LogStorage {
       return ENTRY.decode(parts.slice(1));
     } else if (parts[0] === 3) {
       this.group = toHex(asBytes(asArray(parts, 'group', 2)[1], 'group', 32));
+    } else if (parts[0] === 4) {
+      this.count = asUint(parts[1], 'count') - asUint(parts[2], 'count');
+    } else if (parts[0] === 5) {
+      this.floor = { term: asUint(parts[1], 'term'), index: asUint(parts[2], 'index') };
     }
     return null;
   }
@@ -146,7 +181,7 @@ export class WriteAheadLog implements LogStorage {
     const [first] = entries;
     if (first === undefined) return;
     const { base } = this;
-    if (first.index > base + 1) throw damaged(MAGIC.byteLength);
+    this.hasLostRecords ||= first.index > base + 1;
     const own = entries[base - first.index];
     const follows = first.index === base + 1 || own?.term === this.ledger.state.term;
     this.tail = follows ? entries.slice(base + 1 - first.index) : [];
@@ -160,6 +195,8 @@ export class WriteAheadLog implements LogStorage {
     const frames = concat(records.map((record) => encodeRecord(encodeCanonical(record))));
     await this.storage.append(PATH, frames);
     this.bytes += frames.byteLength;
+    this.count += records.length;
+    this.counter?.note(this.count);
     for (const entry of entries) {
       assert(
         placed(this.tail, entry, this.base + 1),
@@ -182,7 +219,24 @@ export class WriteAheadLog implements LogStorage {
     this.hard = hardState ?? this.hard;
     this.base = this.ledger.head().index;
     this.tail = [];
+    this.count += 1;
     await this.rewrite();
+  }
+
+  /** Makes a log that has lost records usable again. Only `recall.ts` knows safe arguments. */
+  async resume(term: Term, floor: EntryId): Promise<void> {
+    this.hard = { term, vote: 0, commit: this.base };
+    this.floor = floor;
+    this.count = Math.max(this.count, this.counter?.last() ?? 0) + 1;
+    await this.rewrite();
+  }
+
+  /** What this member has on disk, for a member that has lost its own records. */
+  get position(): { readonly term: Term; readonly last: EntryId; readonly certified: Index } {
+    const index = this.lastIndex();
+    const last = { term: this.term(index) ?? 0, index };
+    const { state } = this.ledger;
+    return { term: Math.max(this.hard.term, last.term, state.term), last, certified: state.index };
   }
 
   /** Drops entries that the ledger holds, except for a tail that followers may still need. */
@@ -202,10 +256,13 @@ export class WriteAheadLog implements LogStorage {
     const records: Canonical[] = [hardRecord(this.hard)];
     const { group, successions } = this.ledger.state;
     if (successions.length > 0) records.push([3, cachedFromHex(group.id)]);
+    if (this.floor.index > 0) records.push([5, this.floor.term, this.floor.index]);
     records.push(...this.tail.filter(({ index }) => index > held).map(entryRecord));
+    records.unshift([4, this.count, records.length + 1]);
     const frames = records.map((record) => encodeRecord(encodeCanonical(record)));
     const bytes = concat([MAGIC, ...frames]);
     await this.storage.replace(PATH, bytes);
+    this.counter?.note(this.count);
     this.bytes = bytes.byteLength;
     this.bytesMax = Math.max(WAL_BYTES_TARGET, 2 * bytes.byteLength);
   }
@@ -278,11 +335,4 @@ function hardRecord({ term, vote, commit }: HardState): Canonical {
 
 function entryRecord({ index, term, type, data }: RaftEntry): Canonical {
   return [1, index, term, typeNumber(type), data];
-}
-
-function damaged(at: number): WnError {
-  return new WnError('damage', `${PATH} is damaged at byte ${at}; nothing was changed`, {
-    hint: `this voter has stopped; ${REPLACE_VOTER_HINT}`,
-    details: { file: PATH, offset: at },
-  });
 }

@@ -10,7 +10,9 @@
  *   4 BALLOT   index                    the leader asks for a vote at this entry
  *   5 ASK      after                    for records of the ledger
  *   6 RECORDS  after, [record…]
- *   7 SEVERAL  [frame bytes…]           of the kinds above, in order
+ *   7 SEVERAL  [frame bytes…]           of the other kinds, in order
+ *   8 INQUIRY  nonce                    from a member that has lost its votes (`recall.ts`)
+ *   9 POSITION nonce, term, [term, index] of the last entry, last certified index
  */
 import {
   asArray,
@@ -75,8 +77,25 @@ const OTHERS = union(
   RAFT + 1,
 );
 
+const RECALL = union(
+  'frame',
+  'frame',
+  {
+    inquiry: { nonce: bytes('nonce', 16) },
+    position: {
+      nonce: bytes('nonce', 16),
+      term: uint('term'),
+      last: record('last entry', { term: uint('term'), index: uint('index') }),
+      certified: uint('index'),
+    },
+  },
+  SEVERAL + 1,
+);
+
 export type MemberFrame =
-  { readonly frame: 'raft'; readonly message: Message } | Decoded<typeof OTHERS>;
+  | { readonly frame: 'raft'; readonly message: Message }
+  | Decoded<typeof OTHERS>
+  | Decoded<typeof RECALL>;
 
 /** Upper bound of the encoding overhead for each frame in a message. */
 const FRAME_HEAD_BYTES = 16;
@@ -91,6 +110,8 @@ export function encodeFrames(frames: readonly MemberFrame[]): readonly Uint8Arra
 }
 
 function encodeFrame(frame: MemberFrame): Uint8Array {
+  if (frame.frame === 'inquiry' || frame.frame === 'position')
+    return encodeCanonical(RECALL.encode(frame));
   return encodeCanonical(
     frame.frame === 'raft' ? [RAFT, ...RAFT_MESSAGE.encode(frame.message)] : OTHERS.encode(frame),
   );
@@ -106,6 +127,7 @@ export function decodeFrames(bytes: Uint8Array): readonly MemberFrame[] {
 }
 
 function frameOf(parts: readonly Canonical[]): MemberFrame {
+  if (typeof parts[0] === 'number' && parts[0] > SEVERAL) return RECALL.decode(parts);
   if (parts[0] !== RAFT) return OTHERS.decode(parts);
   const fields = RAFT_MESSAGE.decode(parts.slice(1));
   return { frame: 'raft', message: newMessage(fields.type, fields) };

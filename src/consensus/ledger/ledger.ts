@@ -18,15 +18,17 @@ import { whyInvalidCertificate } from '../strong/certificate.js';
 import { storageOf } from '../strong/configuration.js';
 import { encodeEvidence, type EquivocationEvidence } from './evidence.js';
 import { groupFromGenesis } from '../strong/group.js';
-import { frontierOf, rootOf } from '../strong/merkle.js';
+import { EMPTY_TREE, frontierOf, rootOf } from '../strong/merkle.js';
 import { configurationCreatedBy } from '../receipts/receipt.js';
 import { mayBeEvictedOrExpired } from '../strong/answered.js';
 import { chainedHash, type Evaluation } from '../strong/evaluate.js';
 import { groupIdAtConfiguration, confChangeIndexesBetween } from '../strong/recovery.js';
 import { parseSignedRequest } from '../strong/request.js';
 import {
+  appendRecords,
   encodeLedgerRecord,
   hasCertificateEndingAt,
+  isLedgerDamage,
   LEDGER_LOG_PATH,
   ledgerDamageError,
   readRecordAt,
@@ -34,6 +36,7 @@ import {
 } from './records.js';
 import {
   FORKED_LEDGER_HINT,
+  isRefusedRecordsError,
   refusedRecordsError,
   StagedLedgerAppend,
   type CertifiedRun,
@@ -57,6 +60,16 @@ import type {
 /** A checkpoint is also due once this much of the index is only in memory. */
 const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 
+/** With a handler, a damaged log opens as the entries before the damage. */
+export interface LedgerDamageHandler {
+  /** Runs before a writer cuts off `rest`, which follows the last certificate that it could read. */
+  readonly beforeCut?: (ledger: Ledger, rest: Uint8Array) => Promise<void>;
+  /** Runs if an entry before the checkpoint can't be read. The ledger's state is still right. */
+  readonly unreadable: (index: number) => void;
+  /** Runs if a file of `LedgerIndex` is damaged. */
+  readonly indexDamaged: () => void;
+}
+
 export interface LedgerOptions {
   readonly storage: Storage;
   readonly genesis: GenesisSettings;
@@ -64,6 +77,7 @@ export interface LedgerOptions {
   readonly writer: boolean;
   /** Runs before a move is stored. */
   readonly beforeMove?: () => Promise<void>;
+  readonly onDamage?: LedgerDamageHandler;
 }
 
 /** In `unsaved`, each this many bytes of log count as one entry: large entries evaluate slowly. */
@@ -78,6 +92,8 @@ export class Ledger {
   private checkpointedEnd: number;
   /** True if the last `take` left out entries that only their storage can confirm. */
   hasUnconfirmed = false;
+  /** True if the log goes on with a damaged record after the last entry here. */
+  endsAtDamage = false;
   private knownMove = { among: [] as readonly number[], index: 0 };
 
   private constructor(
@@ -91,10 +107,14 @@ export class Ledger {
     this.checkpointedEnd = certified.logEnd;
   }
 
-  /** Throws `damage` if the log is damaged before its end or doesn't match its certificates. */
+  /** Without `onDamage`, throws `damage` if the log is damaged or doesn't match its certificates. */
   static async open(options: LedgerOptions): Promise<Ledger> {
     const group = groupFromGenesis(options.genesis);
-    const { ledgerIndex, state, head } = await LedgerIndex.open(options.storage, group);
+    const { ledgerIndex, state, head } = await LedgerIndex.open(
+      options.storage,
+      group,
+      options.onDamage?.indexDamaged,
+    );
     const ledger = new Ledger(options, group, ledgerIndex, state, head, state.index);
     if (options.writer) await ledger.syncLog();
     await ledger.replay(options.writer);
@@ -123,7 +143,7 @@ export class Ledger {
     if (!writer || this.isClean) return true;
     if (await this.ledgerIndex.isOutdated()) return false;
     // Syncs the log, and cuts off what a killed process left after the last certificate.
-    await storage.truncate(LEDGER_LOG_PATH, this.certified.logEnd);
+    if (!(await this.cutTail())) await storage.truncate(LEDGER_LOG_PATH, this.certified.logEnd);
     this.isClean = true;
     this.options = { ...this.options, writer };
     return true;
@@ -155,8 +175,7 @@ export class Ledger {
     const found: Uint8Array[] = [];
     let [bytes, whole] = [0, 0];
     let last: Certificate | null = null;
-    for await (const { at, payload, record } of this.readFrom(after + 1)) {
-      if (at >= this.certified.logEnd) break;
+    for await (const { payload, record } of this.readFrom(after + 1)) {
       bytes += payload.byteLength;
       if (bytes > bytesMax && whole > 0) break;
       found.push(payload.slice());
@@ -241,7 +260,7 @@ export class Ledger {
       write({ record: 'certificate', certificate });
       return { certificate, evaluated: placed, logEnd: at };
     });
-    await this.options.storage.append(LEDGER_LOG_PATH, concat(frames));
+    await appendRecords(this.options.storage, this.certified.logEnd, concat(frames));
     for (const run of adopted) this.adopt(run, run.logEnd);
     await this.checkpointIfDue();
   }
@@ -260,10 +279,23 @@ export class Ledger {
   }
 
   private entry(index: number): StrongEntry {
-    const record = readRecordAt(this.options.storage, this.ledgerIndex.logOffset(index));
-    assert(record.record === 'entry', () => `the offset of entry ${index} points to a certificate`);
-    const { term, type, data } = record;
-    return { index, term, type, data };
+    const at = this.ledgerIndex.logOffset(index);
+    try {
+      const record = readRecordAt(this.options.storage, at);
+      if (record.record !== 'entry') throw ledgerDamageError(at, 'an entry is missing');
+      return { index, term: record.term, type: record.type, data: record.data };
+    } catch (error) {
+      if (isLedgerDamage(error)) this.options.onDamage?.unreadable(index);
+      throw error;
+    }
+  }
+
+  /** Reads every record with its checksum, and checks the index files. Throws `damage`. */
+  async verify(): Promise<void> {
+    if (this.current.index === 0) return;
+    let tree = EMPTY_TREE;
+    for await (const { at, record } of this.readFrom(1, 0))
+      if (record.record === 'entry') tree = this.ledgerIndex.verifyNext(tree, at);
   }
 
   /** Returns an entry's hash; for index 0, the value that starts the chain. */
@@ -406,21 +438,45 @@ export class Ledger {
     this.checkpointedEnd = this.certified.logEnd;
   }
 
-  private readFrom(index: number): ReturnType<typeof readRecords> {
-    return readRecords(this.options.storage, this.ledgerIndex.logOffset(index));
+  /** Yields the certified records from entry `index` on. Throws `damage` if one is missing. */
+  private async *readFrom(
+    index: number,
+    at = this.ledgerIndex.logOffset(index),
+  ): ReturnType<typeof readRecords> {
+    const { logEnd } = this.certified;
+    let last = index - 1;
+    try {
+      for await (const read of readRecords(this.options.storage, at)) {
+        if (read.record.record === 'entry') last += 1;
+        else if (read.record.certificate.index !== last) break;
+        yield read;
+        if ((at = read.next) >= logEnd) return;
+      }
+      throw ledgerDamageError(at, 'a record is missing');
+    } catch (error) {
+      if (isLedgerDamage(error)) this.options.onDamage?.unreadable(Math.max(last, index));
+      throw error;
+    }
   }
 
   /** Evaluates the log after the checkpoint, up to its last certificate. */
   private async replay(mayCheckpoint: boolean): Promise<void> {
     let step = this.stepHere();
-    for await (const read of readRecords(this.options.storage, this.certified.logEnd)) {
-      if (!step.replay(read.record, read.payload)) {
-        throw ledgerDamageError(read.at, 'the certificate is for other entries');
+    this.endsAtDamage = false;
+    try {
+      for await (const read of readRecords(this.options.storage, this.certified.logEnd)) {
+        if (!step.replay(read.record, read.payload)) {
+          throw ledgerDamageError(read.at, 'the certificate is for other entries');
+        }
+        if (read.record.record === 'entry') continue;
+        this.adopt(step.result(), read.next);
+        step = this.stepHere();
+        if (mayCheckpoint) await this.checkpointIfDue();
       }
-      if (read.record.record === 'entry') continue;
-      this.adopt(step.result(), read.next);
-      step = this.stepHere();
-      if (mayCheckpoint) await this.checkpointIfDue();
+    } catch (error) {
+      const isDamage = isLedgerDamage(error) || isRefusedRecordsError(error);
+      if (!isDamage || this.options.onDamage === undefined) throw error;
+      this.endsAtDamage = true;
     }
   }
 
@@ -438,11 +494,15 @@ export class Ledger {
     if (size > this.certified.logEnd) await storage.truncate(LEDGER_LOG_PATH, size);
   }
 
-  private async cutTail(): Promise<void> {
-    const { storage } = this.options;
-    const size = (await storage.size(LEDGER_LOG_PATH)) ?? 0;
-    if (size > this.certified.logEnd)
-      await storage.truncate(LEDGER_LOG_PATH, this.certified.logEnd);
+  /** False if nothing follows the last certificate. */
+  private async cutTail(): Promise<boolean> {
+    const { storage, onDamage } = this.options;
+    const { logEnd } = this.certified;
+    if (((await storage.size(LEDGER_LOG_PATH)) ?? 0) <= logEnd) return false;
+    await onDamage?.beforeCut?.(this, (await storage.read(LEDGER_LOG_PATH, logEnd))!);
+    await storage.truncate(LEDGER_LOG_PATH, logEnd);
+    this.endsAtDamage = false;
+    return true;
   }
 
   private async append(step: StagedLedgerAppend): Promise<readonly SettledEntry[]> {
@@ -451,7 +511,7 @@ export class Ledger {
     const from = this.current.index;
     const { logEnd } = this.certified;
     if (step.hasMove) await this.options.beforeMove?.();
-    await this.options.storage.append(LEDGER_LOG_PATH, result.frames);
+    await appendRecords(this.options.storage, logEnd, result.frames);
     this.adopt(result, logEnd + result.frames.byteLength);
     const settled = [...this.effects(from)];
     await this.checkpointIfDue();

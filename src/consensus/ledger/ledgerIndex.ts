@@ -20,10 +20,18 @@ import { FRAME_BYTES_MAX } from '../../core/limits.js';
 import type { Path, Storage } from '../../core/ports.js';
 import type { Basis } from '../strong/basis.js';
 import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
-import { initialChainHash, type Leaf } from '../strong/entry.js';
+import { entryLeafHash, initialChainHash, type Leaf } from '../strong/entry.js';
 import { initialState, type Evaluation } from '../strong/evaluate.js';
-import { frontierOf, HASH_BYTES, storedHashCount, inclusionPath } from '../strong/merkle.js';
+import {
+  appendLeaf,
+  frontierOf,
+  HASH_BYTES,
+  storedHashCount,
+  inclusionPath,
+  type MerkleFrontier,
+} from '../strong/merkle.js';
 import { decodeOutcome, encodeOutcome } from '../strong/outcome.js';
+import { hasCertificateEndingAt } from './records.js';
 import { BufferedIndexFile } from './sideFile.js';
 import { decodeState, encodeState } from './snapshot.js';
 import type { StrongState } from '../strong/state.js';
@@ -33,7 +41,8 @@ import type { DeviceId } from '../../core/model/ids.js';
 const PLACES: Path = 'strong/places';
 const HASHES: Path = 'strong/hashes';
 const OUTCOMES: Path = 'strong/outcomes';
-const STATE: Path = 'strong/state';
+/** Without this file, the others are rebuilt. */
+export const LEDGER_CHECKPOINT_PATH: Path = 'strong/state';
 
 /** Offsets in the log and in the outcomes, hash of the entry, first bytes of the request's id. */
 const PLACE_BYTES = 8 + 8 + HASH_BYTES + 8;
@@ -74,27 +83,40 @@ export class LedgerIndex {
     private readonly places: BufferedIndexFile,
     private readonly hashes: BufferedIndexFile,
     private readonly outcomes: BufferedIndexFile,
+    readonly damageError: (path: Path) => WnError,
   ) {}
 
-  /** Loads the last checkpoint, or starts empty if there is none that matches the files. */
+  /**
+   * Loads the last checkpoint, or starts empty if there is none that matches the files. `onDamage`
+   * runs if one of the files later turns out to be damaged.
+   */
   static async open(
     storage: Storage,
     group: GroupIdentity,
+    onDamage?: () => void,
   ): Promise<{
     readonly ledgerIndex: LedgerIndex;
     readonly state: StrongState;
     readonly head: LedgerHead;
   }> {
     const saved = await readCheckpoint(storage, group);
+    const damageError = (path: Path): WnError => {
+      onDamage?.();
+      return new WnError('damage', `${path} is damaged; nothing was changed`, {
+        hint: 'wn rebuilds that file from the strong log; run the command again',
+        details: { file: path },
+      });
+    };
     const files = (places: number, hashes: number, outcomes: number): LedgerIndex =>
       new LedgerIndex(
         storage,
         group,
-        new BufferedIndexFile(storage, PLACES, places),
-        new BufferedIndexFile(storage, HASHES, hashes),
-        new BufferedIndexFile(storage, OUTCOMES, outcomes),
+        new BufferedIndexFile(storage, PLACES, places, damageError),
+        new BufferedIndexFile(storage, HASHES, hashes, damageError),
+        new BufferedIndexFile(storage, OUTCOMES, outcomes, damageError),
+        damageError,
       );
-    if (saved !== null) {
+    if (saved !== null && (await isLogAsLongAs(storage, saved.head))) {
       const { index } = saved.state;
       const hashBytes = storedHashCount(index) * HASH_BYTES;
       const ledgerIndex = files(index * PLACE_BYTES, hashBytes, saved.outcomeBytes);
@@ -181,7 +203,7 @@ export class LedgerIndex {
     const certified = certificate === null ? null : encodeCertificate(certificate);
     const head = encodeRecord(encodeCanonical([logEnd, this.outcomes.size, certified]));
     const bytes = encodeState(state, head);
-    await this.storage.replace(STATE, bytes);
+    await this.storage.replace(LEDGER_CHECKPOINT_PATH, bytes);
     this.recent = [];
     const { nodes, answered } = decodeState(bytes.subarray(head.byteLength), this.group);
     return { ...state, nodes, answered };
@@ -225,12 +247,9 @@ export class LedgerIndex {
     const from = Number(this.place(index).readBigUInt64LE(8));
     const to =
       index === this.count ? this.outcomes.size : Number(this.place(index + 1).readBigUInt64LE(8));
+    if (to <= from || to > this.outcomes.size) throw this.damageError(PLACES);
     const record = readRecord(this.outcomes.read(from, to), 0);
-    if (!record.ok) {
-      throw new WnError('damage', `${OUTCOMES} is damaged at byte ${from}; nothing was changed`, {
-        hint: `remove .wn/${STATE}; wn rebuilds it from the log`,
-      });
-    }
+    if (!record.ok) throw this.damageError(OUTCOMES);
     const [time, request, author, hlc, outcomeHash, outcome] = asArray(
       decodeCanonical(record.payload),
       'outcome',
@@ -248,6 +267,23 @@ export class LedgerIndex {
         outcome: asBytes(outcomeHash, 'hash of the outcome', HASH_BYTES),
       },
     };
+  }
+
+  /**
+   * Checks the files for the entry after `tree`, whose record is at byte `at` of the log. Returns the
+   * tree with that entry. Throws `damage`.
+   */
+  verifyNext(tree: MerkleFrontier, at: number): MerkleFrontier {
+    const index = tree.size + 1;
+    const { leaf, request } = this.settled(index);
+    const head = this.place(index).subarray(16 + HASH_BYTES);
+    if (this.logOffset(index) !== at || (request !== null && !equalBytes(head, idHead(request))))
+      throw this.damageError(PLACES);
+    const next = appendLeaf(tree, entryLeafHash(leaf));
+    const first = storedHashCount(tree.size);
+    if (!next.hashes.every((hash, level) => equalBytes(hash, this.readHash(first + level))))
+      throw this.damageError(HASHES);
+    return next.tree;
   }
 
   /**
@@ -270,6 +306,11 @@ export class LedgerIndex {
   }
 }
 
+/** False if the log was cut, or replaced by an older one, since the checkpoint. */
+async function isLogAsLongAs(storage: Storage, { certificate, logEnd }: LedgerHead) {
+  return certificate === null || hasCertificateEndingAt(storage, certificate, logEnd);
+}
+
 function idHead(request: RequestId): Uint8Array {
   return fromHex(request.slice(0, 2 * ID_HEAD_BYTES));
 }
@@ -282,7 +323,7 @@ interface Checkpoint {
 
 /** Returns null if the checkpoint is missing or unreadable, since it can be rebuilt. */
 async function readCheckpoint(storage: Storage, group: GroupIdentity): Promise<Checkpoint | null> {
-  const bytes = await storage.read(STATE);
+  const bytes = await storage.read(LEDGER_CHECKPOINT_PATH);
   const record = bytes === null ? null : readRecord(bytes, 0, FRAME_BYTES_MAX);
   if (bytes === null || record?.ok !== true) return null;
   try {

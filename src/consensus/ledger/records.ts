@@ -1,7 +1,7 @@
 /**
  * Reads and writes the records of `strong/log`: entries and certificates. The next writer cuts off
- * everything after the last certificate, which was never acknowledged. Damage before it is reported
- * and never cut.
+ * everything after the last certificate, which was never acknowledged. Damage before it is reported,
+ * and cut only after `LedgerDamageHandler` has kept the bytes.
  */
 import { equalBytes } from '../../core/bytes.js';
 import {
@@ -52,7 +52,7 @@ export function encodeLedgerRecord(record: LedgerRecord, witness?: MoveWitness):
 }
 
 /** Size limit of a record's payload: the largest entry data plus the entry's other fields. */
-const PAYLOAD_BYTES_MAX = STRONG_ENTRY_BYTES_MAX + 64;
+export const PAYLOAD_BYTES_MAX = STRONG_ENTRY_BYTES_MAX + 64;
 
 /** Throws `invalid`. */
 export function decodeLedgerRecord(payload: Uint8Array): StoredLedgerRecord {
@@ -137,11 +137,19 @@ async function isAppended(storage: Storage, at: number): Promise<boolean> {
 /** Reads the record at a known offset. */
 export function readRecordAt(storage: Storage, at: number): StoredLedgerRecord {
   const head = storage.readSync(LEDGER_LOG_PATH, at, at + RECORD_HEAD_BYTES);
-  const length = head === null ? 0 : Buffer.from(head).readUInt32LE(0);
-  const bytes = storage.readSync(LEDGER_LOG_PATH, at, at + RECORD_HEAD_BYTES + length);
+  const length = head?.byteLength !== RECORD_HEAD_BYTES ? 0 : Buffer.from(head).readUInt32LE(0);
+  const end = at + RECORD_HEAD_BYTES + Math.min(length, PAYLOAD_BYTES_MAX);
+  const bytes = storage.readSync(LEDGER_LOG_PATH, at, end);
   const read = bytes === null ? null : readRecord(bytes, 0, STRONG_ENTRY_BYTES_MAX);
   if (read?.ok !== true) throw ledgerDamageError(at, 'a record can’t be read');
-  return decodeLedgerRecord(read.payload);
+  return decoded(read.payload, at);
+}
+
+/** A voter keeps the ledger open for months, and must not append to a file that was cut since. */
+export function appendRecords(storage: Storage, at: number, frames: Uint8Array): Promise<void> {
+  if (at > 0 && storage.readSync(LEDGER_LOG_PATH, at - 1, at)?.byteLength !== 1)
+    throw ledgerDamageError(at, 'the file ends earlier');
+  return storage.append(LEDGER_LOG_PATH, frames);
 }
 
 /** Returns true if the log's first `size` bytes end with this certificate. */
@@ -155,10 +163,14 @@ export async function hasCertificateEndingAt(
   return found !== null && equalBytes(found, end);
 }
 
+export function isLedgerDamage(error: unknown): boolean {
+  return error instanceof WnError && error.details['file'] === LEDGER_LOG_PATH;
+}
+
 export function ledgerDamageError(at: number, what: string, cause?: unknown): WnError {
   const message = `${LEDGER_LOG_PATH} at byte ${at}: ${what}; nothing was changed`;
   return new WnError('damage', message, {
-    hint: 'move the folder .wn/strong away, then run wn sync, which fetches the ledger again',
+    hint: 'to fetch those decisions from another copy: wn sync',
     details: { file: LEDGER_LOG_PATH, offset: at },
     cause,
   });

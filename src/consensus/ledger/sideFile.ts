@@ -3,7 +3,7 @@
  * the next checkpoint.
  */
 import { concat } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import type { WnError } from '../../core/errors.js';
 import type { Path, Storage } from '../../core/ports.js';
 
 export class BufferedIndexFile {
@@ -15,6 +15,7 @@ export class BufferedIndexFile {
     private readonly storage: Storage,
     private readonly path: Path,
     private written: number,
+    private readonly damageError: (path: Path) => WnError,
   ) {}
 
   get size(): number {
@@ -35,11 +36,7 @@ export class BufferedIndexFile {
   read(from: number, to: number): Uint8Array {
     const end = Math.min(to, this.written);
     const onDisk = from < end ? this.storage.readSync(this.path, from, end) : null;
-    if (from < end && onDisk?.byteLength !== end - from) {
-      throw new WnError('damage', `${this.path} is cut short; nothing else was touched`, {
-        hint: `remove .wn/${this.path}; wn rebuilds it from the log`,
-      });
-    }
+    if (from < end && onDisk?.byteLength !== end - from) throw this.damageError(this.path);
     if (to <= this.written) return onDisk ?? new Uint8Array(0);
     const inMemory = this.joined().subarray(Math.max(from - this.written, 0), to - this.written);
     return onDisk === null ? inMemory : concat([onDisk, inMemory]);

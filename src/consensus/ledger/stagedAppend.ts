@@ -224,11 +224,10 @@ function readPayload(payload: Uint8Array): StoredLedgerRecord {
 
 /** Hint for the user when a copy's ledger and its voter's ledger have different entries. */
 export const FORKED_LEDGER_HINT =
-  'if a voter was restored from a backup, the strong log has forked: follow the hint of wn anchors status; ' +
-  'if it has none, move the folder .wn/strong away, then run wn sync, which drops what the voter has forgotten';
+  'if a voter was rolled back, the decisions have forked: run wn sync, which names the repair if both sides have a current wn';
 
-export function isRefusedRecordsError(error: WnError): boolean {
-  return error.details['reason'] === 'strong_log';
+export function isRefusedRecordsError(error: unknown): boolean {
+  return error instanceof WnError && error.details['reason'] === 'strong_log';
 }
 
 /** The error for records that no honest peer sends, unless the log has forked. */

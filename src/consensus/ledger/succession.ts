@@ -15,6 +15,7 @@ import { chainedHash, earliestEntryTime, evaluate } from '../strong/evaluate.js'
 import { groupId } from '../strong/group.js';
 import { runForMove } from './appender.js';
 import { Ledger } from './ledger.js';
+import { LEDGER_CHECKPOINT_PATH } from './ledgerIndex.js';
 import { rootOf } from '../strong/merkle.js';
 import { decodeLedgerRecord, LEDGER_LOG_PATH, readRecords } from './records.js';
 import {
@@ -133,14 +134,12 @@ export interface ReplacementLedger {
 
 /**
  * Evaluates the offered version. Returns null and changes nothing if the current ledger takes
- * precedence. Throws `invalid`.
+ * precedence, unless the caller has chosen that branch of a fork for a recovery. Throws `invalid`.
  */
-export async function prepareReplacementLedger({
-  storage,
-  genesis,
-  after,
-  records,
-}: OfferedRecords): Promise<ReplacementLedger | null> {
+export async function prepareReplacementLedger(
+  { storage, genesis, after, records }: OfferedRecords,
+  isChosen = false,
+): Promise<ReplacementLedger | null> {
   const next = nextStorage(storage);
   await clear(next);
   const { ledger: ours, log, tail } = await splitLog(storage, genesis, after);
@@ -154,13 +153,13 @@ export async function prepareReplacementLedger({
   const lost = concat(tail.replaced.filter((one) => one.index > shared).map((one) => one.record));
   const bytes = await next.read(LEDGER_LOG_PATH);
   await clear(next);
-  if (compareSuccessions(successions, ours.state.successions).counts !== 'ours') return null;
+  if (!isChosen && compareSuccessions(successions, ours.state.successions).counts !== 'ours')
+    return null;
   const put = async (): Promise<void> => {
     assert(bytes !== null, 'the recovered group’s log is missing just after it was written');
     const name = `${shared + 1}-${toHex(ours.state.entryHash).slice(0, 16)}`;
     if (lost.byteLength > 0) await storage.create(LOST + name, lost);
-    // Without this file, the index files are rebuilt.
-    await storage.remove('strong/state');
+    await storage.remove(LEDGER_CHECKPOINT_PATH);
     await storage.replace(LEDGER_LOG_PATH, bytes);
   };
   return { index, loses: lost.byteLength > 0, hasMove, put };

@@ -7,12 +7,9 @@ import { entriesSize, entrySize, limitSize, type EntryId } from './entries.js';
 import type { RaftEntry, Index, LogStorage, Snapshot, Term } from './types.js';
 import { Unstable } from './unstable.js';
 
-/**
- * Hint for errors about a voter's damaged data. It asks for a new data folder, because the damaged
- * one never votes again, even if the anchor is added again.
- */
+/** Hint for errors after which a voter must be replaced. How depends on whether a majority is left. */
 export const REPLACE_VOTER_HINT =
-  'replace this voter by an anchor with a new --root: wn anchors remove, then wn anchors add';
+  'replace this voter by an anchor with a new --root; wn anchors status on a member says how';
 
 /** Details of an error that says that a voter has lost entries which it had confirmed. */
 export const LOST_ENTRIES_ERROR_DETAILS = { forgotten: true } as const;

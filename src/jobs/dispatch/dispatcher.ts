@@ -12,7 +12,7 @@ import { pathKey } from '../../crdt/registry.js';
 import type { QueueGauges } from '../../node/net/metrics.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { VotingWorkspace } from '../../app/servers/jobService.js';
-import { ledgerChangesAfter } from '../../app/workspace/ledger.js';
+import { ledgerChangesAfter } from '../../app/workspace/ledgerChanges.js';
 import type { LoadedJob } from '../client/load.js';
 import { isFinished } from '../model/job.js';
 import { FileVersionTracker } from './fileVersion.js';

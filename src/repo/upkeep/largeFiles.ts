@@ -83,8 +83,12 @@ function* strongBodyChanges(
   }
 }
 
-async function strongChangesOf({ genesis, ports }: ReplicaState): Promise<readonly StrongChange[]> {
-  return genesis === null ? [] : (await ports.strong(0, genesis)).changes;
+/** Without the entries that a damaged ledger has lost, their chunks would look unused. */
+async function strongChangesOf(replica: ReplicaState): Promise<readonly StrongChange[]> {
+  const { genesis, ports, strong } = replica;
+  if (genesis === null) return [];
+  const { index, changes } = await ports.strong(0, genesis);
+  return index < strong.index ? [...strong.history.changes()] : changes;
 }
 
 /** Every blob of the folded commits, even void ones, and of the strong log. Reads the whole history. */

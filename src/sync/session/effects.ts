@@ -13,6 +13,7 @@ import type {
   IngestResult,
   RejectedRun,
   CommitRun,
+  StrongBranch,
 } from './store.js';
 import type { PeerDamage } from './damageNotices.js';
 
@@ -22,7 +23,9 @@ export type StrongEvent =
   | { readonly on: 'strongRead'; readonly after: number; readonly records: readonly Uint8Array[] }
   /** Result of `takeStrong`, once durable: the number of new entries, and the index of the last one. */
   | { readonly on: 'tookStrong'; readonly count: number; readonly upTo: number }
-  | { readonly on: 'strongFailed'; readonly error: WnError };
+  | { readonly on: 'strongFailed'; readonly error: WnError }
+  | { readonly on: 'branchesRead'; readonly branches: readonly StrongBranch[] }
+  | { readonly on: 'tookBranches' };
 
 export type SyncEvent =
   | StrongEvent
@@ -58,6 +61,13 @@ export type SyncEffect =
       readonly do: 'takeStrong';
       readonly after: number;
       readonly records: readonly Uint8Array[];
+      readonly isWithoutCommits: boolean;
+    }
+  /** The same for the branches of a strong log that has forked. */
+  | { readonly do: 'readBranches'; readonly shared: number | null }
+  | {
+      readonly do: 'takeBranches';
+      readonly branches: readonly StrongBranch[];
       readonly isWithoutCommits: boolean;
     }
   | { readonly do: 'noteFork'; readonly log: Pick<ForkEvidence, 'dev' | 'epoch'> }

@@ -26,6 +26,10 @@
  * 135 PIECE   last?, bytes of a BLOB frame
  * 136 AWAITED [hash…]                lacking, but on their way in another session; before DONE
  * 137 DAMAGE  known?, suspected?     the sender has damaged data; again when that changes
+ * 138 TRAIL   forked?, [[index, hash]…]    before the first LEDGER (`branches.ts`)
+ * 139 FORKED  last shared entry | null
+ * 140 BRANCH  after, last?, bytes   like RECORDS
+ * 141 COMPARED                      the peer's branches are stored
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -72,6 +76,7 @@ import {
   SYNC_RUN_COMMITS_MAX,
   SYNC_PROTOCOL_VERSIONS_MAX,
   SYNC_WANTS_PER_PAGE,
+  TRAIL_HASH_BYTES,
 } from '../../core/limits.js';
 import {
   decodeSuccessions,
@@ -263,6 +268,18 @@ const STRONG_LOG_MESSAGES = {
   recovered: { index: INDEX, successions: SUCCESSIONS },
 };
 
+export const TRAIL_SAMPLES_MAX = 40;
+
+const SAMPLE = record('sample', { index: INDEX, hash: id('hash of an entry', TRAIL_HASH_BYTES) });
+
+/** About a fork of the strong log (`branches.ts`). */
+const BRANCH_MESSAGES = {
+  trail: { isForked: YES_NO, samples: list('samples', SAMPLE, TRAIL_SAMPLES_MAX) },
+  forked: { shared: nullable(INDEX) },
+  branch: STRONG_LOG_MESSAGES.records,
+  compared: {},
+};
+
 const REFUSED_RUN = record('refused run', {
   commits: record('refused commits', {
     dev: id('device'),
@@ -291,13 +308,16 @@ const ADVISORIES = {
   piece: { last: YES_NO, bytes: filled('piece') },
   awaited: MESSAGES.want,
   damage: { isKnown: YES_NO, isSuspected: YES_NO },
+  ...BRANCH_MESSAGES,
 };
 
 const MESSAGE = union('message', 'type', MESSAGES);
 const ADVISORY = union('message', 'type', ADVISORIES, FIRST_IGNORABLE_TYPE);
 
 type Advisory = Decoded<typeof ADVISORY>;
-export type StrongLogMessage = Extract<Advisory, { type: keyof typeof STRONG_LOG_MESSAGES }>;
+export type BranchMessage = Extract<Advisory, { type: keyof typeof BRANCH_MESSAGES }>;
+export type StrongLogMessage =
+  Extract<Advisory, { type: keyof typeof STRONG_LOG_MESSAGES }> | BranchMessage;
 export type SyncMessage = Decoded<typeof MESSAGE> | Advisory;
 export type MessageOf<Type extends SyncMessage['type']> = Extract<
   SyncMessage,
@@ -311,7 +331,11 @@ export type BlobMessage = MessageOf<'blob'>;
 export type DoneMessage = MessageOf<'done'>;
 
 export function isStrongLogMessage(message: SyncMessage): message is StrongLogMessage {
-  return message.type in STRONG_LOG_MESSAGES;
+  return message.type in STRONG_LOG_MESSAGES || isBranchMessage(message);
+}
+
+export function isBranchMessage(message: SyncMessage): message is BranchMessage {
+  return message.type in BRANCH_MESSAGES;
 }
 
 function isAdvisory(message: SyncMessage): message is Advisory {

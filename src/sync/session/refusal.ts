@@ -75,8 +75,7 @@ const HINTS: Partial<Record<RefusalCode, string>> = {
 const OF_STRONG_LOG = 'wn refused records of the strong log';
 
 const FORKED =
-  'if a voter was restored from a backup, the strong log has forked: follow the hint of wn anchors status; ' +
-  'if it has none, stop wn on the other side, move its folder .wn/strong away (on an anchor: ROOT/WORKSPACE/.wn/strong), and try again';
+  'if a voter was rolled back, the decisions have forked: update wn on the other side, then run wn sync, which names the repair';
 
 /** Creates the error for a session that the peer ended, with the peer's text. */
 export function refusedByPeerError(kind: RefusalCode, text: string): WnError {

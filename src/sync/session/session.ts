@@ -63,7 +63,7 @@ import {
   withoutLocalDetails,
 } from './refusal.js';
 import type { AdvertisedLogHead, RejectedRun } from './store.js';
-import { StrongLogTransfer } from './strong.js';
+import { isStrongEvent, StrongLogTransfer } from './strong.js';
 import { forkedRanges } from '../../repo/history/transfer.js';
 import type { ChunkShare } from './chunkReservations.js';
 import { ChunkQueue } from './chunkQueue.js';
@@ -161,6 +161,8 @@ export class SyncSession {
   }
 
   private on(event: SyncEvent): readonly SyncEffect[] {
+    if (isStrongEvent(event))
+      return [...this.strong.settle(event), ...this.damage.due(), ...this.advance()];
     switch (event.on) {
       case 'open':
         return this.open();
@@ -175,10 +177,6 @@ export class SyncSession {
           ...(this.halves?.incoming.askForSmallFiles() ?? []),
           ...this.advance(),
         ];
-      case 'strongRead':
-      case 'tookStrong':
-      case 'strongFailed':
-        return [...this.strong.settle(event), ...this.advance()];
       case 'storeFailed':
         this.settle(event);
         return this.fail(event.error, storeFailedError(event.error));
@@ -409,7 +407,7 @@ export class SyncSession {
     if (compared !== null && isThrough && strong.done) {
       effects.push(...this.remember(halves, compared));
       if (peer.hello.mode === 'follow') effects.push(...this.stay(halves, compared));
-      else effects.push(this.end(null));
+      else effects.push(this.end(strong.forkError));
     }
     return effects;
   }
@@ -478,7 +476,7 @@ export class SyncSession {
   }
 
   private whileEnding(event: SyncEvent): readonly SyncEffect[] {
-    if (event.on === 'tookStrong' || event.on === 'strongFailed' || event.on === 'strongRead') {
+    if (isStrongEvent(event)) {
       this.strong.settleAfterEnd(event);
       return this.whenIdle();
     }

@@ -4,7 +4,12 @@
  */
 import type { CommitId, DeviceId, Epoch, WorkspaceId } from '../../core/model/ids.js';
 import type { Succession } from '../../core/model/successions.js';
-import type { DecidingStorage, StrongRecordBatch } from '../../repo/strongLog.js';
+import type {
+  DecidingStorage,
+  StrongBranch,
+  StrongForkStore,
+  StrongRecordBatch,
+} from '../../repo/strongLog.js';
 import type {
   Chunk,
   AdvertisedLogHead,
@@ -16,7 +21,16 @@ import type { ForkRepair } from '../../repo/forkRepair.js';
 import type { ChunkReservations } from './chunkReservations.js';
 import type { KnownDamage } from '../../repo/damage/record.js';
 
-export type { StrongRecordBatch, Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
+export type {
+  StrongBranch,
+  StrongForkStore,
+  StrongRecordBatch,
+  Chunk,
+  AdvertisedLogHead,
+  IngestResult,
+  RejectedRun,
+  CommitRun,
+};
 
 /**
  * Sync checkpoint: saved after a successful session, so that the next one exchanges only
@@ -35,6 +49,10 @@ export type AdmissionVerdict = { readonly ok: true } | { readonly ok: false; rea
 
 /** The strong log as seen by a session, which doesn't interpret its records. */
 export interface StrongLogStore {
+  /** Call this before an exchange, so that `index` leaves out entries that are damaged or lost. */
+  prepare?(): Promise<void> | undefined;
+  /** Missing if the store doesn't compare its log with the peer's. */
+  readonly forks?: StrongForkStore;
   /** Index of the last entry held here; null if entries can't be stored yet. */
   index(): number | null;
   /** Returns the recoveries that the consensus group has gone through. */

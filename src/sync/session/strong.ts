@@ -2,31 +2,40 @@
  * Syncs the strong log as part of a session. Both sides send the index of their last entry. The
  * side with more entries then sends the missing ones in batches. Received records are trusted only
  * for their certificates. A peer that sends no index doesn't support this and gets nothing.
+ * `branches.ts` checks that the entries which both sides have are the same.
  *
  * Entries rest on commits, so commits go first. A side offers only entries that it had when it chose
  * the commits to send, and the receiver stores records only after those commits. So a connection
  * that breaks never leaves an entry without its commits.
  */
-import { concat } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
-import { STRONG_RECEIVED_BYTES_MAX, SYNC_FRAME_BYTES_MAX } from '../../core/limits.js';
 import {
   compareSuccessions,
   type SuccessionComparison,
   type Succession,
 } from '../../core/model/successions.js';
-import type { StrongEvent, SyncEffect } from './effects.js';
+import { BranchExchange } from './branches.js';
+import type { StrongEvent, SyncEffect, SyncEvent } from './effects.js';
 import {
   encodeMessage,
   FIRST_VERSION_WITH_RECOVERY,
-  type MessageOf,
+  isBranchMessage,
   type StrongLogMessage,
 } from './frames.js';
 import type { StrongLogStore } from './store.js';
+import { encodeRecordFrames, StrongRecordAssembler } from './strongRecords.js';
 
-/** Upper bound of the bytes that a RECORDS message adds. */
-const OVERHEAD_BYTES = 32;
+const STRONG_EVENTS: ReadonlySet<string> = new Set<StrongEvent['on']>([
+  'strongRead',
+  'tookStrong',
+  'strongFailed',
+  'branchesRead',
+  'tookBranches',
+]);
+
+export function isStrongEvent(event: SyncEvent): event is StrongEvent {
+  return STRONG_EVENTS.has(event.on);
+}
 
 export class StrongLogTransfer {
   /** The index that this side has sent; null before that. */
@@ -58,8 +67,16 @@ export class StrongLogTransfer {
   /** The index at the session's start, until it is sent. A dialler chooses its commits then. */
   private firstIndex: number | null;
 
+  private readonly branches: BranchExchange | null;
+
   constructor(private store: StrongLogStore | undefined) {
     this.firstIndex = store?.index() ?? null;
+    this.branches = store?.forks ? new BranchExchange(store.forks) : null;
+  }
+
+  /** Not null if this side has proof that the strong log has forked. */
+  get forkError(): WnError | null {
+    return this.store?.forks?.error() ?? null;
   }
 
   /** Disables the exchange if the group was recovered and the peer's version doesn't support that. */
@@ -76,7 +93,9 @@ export class StrongLogTransfer {
 
   /** True while the store is reading or writing strong log records for this session. */
   get busy(): boolean {
-    return (this.isStoring && this.arrived === null) || this.reading;
+    return (
+      (this.isStoring && this.arrived === null) || this.reading || this.branches?.busy === true
+    );
   }
 
   /**
@@ -87,7 +106,7 @@ export class StrongLogTransfer {
     const ours = this.held() ?? 0;
     const lacks =
       this.peerIndex !== null && this.peerIndex < this.offered(ours) && !this.isPeerStuck;
-    return !this.isSending && !lacks && !this.expectsRecords;
+    return !this.isSending && !lacks && !this.expectsRecords && this.branches?.done !== false;
   }
 
   /**
@@ -96,6 +115,7 @@ export class StrongLogTransfer {
    * still sends them.
    */
   get expectsRecords(): boolean {
+    if (this.branches?.isAwaiting === true) return true;
     return this.isStoring || this.announced(this.held() ?? 0) < this.expectedIndex;
   }
 
@@ -132,11 +152,14 @@ export class StrongLogTransfer {
   /** Handles the peer's index or a batch of its records. Throws `invalid`. */
   take(message: StrongLogMessage): void {
     if (this.store === undefined) return;
+    if (isBranchMessage(message)) return this.branches?.take(message);
     if (message.type !== 'records') {
       this.successions = message.type === 'recovered' ? message.successions : [];
       const { upTo, counts } = this.agreement();
       const index = counts === 'ours' ? Math.min(message.index, upTo) : message.index;
-      this.isPeerStuck = this.isSending && index <= (this.peerIndex ?? -1);
+      this.branches?.compare(this.offeredIndex ?? 0, { upTo, counts });
+      // A lower index comes from a peer that has just set a damaged part aside.
+      this.isPeerStuck = this.isSending && index === this.peerIndex;
       this.peerIndex = index;
       // An index sent in answer to a batch is no promise of more records.
       if (!this.isSending) this.expectedIndex = Math.max(this.expectedIndex, index);
@@ -153,7 +176,8 @@ export class StrongLogTransfer {
 
   /** Call this once the peer's commits are stored, or if this side takes none. */
   storeArrived(isWithoutCommits: boolean): readonly SyncEffect[] {
-    const { arrived } = this;
+    const { arrived, branches } = this;
+    if (branches?.isAwaiting === true) return branches.storeArrived(isWithoutCommits);
     this.arrived = null;
     return arrived === null ? [] : [{ do: 'takeStrong', ...arrived, isWithoutCommits }];
   }
@@ -164,6 +188,11 @@ export class StrongLogTransfer {
    */
   settle(event: StrongEvent): readonly SyncEffect[] {
     switch (event.on) {
+      case 'branchesRead':
+        return this.branches?.send(event.branches) ?? [];
+      case 'tookBranches':
+        this.branches?.noteStored();
+        return [];
       case 'strongRead':
         this.reading = false;
         return [...encodeRecordFrames(event.after, event.records)].map((frame) => ({
@@ -183,7 +212,8 @@ export class StrongLogTransfer {
 
   /** Handles results of the store after the session has ended. */
   settleAfterEnd(event: StrongEvent): void {
-    if (event.on === 'strongRead') this.reading = false;
+    if (event.on === 'branchesRead' || event.on === 'tookBranches') this.settle(event);
+    else if (event.on === 'strongRead') this.reading = false;
     else this.recordBatch(event.on === 'tookStrong' ? event.count : 0, 0);
   }
 
@@ -193,7 +223,10 @@ export class StrongLogTransfer {
     this.owesIndex = true;
     this.peerIndex = Math.max(this.peerIndex ?? 0, upTo);
     // Nothing was new, so there is no point in waiting for the expected records.
-    if (count === 0 && (this.held() ?? 0) <= (this.announcedIndex ?? 0)) this.expectedIndex = 0;
+    const index = this.store?.index() ?? 0;
+    const hasShrunk = index < (this.announcedIndex ?? 0) && this.forkError === null;
+    if (count === 0 && !hasShrunk && (this.held() ?? 0) <= (this.announcedIndex ?? 0))
+      this.expectedIndex = 0;
     this.announcedIndex = null;
   }
 
@@ -207,11 +240,14 @@ export class StrongLogTransfer {
     if (index === null || ours === null) return [];
     const effects: SyncEffect[] = [];
     if (this.announcedIndex === null && !this.isStoring && !(isLacking && this.isPeerWaiting)) {
+      const isFirst = this.offeredIndex === null;
       this.announcedIndex = index;
       this.offeredIndex ??= index;
       this.firstIndex = null;
       this.owesIndex = false;
       const successions = this.store?.successions() ?? [];
+      const recoveries = successions.map((one) => one.index);
+      if (isFirst) effects.push(...(this.branches?.trail(index, recoveries) ?? []));
       const message =
         successions.length === 0
           ? ({ type: 'ledger', index } as const)
@@ -224,65 +260,6 @@ export class StrongLogTransfer {
       this.isSending = this.reading = true;
       effects.push({ do: 'readStrong', after: peerIndex, upTo });
     }
-    return effects;
-  }
-}
-
-/** Joins frames into records of at most `STRONG_RECEIVED_BYTES_MAX`. */
-export class StrongRecordAssembler {
-  private parts: Uint8Array[] = [];
-  private bytes = 0;
-
-  /** Returns null before the last part. Throws `invalid`. */
-  add({ bytes, last }: MessageOf<'records'>): readonly Uint8Array[] | null {
-    this.bytes += bytes.byteLength;
-    if (this.bytes > STRONG_RECEIVED_BYTES_MAX) throw new WnError('invalid', 'too many records');
-    this.parts.push(bytes);
-    if (!last) return null;
-    const whole = concat(this.parts);
-    this.parts = [];
-    this.bytes = 0;
-    return recordsIn(whole);
-  }
-}
-
-function recordsIn(bytes: Uint8Array): readonly Uint8Array[] {
-  const records: Uint8Array[] = [];
-  for (let at = 0; at < bytes.byteLength;) {
-    const read = readRecord(bytes, at);
-    if (!read.ok) throw new WnError('invalid', 'records that can’t be read');
-    records.push(read.payload);
-    at = read.next;
-  }
-  return records;
-}
-
-/**
- * Reads the strong log after an entry, up to its current end; it may grow meanwhile. `upTo` is the
- * last entry of each batch.
- */
-export async function* readStrongLogFrames(
-  strong: StrongLogStore | undefined,
-  after: number,
-): AsyncGenerator<{ readonly frame: Uint8Array; readonly upTo: number }> {
-  const end = strong?.index() ?? 0;
-  for (let at = after; strong !== undefined && at < end;) {
-    const { records, upTo } = await strong.read(at);
-    if (records.length === 0) return;
-    for (const frame of encodeRecordFrames(at, records)) yield { frame, upTo };
-    at = upTo;
-  }
-}
-
-/** Yields the frames for the records after entry `after`. Without records, yields one empty frame. */
-export function* encodeRecordFrames(
-  after: number,
-  records: readonly Uint8Array[],
-): Generator<Uint8Array, void, undefined> {
-  const bytes = concat(records.map(encodeRecord));
-  const step = SYNC_FRAME_BYTES_MAX - OVERHEAD_BYTES;
-  for (let at = 0; at === 0 || at < bytes.byteLength; at += step) {
-    const last = at + step >= bytes.byteLength;
-    yield encodeMessage({ type: 'records', after, last, bytes: bytes.subarray(at, at + step) });
+    return [...effects, ...(this.branches?.effects(this.reading) ?? [])];
   }
 }

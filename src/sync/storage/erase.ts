@@ -9,7 +9,7 @@ import { isOrderLog } from '../../repo/purge/transfer.js';
 import { MessageAssemblers } from '../intake.js';
 import { decodeMessage, type SyncMessage } from '../session/frames.js';
 import { packRuns } from '../session/pack.js';
-import { encodeRecordFrames } from '../session/strong.js';
+import { encodeRecordFrames } from '../session/strongRecords.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import { isSameSegmentRange, type ListedSegment, type SegmentRange } from './names.js';

@@ -86,6 +86,7 @@ export async function syncWithStorage(
   given: StorageSyncInputs,
   mode: StorageSyncMode,
 ): Promise<StorageSyncOutcome> {
+  await given.store.strong?.prepare?.();
   const exchange = new Exchange(new StorageSession(given));
   return exchange.run(mode);
 }

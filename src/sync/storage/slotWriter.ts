@@ -1,7 +1,7 @@
 /** Creates the slots of a storage that decides, and packs them. `slots.ts` explains and reads them. */
 import { assert } from '../../core/errors.js';
 import type { ConditionalWrites, FileStorage } from '../../core/ports.js';
-import { encodeRecordFrames } from '../session/strong.js';
+import { encodeRecordFrames } from '../session/strongRecords.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import {

@@ -10,7 +10,7 @@
 import { orNull, WnError } from '../../core/errors.js';
 import type { DecidingStorage } from '../../repo/strongLog.js';
 import { decodeMessage } from '../session/frames.js';
-import { StrongRecordAssembler } from '../session/strong.js';
+import { StrongRecordAssembler } from '../session/strongRecords.js';
 import { cleanUpStorage } from './cleanUp.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';

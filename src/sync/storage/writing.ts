@@ -8,7 +8,7 @@ import {
 import type { RunWithEndTime } from '../../repo/history/transfer.js';
 import type { PurgeFilter } from '../../repo/upkeep/purgeFilter.js';
 import { packBlobs, packRuns } from '../session/pack.js';
-import { readStrongLogFrames } from '../session/strong.js';
+import { readStrongLogFrames } from '../session/strongRecords.js';
 import type { AdvertisedLogHead, SyncStore } from '../session/store.js';
 import type { Segment, CommitSpan, StrongSpan, TimedFrame } from './segment.js';
 import { joinSpans, combinedSpansOf } from './survey.js';

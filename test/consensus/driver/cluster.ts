@@ -100,7 +100,7 @@ export class Cluster {
     this.network.carry(from, to, () => {
       const machine = this.machines.get(to);
       if (machine === undefined || this.options.passes?.(frame, machine) === false) return;
-      machine.run(() => machine.member?.receive(frame, memberOf(from)));
+      machine.run(() => (machine.member ?? machine.recall)?.receive(frame, memberOf(from)));
     });
   }
 

@@ -9,6 +9,7 @@ import type { Machine } from './machine.js';
 /** Causes a fault and returns a description, or null if it isn't possible now. */
 export type Act = (cluster: Cluster, machine: Machine, random: Seeded) => string | null;
 
+const WAL = 'strong/raft';
 const WINDOW_WRITES = 4;
 const CLOCK_OFF_MS = 90_000;
 
@@ -105,6 +106,25 @@ export const FAULTS: Readonly<Record<string, Act>> = {
   fill,
   failSync,
 };
+
+/**
+ * Damages the write-ahead log of a stopped member. Waits while another member has yet to get its
+ * lost entries back, so that one copy of each stays.
+ */
+function damageVotes({ machines }: Cluster, machine: Machine, random: Seeded): string | null {
+  const bytes = machine.disk.bytes(WAL);
+  if (bytes === null || [...machines.values()].some((each) => each.mayLackVotes)) return null;
+  const kind = random.pick(['flipped', 'cut', 'emptied']);
+  machine.crash(true);
+  machine.lostVotes = true;
+  const length = machine.disk.bytes(WAL)!.byteLength;
+  if (kind === 'flipped') machine.disk.flipBit(WAL, random.int(0, 8 * length - 1));
+  else machine.disk.cutTo(WAL, kind === 'cut' ? random.int(0, length - 1) : 0);
+  return `has a write-ahead log that is ${kind}`;
+}
+
+/** Faults that a history has only if it names them. */
+export const NAMED_FAULTS: Readonly<Record<string, Act>> = { damageVotes };
 
 /** Repairs everything that can be repaired. The group must do the rest. */
 export function heal(cluster: Cluster): string {

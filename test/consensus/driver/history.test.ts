@@ -19,4 +19,12 @@ describe('a consensus group', function () {
       }
     });
   }
+
+  it('keeps its word while members lose their votes, one after another', async () => {
+    const story: string[] = [];
+    const faults = ['damageVotes', 'crash', 'cut'];
+    await runHistory(SEED, { minutes: 1, nodes: 3, faults }, story).catch((cause: unknown) => {
+      throw new Error(story.join('\n'), { cause });
+    });
+  });
 });

@@ -10,7 +10,7 @@ import { Seeded } from '../../sim/random.js';
 import { A, CREATOR, set } from '../strong/fixtures.js';
 import { Clients } from './clients.js';
 import { Cluster, type ClusterOptions } from './cluster.js';
-import { FAULTS, heal, type Act } from './faults.js';
+import { FAULTS, heal, NAMED_FAULTS, type Act } from './faults.js';
 import type { Machine } from './machine.js';
 import { Membership } from './membership.js';
 import { rememberSignatures } from './signatures.js';
@@ -70,7 +70,7 @@ export async function runHistory(
   const names = faults ?? Object.keys(FAULTS).filter(() => random.chance(0.4));
   let struck = 0;
   const acts = names
-    .flatMap((name) => FAULTS[name] ?? [])
+    .flatMap((name) => FAULTS[name] ?? NAMED_FAULTS[name] ?? [])
     .map((act): Act => (...moment) => {
       const did = act(...moment);
       if (did !== null) struck += 1;

@@ -8,6 +8,7 @@ import { RAFT_INFLIGHT_MSGS_MAX, RAFT_MSG_BYTES_MAX } from '../../../src/consens
 import { COMMAND_CHECKPOINT_ENTRIES_MIN } from '../../../src/consensus/limits.js';
 import type { Clock, Storage } from '../../../src/core/ports.js';
 import { RunningMember } from '../../../src/consensus/driver/member.js';
+import { MemberRecall } from '../../../src/consensus/driver/recall.js';
 import type { MemberOptions } from '../../../src/consensus/driver/options.js';
 import type { RaftConfig } from '../../../src/consensus/raft/types.js';
 import type { SettledEntry } from '../../../src/consensus/ledger/ledgerIndex.js';
@@ -57,7 +58,12 @@ export interface Surroundings extends Pick<MemberOptions, 'send' | 'expire' | 'r
 export class Machine {
   readonly disk: SimDisk;
   member: RunningMember | null = null;
+  /** Runs in place of the member after its write-ahead log has lost records. */
+  recall: MemberRecall | null = null;
   ledger: Ledger | null = null;
+  /** Set by the fault that damages the write-ahead log. */
+  lostVotes = false;
+  private walRecords = -1;
   /** The error that made it stop by itself. */
   error: unknown = null;
   /** Errors caused by injected disk faults. */
@@ -82,8 +88,14 @@ export class Machine {
     this.storage = this.disk.open();
   }
 
+  /** True from that fault until the ledger again has all that the member may have confirmed. */
+  get mayLackVotes(): boolean {
+    const floor = this.member?.['log'].floor.index ?? Infinity;
+    return (this.lostVotes &&= (this.ledger?.head().index ?? 0) < floor);
+  }
+
   get isDown(): boolean {
-    return this.member === null && !this.isStarting;
+    return this.member === null && this.recall === null && !this.isStarting;
   }
 
   /**
@@ -99,11 +111,17 @@ export class Machine {
       const ledger = await Ledger.open({ storage: port, genesis: GENESIS, writer: true });
       // Every earlier command with the ledger open would have done this, too.
       if (ledger.unsaved > COMMAND_CHECKPOINT_ENTRIES_MIN) await ledger.checkpoint();
-      const member = await RunningMember.start(this.options(ledger, port));
-      around.mutant.member?.(member);
-      around.started(this, member);
-      this.ledger = ledger;
-      this.member = member;
+      const options = this.options(ledger, port);
+      const startMember = async (): Promise<void> => {
+        const member = await RunningMember.start(options);
+        around.mutant.member?.(member);
+        around.started(this, member);
+        this.ledger = ledger;
+        this.member = member;
+        this.recall = null;
+      };
+      this.recall = await MemberRecall.ifNeeded(options, startMember);
+      await (this.recall?.start() ?? startMember());
       this.isStarting = false;
     } catch (error) {
       // A command that finds the disk full fails, and the user runs it again.
@@ -118,6 +136,7 @@ export class Machine {
     return {
       ...{ id, ledger, storage, clock: this.processClock(), rng: around.rng },
       signer: memberKey(id),
+      records: { last: () => this.walRecords, note: (count) => (this.walRecords = count) },
       tickMs: TICK_MS,
       send: (to, frame) => {
         if (process === this.storage) around.send(to, frame);
@@ -162,7 +181,9 @@ export class Machine {
 
   /** Kills the process, or with `power` the whole machine. */
   crash(power: boolean): void {
-    const { member } = this;
+    const { member, recall } = this;
+    void recall?.stop();
+    this.recall = null;
     this.member = null;
     this.isStarting = false;
     this.held = null;

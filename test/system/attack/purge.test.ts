@@ -7,6 +7,7 @@ import { newNonce, signProposal } from '../../../src/app/group/requests/requests
 import { lastOrderIndex, planOrders, sendOrders } from '../../../src/app/strong/purgeOrders.js';
 import { findNodes, selectNodes } from '../../../src/app/purge/select.js';
 import { ledgerStoreOf, openLedger } from '../../../src/app/workspace/ledger.js';
+import { recordsForSync, takeFromSync } from '../../../src/app/workspace/ledgerSync.js';
 import { withRepositoryAt, type Repository } from '../../../src/app/workspace/repository.js';
 import { decideAsLoneVoter } from '../../../src/consensus/ledger/loneVoter.js';
 import { decodeLedgerRecord, encodeLedgerRecord } from '../../../src/consensus/ledger/records.js';
@@ -167,7 +168,7 @@ describe('a false purge', function () {
     await ann.json(['purge', 'secret.md', '--yes']);
     const { runs, records } = await open(ann, async ({ replica }) => ({
       runs: [...runsMissingFromPeer(replica, [])],
-      records: (await ledgerStoreOf(replica).recordsForSync(0)).records,
+      records: (await recordsForSync(replica, 0)).records,
     }));
     const changed = records.map((payload) => {
       const record = decodeLedgerRecord(payload);
@@ -185,12 +186,9 @@ describe('a false purge', function () {
         (await ingestRuns(replica, forged)).rejected[0]!.why,
         /no purge here allows that/,
       );
-      await assert.rejects(
-        ledgerStoreOf(replica).takeFromSync(0, changed),
-        /no purge here allows that/,
-      );
+      await assert.rejects(takeFromSync(replica, 0, changed), /no purge here allows that/);
       // A push receives no commits, so the order may be missing for a good reason.
-      assert.equal((await ledgerStoreOf(replica).takeFromSync(0, changed, true)).count, 0);
+      assert.equal((await takeFromSync(replica, 0, changed, true)).count, 0);
     });
     await ben.json(['sync']);
     assert.equal(read(ben, 'price.md') + read(ben, 'made.md'), 'It costs 10.\nIt costs 10.\n');

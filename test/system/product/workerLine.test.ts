@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pipeline, Transform } from 'node:stream';
 import { openWorkspace } from '../../../src/library/openWorkspace.js';
 import { ledgerStoreOf, openLedger, LEDGER_LOCK_PATH } from '../../../src/app/workspace/ledger.js';
+import { takeFromSync } from '../../../src/app/workspace/ledgerSync.js';
 import { closeRepositorySession } from '../../../src/app/workspace/context.js';
 import { openCurrentRepository } from '../../../src/app/workspace/repository.js';
 import { nodeClock } from '../../../src/node/clock.js';
@@ -146,7 +147,7 @@ describe('a worker whose group is on another machine', function () {
       const store = ledgerStoreOf(replica);
       store.voter = { ledger, id: 1, lastIndex, supersede };
       // Waiting for the voter's lock would end with `busy`.
-      const taken = await store.takeFromSync(0, await ledger.records(0, Infinity));
+      const taken = await takeFromSync(replica, 0, await ledger.records(0, Infinity));
       assert.deepEqual(taken, { count: 0, upTo: 0 });
       release?.();
     } finally {

@@ -1,0 +1,127 @@
+/**
+ * What a recovery does about decisions that it can't keep: those on the other branches of a fork, and
+ * those that a damaged ledger has lost. Devices have seen their numbers, so the recovered group must
+ * count on above them.
+ */
+import { firstDifferentEntry, type BranchRecords } from '../../consensus/ledger/branch.js';
+import type { Ledger } from '../../consensus/ledger/ledger.js';
+import { decideAsLoneVoter } from '../../consensus/ledger/loneVoter.js';
+import type { Effect, EntryOutcome, SignedRequest } from '../../consensus/strong/types.js';
+import { fieldKey, nodeStateOf } from '../../consensus/strong/worknodes.js';
+import { orNull } from '../../core/errors.js';
+import type { Signer } from '../../core/model/crypto.js';
+import type { Replica } from '../../repo/replica.js';
+import { isWriteEffect } from '../../repo/strongHistory.js';
+import { newNonce, signProposal } from '../group/requests/requests.js';
+import { entriesOfBranch, keptBranches } from '../workspace/ledgerForks.js';
+
+/** A write of a number to a field. */
+export type NumberWrite = Extract<Effect, { readonly effect: 'set' }> & { readonly value: number };
+
+export interface BranchChoice {
+  /** Null if the ledger stays. */
+  readonly replacement: BranchRecords | null;
+  /** The last entry that counts. */
+  readonly upTo: number;
+  /** The number of accepted requests that become void. */
+  readonly voided: number;
+  /** The numbers that those requests have written. */
+  readonly numbers: readonly NumberWrite[];
+}
+
+/** Chooses the branch with the most accepted requests, so that the fewest become void. */
+export async function chooseBranch(replica: Replica, ledger: Ledger): Promise<BranchChoice> {
+  const { index } = ledger.head();
+  const ownAfter = (after: number): Request[] =>
+    acceptedIn(Array.from(ledger.effects(after), ({ request, outcome }) => ({ request, outcome })));
+  const others = [];
+  for (const branch of await keptBranches(replica, ledger)) {
+    const from = firstDifferentEntry(ledger, branch)?.index;
+    if (from === undefined) continue;
+    const entries = await entriesOfBranch(replica, branch, from);
+    const accepted = acceptedIn(
+      entries.map(({ evaluation: { asked, outcome } }) => ({
+        request: asked?.request ?? null,
+        outcome,
+      })),
+    );
+    const own = ownAfter(from - 1);
+    const upTo = from - 1 + entries.length;
+    others.push({ branch, accepted, own, upTo, gain: accepted.length - own.length });
+  }
+  const [best] = others.filter(({ gain }) => gain > 0).sort((a, b) => b.gain - a.gain);
+  const folded = replica.strong.index > index ? [...replica.strong.history.changes()] : [];
+  const lost = folded.filter((change) => change.index > index);
+  const kept = new Set(best?.accepted.map(({ request }) => request));
+  const candidates = [...(best?.own ?? []), ...others.flatMap(({ accepted }) => accepted), ...lost];
+  const voided = new Map(
+    candidates.filter(({ request }) => !kept.has(request)).map((one) => [one.request, one.effects]),
+  );
+  return {
+    replacement: best?.branch ?? null,
+    upTo: best?.upTo ?? index,
+    voided: voided.size,
+    numbers: highestNumbers([...voided.values()].flat()),
+  };
+}
+
+interface Request {
+  readonly request: string;
+  readonly effects: readonly Effect[];
+}
+
+function acceptedIn(
+  entries: readonly { readonly request: string | null; readonly outcome: EntryOutcome }[],
+): Request[] {
+  return entries.flatMap(({ request, outcome }) =>
+    request !== null && outcome.outcome === 'accepted' ? { request, effects: outcome.effects } : [],
+  );
+}
+
+function highestNumbers(effects: readonly Effect[]): readonly NumberWrite[] {
+  const highest = new Map<string, NumberWrite>();
+  for (const effect of effects) {
+    if (effect.effect !== 'set' || !isWriteEffect(effect)) continue;
+    const { value } = effect;
+    if (typeof value !== 'number') continue;
+    const key = `${effect.node} ${fieldKey(effect.path)}`;
+    if (value > (highest.get(key)?.value ?? -Infinity)) highest.set(key, { ...effect, value });
+  }
+  return [...highest.values()];
+}
+
+/**
+ * Raises each field to its number, unless it has a higher one or some other value. Call this right
+ * after the recovery, under the same lock, so that no request comes in between. Returns what it wrote.
+ */
+export async function raiseNumbers(
+  replica: Replica,
+  ledger: Ledger,
+  signer: Signer,
+  numbers: readonly NumberWrite[],
+): Promise<readonly NumberWrite[]> {
+  const due = numbers.flatMap((write): { write: NumberWrite; signed: SignedRequest }[] => {
+    const { node, path, type, value } = write;
+    const known = nodeStateOf(ledger.state.nodes, node).fields.get(fieldKey(path))?.value;
+    if (known !== undefined && !(known.kept === 'whole' && isLower(known.value, value))) return [];
+    const actions = [{ action: 'set', node, path, type, value } as const];
+    const proposal = { actions, expects: [], nonce: newNonce(replica) };
+    // The file may exist only on the branch that was dropped.
+    const signed = orNull(() => signProposal(replica, ledger, signer, proposal));
+    return signed === null ? [] : [{ write, signed }];
+  });
+  const { term, configuration } = ledger.state;
+  const voter = { member: configuration.voters[0]!.id, signer, term };
+  const settled = await decideAsLoneVoter(
+    ledger,
+    { ...voter, nowMs: replica.ports.clock.wallMs() },
+    due.map(({ signed }) => signed),
+  );
+  return due
+    .filter((_, at) => settled[at]?.outcome.outcome === 'accepted')
+    .map(({ write }) => write);
+}
+
+function isLower(known: unknown, value: number): boolean {
+  return typeof known === 'number' && known < value;
+}

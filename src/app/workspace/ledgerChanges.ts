@@ -1,0 +1,87 @@
+/** Turns the ledger's outcomes into the changes that the replica folds. */
+import { Ledger } from '../../consensus/ledger/ledger.js';
+import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
+import { isLedgerDamage } from '../../consensus/ledger/records.js';
+import type { Basis } from '../../consensus/strong/basis.js';
+import { storageOf } from '../../consensus/strong/configuration.js';
+import { genesisOf } from '../../consensus/strong/group.js';
+import type { Effect } from '../../consensus/strong/types.js';
+import { toHex } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import { mappedStorage } from '../../core/mappedStorage.js';
+import type { Commit } from '../../core/model/commit.js';
+import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
+import type { Storage } from '../../core/ports.js';
+import type { StrongLogUpdate } from '../../repo/strongLog.js';
+import { damageNotes } from './ledgerDamage.js';
+
+/** The effects of the ledger in `storage` after an entry, as far as the ledger is readable. */
+export async function readStrongChangesAfter(
+  storage: Storage,
+  after: number,
+  genesis: Commit,
+): Promise<StrongLogUpdate> {
+  const onDamage = damageNotes(storage);
+  const options = { genesis: genesisOf(genesis), writer: false, onDamage };
+  try {
+    return ledgerChangesAfter(await Ledger.open({ ...options, storage }), after);
+  } catch (error) {
+    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    const ledger = await Ledger.open({ ...options, storage: withoutCheckpoint(storage) });
+    return ledgerChangesAfter(ledger, after);
+  }
+}
+
+/** Hides the checkpoint, so that the ledger is evaluated from its start. */
+export function withoutCheckpoint(storage: Storage): Storage {
+  return mappedStorage(storage, (path) => (path === LEDGER_CHECKPOINT_PATH ? 'strong/none' : path));
+}
+
+/** What the entries after `after` change in the replica. */
+export function ledgerChangesAfter(ledger: Ledger, after: number): StrongLogUpdate {
+  const { index, successions, configuration, entryHash } = ledger.state;
+  const update = { index, changes: changesOf(ledger, after), successions };
+  const storage = storageOf(configuration);
+  if (storage === null) return update;
+  const { seat, address } = storage;
+  const head = toHex(entryHash);
+  return { ...update, storage: { seat, address, since: configuration.index, head } };
+}
+
+function changesOf(ledger: Ledger, after: number): readonly StrongChange[] {
+  const changes: StrongChange[] = [];
+  for (const { index, request, author, timeMs, hlc, outcome } of ledger.effects(after)) {
+    if (outcome.outcome !== 'accepted' || request === null) continue;
+    if (hlc === null || author === null) continue;
+    const effects = outcome.effects.filter(isOfWorknode);
+    if (effects.length === 0) continue;
+    let basis: Basis | undefined;
+    changes.push({
+      index,
+      request,
+      author,
+      hlc,
+      timeMs,
+      effects,
+      // Read on demand, because it may need the entry from disk, and views of the past don't use it.
+      get basis(): Basis {
+        return (basis ??= basisIfReadable(ledger, index));
+      },
+    });
+  }
+  return changes;
+}
+
+function isOfWorknode(effect: Effect): effect is StrongEffect {
+  return effect.effect !== 'configured';
+}
+
+/** An entry whose record is damaged still has its outcome, and must not keep the index from being built. */
+function basisIfReadable(ledger: Ledger, index: number): Basis {
+  try {
+    return ledger.basisOf(index);
+  } catch (error) {
+    if (!isLedgerDamage(error)) throw error;
+    return new Map();
+  }
+}
