@@ -16,7 +16,8 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
     'and in an anchor’s copy it asks the other anchors. It also rebuilds a damaged record of the ' +
     'working directory from the files.\n\n' +
     'If no copy has the data, --accept-loss lets you go on without it. A log then ends before its ' +
-    'first lost commit. Your files stay, and what the history now lacks shows as uncommitted.';
+    'first lost commit. Your files stay, and what the history now lacks shows as uncommitted. ' +
+    'It also pushes to each storage, and deletes the files there that are known to be damaged.';
   static override readonly flags = {
     full: Flags.boolean({ description: 'Also check signatures, rights and file contents.' }),
     repair: Flags.boolean({ description: 'Fetch damaged data from the remotes.' }),

@@ -398,7 +398,7 @@ export const STORED_SEGMENT_PLAIN_BYTES_MAX = 96 * MIB;
  */
 export const STORED_SMALL_SEGMENT_BYTES = 1 * MIB;
 export const STORED_SMALL_SEGMENTS_MAX = 8;
-/** If a file has been missing from a storage for this long, its commits are uploaded again. */
+/** A large upload waits this long for files that are missing from a folder, which may only be late. */
 export const STORED_FILE_REUPLOAD_AFTER_MS = 3_600_000;
 /** How often one exchange lists a storage whose files other devices are merging meanwhile. */
 export const STORAGE_LISTINGS_MAX = 4;

@@ -213,7 +213,7 @@ describe('a folder as storage', () => {
     const [first = '', second = ''] = segments;
 
     fs.rmSync(join(drive, first));
-    assert.match((await sync(lap)).note ?? '', /^origin: 1 file there disappeared/);
+    assert.match((await sync(lap)).note ?? '', /^healed origin: stored the data of 1 /);
     fs.cpSync(before, drive, { recursive: true });
 
     desk.write('a.md', 'four\n');

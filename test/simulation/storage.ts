@@ -8,6 +8,7 @@ import { commitDeviceIntroduction } from '../../src/repo/introduction.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
 import { syncWithStorage, type StorageSyncOutcome } from '../../src/sync/storage/exchangeFiles.js';
 import { cacheFile, loadStorageState, saveStorageState } from '../../src/sync/storage/memory.js';
+import type { HealingOptions } from '../../src/sync/storage/heal.js';
 import { hasLogEnded } from '../../src/sync/storage/goneWriters.js';
 import type { CommitSpan } from '../../src/sync/storage/segment.js';
 import { devicesWithReadRight } from '../../src/sync/storage/keyring.js';
@@ -76,6 +77,7 @@ export async function syncFiles(
   device: Device,
   storage: FileStorage,
   mode: 'sync' | 'push' | 'pull' = 'sync',
+  healing: HealingOptions = {},
 ): Promise<StorageSyncOutcome | null> {
   const { replica, work, signer, seed } = device;
   await work.commit({ message: null });
@@ -83,7 +85,7 @@ export async function syncFiles(
   const disk = replica.ports.storage;
   const exchange = {
     ...replica.ports,
-    ...{ storage, store: new ReplicaStore(replica) },
+    ...{ storage, healing, store: new ReplicaStore(replica) },
     mark: () => device.placeMark,
     name: () => replica.config.name,
     readers: () => devicesWithReadRight(replica),

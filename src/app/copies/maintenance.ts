@@ -20,7 +20,13 @@ import { checkLedger } from '../workspace/ledgerCheck.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import { acceptLoss } from '../../repo/upkeep/acceptLoss.js';
 import { damageText, dataLosses } from '../results/damage.js';
-import { anchorOf, healFromRemotes, removeAbandonedRepair, type FailedSource } from './repair.js';
+import {
+  acceptLossInStorages,
+  anchorOf,
+  healFromRemotes,
+  removeAbandonedRepair,
+  type FailedSource,
+} from './repair.js';
 import type { LogKey } from '../../repo/log/segment.js';
 
 interface RepairResult {
@@ -62,6 +68,23 @@ export async function checkRepository(
   const location = findRepository(given.cwd, given.env);
   const anchor = anchorOf(location);
   const context = anchor ? { ...given, env: { ...given.env, WN_HOME: anchor.home } } : given;
+  const result = await checkAndRepairCopy(context, location, { full, repair, acceptsLoss });
+  if (!acceptsLoss || !result.ok || anchor !== null) return result;
+  const there = await acceptLossInStorages(context, await openCurrentRepository(context));
+  const lost = [...(result.lost ?? []), ...there.lost];
+  return {
+    ...result,
+    failed: [...result.failed, ...there.failed],
+    ...(lost.length > 0 && { lost }),
+  };
+}
+
+async function checkAndRepairCopy(
+  context: Context,
+  location: RepositoryLocation,
+  { full, repair, acceptsLoss }: Required<CheckRepositoryOptions>,
+): Promise<RepositoryCheckResult> {
+  const anchor = anchorOf(location);
   const first = await check(context, location, full);
   if (first.ok || !repair) return { ...first, mended: [], failed: [] };
   const { hasLostHistory, ...repaired } = await withRepositoryAt(context, location, (repository) =>

@@ -6,6 +6,7 @@ import { incompleteCommits } from '../../repo/history/incomplete.js';
 import type { Replica } from '../../repo/replica.js';
 import { syncWithMember } from '../group/syncWithMember.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { exchangeWithLan, noMemberFound } from '../remotes/lan.js';
@@ -55,6 +56,22 @@ export async function healFromRemotes(
     failed.push({ name, message: why.filter((each) => each !== undefined).join('; ') });
   }
   return failed;
+}
+
+/** Heals each storage as far as this copy can, and deletes the damaged files that are left there. */
+export async function acceptLossInStorages(
+  context: Context,
+  repository: Repository,
+): Promise<{ readonly lost: readonly string[]; readonly failed: readonly FailedSource[] }> {
+  const exchange = new ExchangeContext(context, repository, { acceptsLoss: true });
+  const failed: FailedSource[] = [];
+  for (const remote of repository.replica.config.remotes) {
+    if (!endpointOrNull(remote, repository.location.root)?.storage) continue;
+    const { error } = await exchangeOne(exchange, remote, 'push');
+    if (error?.code === 'interrupted') throw error;
+    if (error !== null) failed.push({ name: remote.name, message: error.message });
+  }
+  return { lost: exchange.givenUp, failed };
 }
 
 function lacksData({ knownDamage, history }: Replica): boolean {

@@ -6,13 +6,20 @@ import type { FileStorage, StoredFile } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import { OpenedStorage } from '../remotes/connect/openStorage.js';
 import type { Context } from '../workspace/context.js';
+import { damageReportOn } from '../../sync/storage/damage.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import { unsealKeysFile } from '../../sync/storage/keys.js';
 import {
   EMPTY_STORAGE_STATE,
   withKeysFile,
   type KnownStorageState,
 } from '../../sync/storage/memory.js';
-import { workspaceFolderName, isSameListing, keyFilesIn } from '../../sync/storage/names.js';
+import {
+  workspaceFolderName,
+  isSameListing,
+  keyFilesIn,
+  keysFolderName,
+} from '../../sync/storage/names.js';
 import { readAhead } from '../../sync/storage/readAhead.js';
 
 export interface WorkspaceInStorage {
@@ -60,6 +67,7 @@ async function findWorkspaces(
   workspace: WorkspaceId | null,
 ): Promise<readonly FoundWorkspace[]> {
   const found = new Map<WorkspaceId, FoundWorkspace>();
+  const damaged = new Set<string>();
   let before: readonly StoredFile[] | null = null;
   for (let listings = 0; found.size === 0 && listings < STORAGE_LISTINGS_MAX; listings++) {
     const files = await storage.list(workspace === null ? '' : workspaceFolderName(workspace));
@@ -70,6 +78,8 @@ async function findWorkspaces(
       const { writer: folder, tag } = file;
       if (bytes?.byteLength !== file.size) before = null;
       const given = bytes && unsealKeysFile(bytes, seed);
+      const isWhole = bytes?.byteLength === file.size;
+      if (isWhole && given === null && keysFolderName(bytes) !== folder) damaged.add(file.name);
       if (bytes === null || given === null) continue;
       if ((workspace ?? given.workspace) !== given.workspace) continue;
       const known = found.get(given.workspace)?.memory ?? EMPTY_STORAGE_STATE;
@@ -77,6 +87,9 @@ async function findWorkspaces(
       found.set(given.workspace, { workspace: given.workspace, name: given.name, memory });
     }
   }
+  // The next sync of the device that made the ticket then writes the keys again.
+  if (found.size === 0 && workspace !== null && damaged.size > 0)
+    await storage.put([...damaged].map(damageReportOn)).catch(rethrowIfBug);
   return [...found.values()];
 }
 

@@ -1,7 +1,8 @@
 /** The check of `wn doctor` for damaged data. Damage in this copy comes from the list of findings. */
 import { readScrubState } from '../../repo/upkeep/scrub.js';
 import type { RemoteProbe } from '../remotes/probe.js';
-import { timeAgoText } from '../results/counted.js';
+import { storageRepairHint } from '../remotes/storageHealing.js';
+import { countWithNoun, timeAgoText } from '../results/counted.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, problem, type Finding } from './finding.js';
 
@@ -17,6 +18,10 @@ export function checkDamage(
         `to heal it, run here or on another device: wn sync ${name}; for details, run there: wn fsck`,
       ),
     );
+  for (const { name, damagedFiles = 0 } of probes) {
+    const what = `${name} has ${countWithNoun(damagedFiles, 'damaged file')}`;
+    if (damagedFiles > 0) findings.push(problem(what, storageRepairHint(name)));
+  }
   const state = readScrubState(ports.storage);
   // A small copy is read whole at each sync, which needs no line.
   if (state === null || state.isSmall || state.passMs === null) return findings;

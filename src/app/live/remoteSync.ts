@@ -90,7 +90,12 @@ export class BackgroundRemoteSync {
     if (remotes.length === 0) return [];
     const { repository, shared } = this.live;
     const decided = repository.replica.strong.index;
-    const options = { shared, backOffAfterRefusedLogin: true, withFailover: true };
+    const options = {
+      shared,
+      backOffAfterRefusedLogin: true,
+      withFailover: true,
+      samples: 'poll',
+    } as const;
     // A prompt for a password would come back at each poll.
     const unattended = { ...context, interactive: false };
     const result = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(

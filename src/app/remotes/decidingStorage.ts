@@ -97,7 +97,7 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
       });
     case 'damaged':
       return new WnError('no_quorum', `a decision in ${name} is damaged`, {
-        hint: `nothing was changed; put the file back, or go on without it: ${GO_ON} ${name}`,
+        hint: `nothing was changed; run wn sync on the devices that have made or seen that decision, then here; if none is left, go on without it: ${GO_ON} ${name}`,
         details,
       });
     case 'absent':
@@ -108,9 +108,9 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
     case 'lost':
       return new WnError(
         'no_quorum',
-        `${name} has lost decisions that this copy has seen: a push was forced, or an older state was restored`,
+        `${name} has lost decisions that this copy has seen: a file was deleted, a push was forced, or an older state was restored`,
         {
-          hint: `nothing was changed; put the newer state back, or go on from this copy: ${GO_ON} ${name}; to drop those decisions here instead: wn anchors recover --follow-storage`,
+          hint: `nothing was changed; if only one file is gone, wn sync stores it again; otherwise put the newer state back, or go on from this copy: ${GO_ON} ${name}; to drop those decisions here instead: wn anchors recover --follow-storage`,
           details: { ...details, rolledBack: true },
         },
       );

@@ -53,6 +53,13 @@ export interface ExchangeSettings {
   readonly backOffAfterRefusedLogin?: boolean;
   /** Whether to look for wanted chunks even in segments that an earlier version has read. */
   readonly searchesAll?: boolean;
+  /**
+   * Reads a sample of a storage again, if one is due. A `sync` also reads a small folder whole, which
+   * would cost too much at each `poll`.
+   */
+  readonly samples?: 'sync' | 'poll';
+  /** Deletes the damaged files of a storage that this copy can't store again. */
+  readonly acceptsLoss?: boolean;
   /** Makes a pull fetch only wanted chunks, and no commits or decisions. */
   readonly onlyChunks?: boolean;
   /** The time limit for connecting to a remote. */
@@ -84,6 +91,8 @@ export class ExchangeContext {
   readonly failover: Failover;
   /** Messages about remotes that look suspicious but didn't fail. */
   readonly warnings: string[] = [];
+  /** What `acceptsLoss` has deleted, for people. */
+  readonly givenUp: string[] = [];
   /** By remote: what its last exchange has left undone, although it didn't fail. */
   readonly gaps = new Map<string, readonly Gap[]>();
   readonly dialOptions: DialOptions;

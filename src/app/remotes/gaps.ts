@@ -14,6 +14,7 @@ import { capsEverGranted, whyNotInForce } from '../results/capabilities.js';
 import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
+import { ACCEPT_LOSS } from '../results/damage.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { isDeviceRefused } from './refusals.js';
 import { commitWaits } from './waitingCommits.js';
@@ -93,9 +94,7 @@ const SYNC_ELSEWHERE = 'run wn sync on the other devices, then here';
 const NO_HISTORY =
   'none of the workspace’s history has arrived; run wn sync on a device that has it, then here';
 
-const STORAGE_GAP_HINT =
-  'if another program carries its files, wait for that; otherwise run wn sync on the other ' +
-  'devices, and again after an hour, when they store lost files once more; then here';
+const STORAGE_GAP_HINT = `if another program carries its files, wait for that; otherwise ${SYNC_ELSEWHERE}`;
 
 /** The gaps that the unread files of a storage leave. */
 export function gapsOfStorage(remote: string, unread: readonly UnreadFile[]): readonly Gap[] {
@@ -112,7 +111,7 @@ export function gapsOfStorage(remote: string, unread: readonly UnreadFile[]): re
       'damaged',
       'files',
       (first) =>
-        `can’t be opened: not whole yet, damaged or swapped; if that lasts, delete ${first} there, and ${SYNC_ELSEWHERE}`,
+        `can’t be opened: not whole yet, damaged or swapped (${first}); ${STORAGE_GAP_HINT}; if no device has the data: ${ACCEPT_LOSS}`,
     ),
     ...gapOf(
       'missing',

@@ -3,7 +3,7 @@
  * files. `sync/storage` does the work.
  */
 import { signerFromSeed } from '../../core/model/crypto.js';
-import { fromHex } from '../../core/bytes.js';
+import { fromHex, toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import type { Clock, FileStorage } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
@@ -15,6 +15,7 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { syncWithStorage, type UnusableFileCounts } from '../../sync/storage/exchangeFiles.js';
 import { loadStorageState } from '../../sync/storage/memory.js';
 import { isSlotName } from '../../sync/storage/names.js';
+import type { SlotOptions } from '../../sync/storage/slots.js';
 import { hasLogEnded } from '../../sync/storage/goneWriters.js';
 import { devicesWithReadRight } from '../../sync/storage/keyring.js';
 import { waitAtMost } from '../../core/retry.js';
@@ -30,6 +31,7 @@ import { leadsToStorage, slotLogError, type StorageRemote } from './decidingStor
 import { gapsOfStorage } from './gaps.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { saveMissingKeyState } from './remotes.js';
+import { healingOptions, reportHealing } from './storageHealing.js';
 import { stateForTurn, takeStorageTurn, type StorageTurn } from './storageTurn.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 
@@ -79,10 +81,11 @@ interface StorageInTurn {
 }
 
 async function exchangeInTurn(
-  { context, here, shared, warnings, gaps, settings }: ExchangeContext,
+  exchange: ExchangeContext,
   { remote, address, opened, turn, isPartial }: StorageInTurn,
   mode: SyncMode,
 ): Promise<SyncReport> {
+  const { context, here, shared, warnings, gaps, settings } = exchange;
   const { replica, location } = here;
   const { clock, rng, deflate } = replica.ports;
   const startedMs = clock.monotonicMs();
@@ -102,6 +105,7 @@ async function exchangeInTurn(
           ...{ ...state, storage, clock, rng, deflate, seed, downloads },
           store: shared.store(),
           skipsLargeFiles: isPartial,
+          healing: healingOptions(exchange, address),
           name: () => replica.config.name,
           readers: () => devicesWithReadRight(replica),
           searchesAll: settings.searchesAll === true,
@@ -115,15 +119,7 @@ async function exchangeInTurn(
           startingPoints: isRunner(replica)
             ? undefined
             : { endings: () => countEndings(replica), toStore: settings.startingPoint },
-          slots: {
-            isThisStorage: (url) =>
-              url === remote.inPlaceOf ||
-              (address.kind !== 'folder' && leadsToStorage(url, address)),
-            trustsEntries: remote.inPlaceOf !== undefined,
-            endedPeriods: async () => (await openLedger(replica)).endedStoragePeriods(),
-            revocations: () => replica.authority.revocations.all.length,
-            ...(slots?.next && { next: slots.next }),
-          },
+          slots: slotOptions(exchange, remote, address),
         },
         mode === 'follow' ? 'sync' : mode,
       ),
@@ -137,6 +133,7 @@ async function exchangeInTurn(
     const others = { ...outcome.troubles };
     for (const { why } of unread) others[why === 'missing' ? 'late' : why] = 0;
     warnings.push(...warningsAbout(others).map((warning) => `${remote.name}: ${warning}`));
+    await reportHealing(exchange, remote.name, outcome);
     if (slots !== undefined) slots.outcome = outcome.slots;
     if (outcome.slots?.state === 'lost' || outcome.slots?.state === 'absent') {
       const { message, hint } = slotLogError(remote.name, outcome.slots.state);
@@ -161,6 +158,25 @@ async function exchangeInTurn(
   } finally {
     downloads.end(false);
   }
+}
+
+function slotOptions(
+  { here: { replica }, settings: { slots } }: ExchangeContext,
+  { inPlaceOf }: StorageRemote,
+  address: StorageAddress,
+): SlotOptions {
+  return {
+    isThisStorage: (url) =>
+      url === inPlaceOf || (address.kind !== 'folder' && leadsToStorage(url, address)),
+    trustsEntries: inPlaceOf !== undefined,
+    endedPeriods: async () => (await openLedger(replica)).endedStoragePeriods(),
+    entryHash: async (index) => {
+      const ledger = await openLedger(replica);
+      return index > ledger.head().index ? null : toHex(ledger.entryHash(index));
+    },
+    revocations: () => replica.authority.revocations.all.length,
+    ...(slots?.next && { next: slots.next }),
+  };
 }
 
 /** What `beginSlotLog` needs. Call it after a sync with the remote, which has shared a key. */
@@ -247,7 +263,7 @@ function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): rea
   return [
     ...of(
       gone,
-      'disappeared: it shows an old state, or somebody deleted them; if they stay away, wn stores the commits again after an hour',
+      'disappeared; another program may still bring them, so wn waits an hour before it uploads that much again',
     ),
     ...of(damaged, 'can’t be opened: not whole yet, damaged or swapped; wn tries again next time'),
     ...of(

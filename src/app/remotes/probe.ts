@@ -12,6 +12,8 @@ import { ReplicaStore } from '../../sync/replicaStore.js';
 import { decodeMessage, encodeMessage } from '../../sync/session/frames.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
 import { refusedByPeerError } from '../../sync/session/refusal.js';
+import { reportedFiles } from '../../sync/storage/damage.js';
+import { segmentsInListing, workspaceFolderName } from '../../sync/storage/names.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { openStorage } from './connect/openStorage.js';
 import { endpointOf } from './endpoint.js';
@@ -31,6 +33,8 @@ interface ProbeAnswer {
   readonly aheadMs?: number;
   readonly isDiskFull?: boolean;
   readonly isDamaged?: boolean;
+  /** The files of a storage that devices have reported as damaged. */
+  readonly damagedFiles?: number;
 }
 
 export interface RemoteProbe extends ProbeAnswer {
@@ -59,8 +63,14 @@ async function ask(
   const { storage, folder, lan, device } = endpoint;
   if (storage !== null) {
     const files = openStorage(context, storage, here, remote.name);
-    await files.list('').finally(() => files.close());
-    return { isDiskFull: storage.kind === 'folder' && isDiskFull(storage.folder) };
+    const listed = await files.list('').finally(() => files.close());
+    const top = `${workspaceFolderName(here.replica.ws)}/`;
+    const reported = reportedFiles(listed.filter(({ name }) => name.startsWith(top)));
+    // A report can be wrong about the `keys` file of an earlier version.
+    return {
+      damagedFiles: segmentsInListing(reported).length,
+      isDiskFull: storage.kind === 'folder' && isDiskFull(storage.folder),
+    };
   }
   const explain = (error: unknown): never => {
     throw explainDenial(here, remote, rethrowIfBug(error))!;

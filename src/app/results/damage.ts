@@ -59,13 +59,18 @@ export function damageText({ message, repair }: OtherDamage): string {
   return `${message}; ${repair}`;
 }
 
-export function healedText({ commits, chunks, others }: HealedCounts): string {
+export function healedText({ commits, chunks, others, storages = {} }: HealedCounts): string {
   const parts = [
     ...(commits > 0 ? [countWithNoun(commits, 'commit')] : []),
     ...(chunks > 0 ? [`${countWithNoun(chunks, 'chunk')} of files`] : []),
     ...others,
   ];
-  return `healed damage in this copy: ${parts.join(', ')}; if that happens again, check the disk`;
+  const here = `healed damage in this copy: ${parts.join(', ')}; if that happens again, check the disk`;
+  const there = Object.entries(storages).map(
+    ([remote, files]) =>
+      `healed ${remote}: stored the data of ${countWithNoun(files, 'damaged or missing file')} there again`,
+  );
+  return [...(parts.length > 0 ? [here] : []), ...there].join('; ');
 }
 
 function pathList({ view }: Replica, nodes: readonly NodeId[]): string {

@@ -41,7 +41,13 @@ export async function exchangeInRounds(
   const remotes = await throughUpLinks(repository, chosen, withFailover);
   const held = heldCommits(replica);
   const secondMode = watchForSecondRound(replica, mode);
-  const settings = { retryMs, lan, withFailover, backOffAfterRefusedLogin };
+  const settings = {
+    retryMs,
+    lan,
+    withFailover,
+    backOffAfterRefusedLogin,
+    samples: 'sync',
+  } as const;
   const exchange = (): Promise<ExchangeResult> =>
     exchangeWithRemotes(context, repository, remotes, mode, settings);
   // Writing the files can meet damage that nobody knew of.

@@ -75,6 +75,7 @@ export type HashTag =
   | 'wn/storage-keys/1'
   | 'wn/storage-keys-folder/1'
   | 'wn/storage-frame/1'
+  | 'wn/storage-damage/1'
   | 'wn/storage-hint/1'
   | 'wn/storage-box/1'
   | 'wn/script-engine/1'

@@ -47,6 +47,8 @@ export interface HealedCounts {
   readonly chunks: number;
   /** Names for people, such as "the strong log". */
   readonly others: readonly string[];
+  /** By remote, the files of a storage whose content this copy has stored again. */
+  readonly storages?: Readonly<Record<string, number>>;
 }
 
 export interface DamageState {
@@ -172,15 +174,29 @@ export class KnownDamage {
     return this.update(this.withHealed(this.state, { others: [name] }));
   }
 
+  noteHealedStorage(remote: string, files: number): Promise<void> {
+    const before = this.state.unreported?.storages;
+    const count = new Map(Object.entries(before ?? {})).get(remote) ?? 0;
+    return this.update(
+      this.withHealed(this.state, { storages: { ...before, [remote]: count + files } }),
+    );
+  }
+
   private withHealed(
     { unreported, healings }: DamageState,
-    { commits = 0, chunks = 0, others = [] }: Partial<HealedCounts>,
+    {
+      commits = 0,
+      chunks = 0,
+      others = [],
+      storages = unreported?.storages,
+    }: Partial<HealedCounts>,
   ): Partial<DamageState> {
     return {
       unreported: {
         commits: (unreported?.commits ?? 0) + commits,
         chunks: (unreported?.chunks ?? 0) + chunks,
         others: [...new Set([...(unreported?.others ?? []), ...others])],
+        ...(storages && { storages }),
       },
       healings: { count: (healings?.count ?? 0) + 1, lastMs: this.wallMs() },
     };

@@ -8,7 +8,7 @@ import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import type { Clock, Deflate, FileStorage, Rng } from '../../core/ports.js';
 import { segmentName, slotWriterName, workspaceFolderName } from './names.js';
-import { sealSegment } from './segment.js';
+import { EMPTY_SEGMENT, sealSegment } from './segment.js';
 import { conditionalOf } from './slotWriter.js';
 
 export interface SlotSealingInputs {
@@ -34,7 +34,6 @@ export async function beginSlotLog(
 ): Promise<void> {
   const [top, writer] = [workspaceFolderName(inputs.workspace), slotWriterName(seat)];
   const name = segmentName(top, { writer, first: 0, last: 0 });
-  const empty = { spans: [], strong: null, absent: [], frames: [] };
   const connections = [open(), open(), open()] as const;
   const [first, second, late] = connections;
   try {
@@ -42,7 +41,7 @@ export async function beginSlotLog(
     checkClock(remote, await conditionalOf(first).timeMs(), inputs.clock.wallMs());
     const winners: Uint8Array[] = [];
     const compete = async (storage: FileStorage): Promise<void> => {
-      const bytes = await sealSegment(empty, name, inputs.key, inputs);
+      const bytes = await sealSegment(EMPTY_SEGMENT, name, inputs.key, inputs);
       if ((await conditionalOf(storage).create([[name, bytes]])) !== null) winners.push(bytes);
     };
     // A Git host may refuse the loser of a race for the branch's lock instead.

@@ -11,11 +11,13 @@ import type { StoredFile } from '../../core/ports.js';
 import { logKey, vectorHash, vectorOf } from '../session/have.js';
 import type { AdvertisedLogHead } from '../session/store.js';
 import { eraseInStorage, noteOwnSegmentsErased } from './erase.js';
+import { StorageHealer } from './heal.js';
 import { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import {
   isDeviceFolder,
   isSameListing,
+  keyFilesIn,
   isSameSegmentRange,
   segmentsInListing,
   containsSegmentRange,
@@ -35,10 +37,11 @@ import type { SegmentHeader } from './segment.js';
 import { StorageSession, type StorageSyncInputs } from './session.js';
 import { SlotLog, type SlotOutcome } from './slots.js';
 import { deleteEndedStartingPoints, storeStartingPoint } from './startingPoints.js';
-import { vectorHeldByStorage, compareListing, isCoveredBy } from './survey.js';
+import { vectorHeldByStorage, compareListing } from './survey.js';
 import type { StorageSyncReplica } from './writing.js';
 import { fetchWantedChunks } from './fetchChunks.js';
-import { eachChunkId, holdsChunkTest, likelyCatalogues, readCatalogue } from './storedChunks.js';
+import { holdsChunkTest, likelyCatalogues, readCatalogue } from './storedChunks.js';
+import type { PurgeFilter } from '../../repo/upkeep/purgeFilter.js';
 import { forkedRanges } from '../../repo/history/transfer.js';
 
 export type { StorageSyncInputs };
@@ -48,7 +51,7 @@ const COLLISIONS_MAX = 16;
 
 /** Numbers of files that couldn't be used, for messages. */
 export interface UnusableFileCounts {
-  /** Listed at an earlier exchange, and missing now. */
+  /** Missing from a carried folder, and too large to store again before an hour has passed. */
   readonly gone: number;
   /** Not whole yet, damaged or swapped. */
   readonly damaged: number;
@@ -73,6 +76,10 @@ export interface StorageSyncOutcome extends Pick<
   readonly sent: number;
   readonly troubles: UnusableFileCounts;
   readonly unread: readonly UnreadFile[];
+  /** Numbers of damaged or missing files: stored again, given up, and still lost. */
+  readonly healed: number;
+  readonly deleted: number;
+  readonly lost: number;
   /** The commits that the storage holds. */
   readonly have: readonly AdvertisedLogHead[];
   /** Null unless this storage decides. */
@@ -93,7 +100,10 @@ export async function syncWithStorage(
 
 class Exchange {
   private readonly intake: FrameImporter;
-  private readonly troubles = { gone: 0, damaged: 0, late: 0, locked: 0 };
+  private readonly troubles = { late: 0, locked: 0 };
+  /** The names of the segments that seem damaged. */
+  private damaged = new Set<string>();
+  private readonly healer: StorageHealer;
   /** The segments of the last listing that couldn't be opened. */
   private unopened: (readonly [ListedSegment, SegmentFailure])[] = [];
   private readonly slots: SlotLog;
@@ -104,10 +114,11 @@ class Exchange {
     this.intake = new FrameImporter(session.given.store);
     this.intake.trustsEntries = session.given.slots?.trustsEntries === true;
     this.slots = new SlotLog(session);
+    this.healer = new StorageHealer(session, this.slots);
   }
 
   async run(mode: StorageSyncMode): Promise<StorageSyncOutcome> {
-    const { session, troubles } = this;
+    const { session, healer } = this;
     let error: WnError | null = null;
     // After a collision, the next listing has the clone's commits, and this copy repairs the fork.
     // A decider tries again by itself.
@@ -125,7 +136,10 @@ class Exchange {
     const { added, pending, forks, chunks, rejected } = this.intake;
     const taken = { added, pending, forks, chunks, rejected };
     const { sent, slotOutcome: slots } = this;
-    return { ...taken, error, sent, troubles, unread: this.unreadFiles(), have, slots };
+    const damaged = [...this.damaged].filter((name) => !healer.isSettled(name)).length;
+    const troubles = { ...this.troubles, gone: healer.awaited(), damaged };
+    const healing = { healed: healer.healed, deleted: healer.deleted, lost: healer.unhealed() };
+    return { ...taken, ...healing, error, sent, troubles, unread: this.unreadFiles(), have, slots };
   }
 
   /**
@@ -133,21 +147,87 @@ class Exchange {
    * used. A writer that notices the damage stores the same commits again.
    */
   private unreadFiles(): readonly UnreadFile[] {
-    const { session } = this;
+    const { session, healer } = this;
     const { segments } = session.memory;
     const byWriter = groupBy(segments, ({ writer }) => writer);
     const isPassed = ({ writer, last }: ListedSegment): boolean =>
       byWriter.get(writer)?.some((each) => each.last >= last && !each.tried) === true;
     const waiting = segments.filter(({ tried, goneMs }) => Boolean(tried) && goneMs === undefined);
     return [
-      ...this.unopened.filter(([part]) => !isPassed(part)),
+      ...this.unopened.filter(
+        ([part]) => !isPassed(part) && !healer.isSettled(session.nameOf(part)),
+      ),
       ...waiting.map((part) => [part, 'missing'] as const),
     ].map(([part, why]) => ({ name: session.nameOf(part), why }));
   }
 
   private async exchange(mode: StorageSyncMode): Promise<void> {
-    const { session } = this;
+    const { session, healer } = this;
     const keyring = new Keyring(session);
+    const { skipsLargeFiles = false, onlyChunks = false, slots } = session.given;
+    let files = await this.readStorage(keyring, mode);
+    // A partial exchange is urgent, and may not keep what it finds out.
+    const heals = !skipsLargeFiles && !onlyChunks;
+    if (heals) {
+      await healer.checkKnownFiles(files);
+      await healer.checkUnopened(files, this.suspects(files));
+      const isWriting = mode !== 'pull' || slots?.next !== undefined;
+      if (isWriting && (await healer.restoreSlots(files, keyring, mode !== 'pull')))
+        files = await this.readStorage(keyring, mode);
+    }
+    const finish = (): Promise<SlotOutcome | null> =>
+      this.slots.finish(segmentsInListing(files), keyring, mode !== 'pull');
+    if (!onlyChunks) this.slotOutcome = await finish();
+    // Only the slot after a revocation is tried again here. A decider has its own pace.
+    for (
+      let tries = 1;
+      mode !== 'pull' && this.slotOutcome?.lostRace === true && tries < STORAGE_LISTINGS_MAX;
+      tries++
+    ) {
+      files = await this.readStorage(keyring, 'sync');
+      this.slotOutcome = await finish();
+    }
+    if (mode !== 'push' && !skipsLargeFiles) {
+      for (const [part, failure] of await fetchWantedChunks(session, this.intake))
+        this.noteFailure(part, failure);
+      await healer.checkUnopened(files, this.suspects(files));
+    }
+    session.given.downloads?.releaseAll();
+    const filter = (await session.given.store.purgeFilter?.()) ?? null;
+    if (this.intake.chunks.size > 0) await filter?.dropStrayChunks(this.intake.chunks);
+    const uploads = mode !== 'pull' && session.given.readers().length > 0;
+    if (uploads) await this.upload(files, keyring, filter);
+    if (!skipsLargeFiles) await healer.updateReports(files, uploads);
+  }
+
+  private async upload(
+    files: readonly StoredFile[],
+    keyring: Keyring,
+    filter: PurgeFilter | null,
+  ): Promise<void> {
+    const { session } = this;
+    const { skipsLargeFiles = false } = session.given;
+    const listed = segmentsInListing(files);
+    if (filter !== null && !skipsLargeFiles) {
+      // A storage must not count as erased while a starting point has the purged content.
+      await deleteEndedStartingPoints(session);
+      await eraseInStorage(session, keyring, listed, filter);
+    }
+    const { next } = session.memory;
+    this.sent = await uploadSegments(session, keyring, listed);
+    await noteOwnSegmentsErased(session, next);
+    // These follow the upload, so that their failure keeps no commit or revocation back.
+    if (!skipsLargeFiles) await this.healer.finish(files, keyring);
+    await deleteEndedStartingPoints(session);
+    await storeStartingPoint(session, keyring);
+  }
+
+  /** Lists the storage, and reads what is new. Returns the last listing. */
+  private async readStorage(
+    keyring: Keyring,
+    mode: StorageSyncMode,
+  ): Promise<readonly StoredFile[]> {
+    const { session } = this;
     const list = (): Promise<readonly StoredFile[]> =>
       session.request((storage) => storage.list(session.folder));
     let files = await list();
@@ -158,40 +238,16 @@ class Exchange {
       if (isSameListing(files, again)) break;
       files = again;
     }
-    const finish = (): Promise<SlotOutcome | null> =>
-      this.slots.finish(segmentsInListing(files), keyring, mode !== 'pull');
-    if (session.given.onlyChunks !== true) this.slotOutcome = await finish();
-    // Only the slot after a revocation is tried again here. A decider has its own pace.
-    for (
-      let tries = 1;
-      mode !== 'pull' && this.slotOutcome?.lostRace === true && tries < STORAGE_LISTINGS_MAX;
-      tries++
-    ) {
-      files = await list();
-      await this.readListed(files, keyring, 'sync');
-      this.slotOutcome = await finish();
-    }
-    const { skipsLargeFiles = false } = session.given;
-    if (mode !== 'push' && !skipsLargeFiles) {
-      for (const [part, failure] of await fetchWantedChunks(session, this.intake))
-        this.noteFailure(part, failure);
-    }
-    session.given.downloads?.releaseAll();
-    const listed = segmentsInListing(files);
-    const filter = (await session.given.store.purgeFilter?.()) ?? null;
-    if (this.intake.chunks.size > 0) await filter?.dropStrayChunks(this.intake.chunks);
-    if (mode === 'pull' || session.given.readers().length === 0) return;
-    if (filter !== null && !skipsLargeFiles) {
-      // A storage must not count as erased while a starting point has the purged content.
-      await deleteEndedStartingPoints(session);
-      await eraseInStorage(session, keyring, listed, filter);
-    }
-    const { next } = session.memory;
-    this.sent = await uploadSegments(session, keyring, listed);
-    await noteOwnSegmentsErased(session, next);
-    // These follow the upload, so that their failure keeps no commit or revocation back.
-    await deleteEndedStartingPoints(session);
-    await storeStartingPoint(session, keyring);
+    await this.healer.setAsideMissing(files);
+    return files;
+  }
+
+  /** The files that seem damaged. If a key is missing, that includes `keys` files that didn't open. */
+  private suspects(files: readonly StoredFile[]): ReadonlySet<string> {
+    if (this.troubles.locked === 0) return this.damaged;
+    const opened = new Set(this.session.memory.keysFiles.map(({ folder }) => folder));
+    const closed = keyFilesIn(files).filter(({ writer }) => !opened.has(writer));
+    return new Set([...this.damaged, ...closed.map(({ name }) => name)]);
   }
 
   /** Returns false if something seems to be missing. */
@@ -201,7 +257,7 @@ class Exchange {
     mode: StorageSyncMode,
   ): Promise<boolean> {
     const { session, troubles, intake } = this;
-    Object.assign(troubles, { gone: 0, damaged: 0, late: 0, locked: 0 });
+    Object.assign(troubles, { late: 0, locked: 0 });
     const { pending } = intake;
     session.prune(files);
     const hasKeys = await keyring.read(files);
@@ -211,7 +267,9 @@ class Exchange {
     const next = Math.max(session.memory.next, ...own.map(({ last }) => last + 1));
     session.memory = { ...session.memory, next };
     await this.readNew(listed, mode !== 'push' || this.slots.hasRevoked);
-    return hasKeys && troubles.gone + troubles.late === 0 && intake.pending <= pending;
+    return (
+      hasKeys && !this.healer.isAnyMissing() && troubles.late === 0 && intake.pending <= pending
+    );
   }
 
   /** Fetches new segments. If `isTaking`, stores their commits; else only notes what they hold. */
@@ -222,7 +280,7 @@ class Exchange {
       !slots.isInUse(part) && session.isHopeless(session.nameOf(part), part.tag);
     const good = listed.filter((part) => !isHopeless(part));
     this.unopened = listed.filter(isHopeless).map((part) => [part, 'damaged']);
-    troubles.damaged = this.unopened.length;
+    this.damaged = new Set(this.unopened.map(([part]) => session.nameOf(part)));
     this.forgetMovedCommits();
     // An earlier version may have stored a segment's commits without their content.
     const known = session.memory.segments.map((each) =>
@@ -231,11 +289,7 @@ class Exchange {
         : each,
     );
     const found = compareListing(known, good, heldBy(store), clock.wallMs());
-    // A storage that decides shows no old state. Its slots need the missing commits at once.
-    const isStrict = slots.deciding() !== null;
-    const segments = found.known.filter(({ goneMs }) => !isStrict || goneMs === undefined);
-    session.memory = { ...session.memory, segments };
-    if (found.gone.length > 0) await this.noteLostChunks(found.gone);
+    session.memory = { ...session.memory, segments: found.known };
     const isSkipped = ({ writer, size }: ListedSegment): boolean =>
       session.given.skipsLargeFiles === true &&
       isDeviceFolder(writer) &&
@@ -257,7 +311,6 @@ class Exchange {
     }
     const waiting = session.memory.segments.filter(({ tried }) => Boolean(tried));
     troubles.late += waiting.length;
-    if (found.gone.length > 0) troubles.gone = await this.forgetMerged(found.gone);
   }
 
   /** Marks the segments for another reading whose commits may have moved to another log since. */
@@ -272,12 +325,6 @@ class Exchange {
       isAffected(each) ? { ...each, tried: '' } : each,
     );
     this.session.memory = { ...memory, segments, movedLogs: all.map(({ epoch }) => epoch) };
-  }
-
-  private async noteLostChunks(gone: readonly KnownSegment[]): Promise<void> {
-    const all = [this.session.memory.lostChunks, ...gone.map(({ chunks }) => chunks)];
-    const ids = new Set(all.flatMap((each) => [...eachChunkId(each)]));
-    if (ids.size > 0) await this.session.keep({ lostChunks: [...ids].join('') });
   }
 
   /** Notes the segments that catalogues describe, without a download. Returns the other segments. */
@@ -299,17 +346,6 @@ class Exchange {
     );
     await this.note(read, () => undefined);
     return unread.filter((part) => !chunksBySegment.has(part));
-  }
-
-  /** Forgets the segments in `gone` whose content is in merged segments. Counts the others. */
-  private async forgetMerged(gone: readonly KnownSegment[]): Promise<number> {
-    const { segments } = this.session.memory;
-    const present = segments.filter(({ goneMs }) => goneMs === undefined);
-    if (present.every(({ replaces }) => replaces === undefined)) return gone.length;
-    const isMerged = isCoveredBy(present);
-    const left = segments.filter((each) => each.goneMs === undefined || !isMerged(each));
-    if (left.length < segments.length) await this.session.keep({ segments: left });
-    return gone.filter((each) => !isMerged(each)).length;
   }
 
   private async take(unread: readonly ListedSegment[]): Promise<void> {
@@ -391,7 +427,7 @@ class Exchange {
     if (failure === 'missing') troubles.late += 1;
     else if (failure === 'locked') troubles.locked += 1;
     else {
-      troubles.damaged += 1;
+      this.damaged.add(session.nameOf(part));
       if (part.tag !== null) session.noteUnreadable(session.nameOf(part), part.tag);
     }
   }

@@ -33,9 +33,10 @@ export class Keyring {
     const { store, seed: seedOf } = session.given;
     const listed = keyFilesIn(files);
     const known = new Map(session.memory.keysFiles.map((file) => [file.folder, file]));
-    const keysFiles = listed.flatMap(({ writer, tag }) => {
+    const keysFiles = listed.flatMap(({ writer, tag, size }) => {
       const file = known.get(writer);
-      return file !== undefined && (file.tag ?? tag) === tag ? [{ ...file, tag }] : [];
+      const isSame = (file?.tag ?? tag) === tag && (file?.size ?? size) === size;
+      return file !== undefined && isSame ? [{ ...file, tag }] : [];
     });
     session.memory = { ...session.memory, keysFiles };
     const unchanged = new Set(keysFiles.map(({ folder }) => folder));
@@ -112,7 +113,8 @@ export class Keyring {
     };
     const bytes = sealKeysFile(content, await signer(), rng);
     const folder = keysFolderName(bytes);
-    this.made = { folder, tag: null, key, older, readers, writer: store.device, isFinal: true };
+    const [size, writer] = [bytes.byteLength, store.device];
+    this.made = { folder, tag: null, size, key, older, readers, writer, isFinal: true };
     return [keysFileName(session.folder, folder), bytes];
   }
 

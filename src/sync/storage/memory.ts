@@ -9,6 +9,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import type { CheckedFiles } from './erase.js';
 import { withKeysFromFile, type OpenedKeys, type StorageKey } from './keys.js';
 import { keysFolderName, type SegmentRange } from './names.js';
+import type { SampleState } from './sample.js';
 import type { CommitSpan, ReplacedSegment, StrongSpan } from './segment.js';
 import { readJsonCache, writeJsonCache, remoteStatePath } from '../remoteFiles.js';
 import type { ChunkIds } from './storedChunks.js';
@@ -31,11 +32,20 @@ export interface KnownSegment extends SegmentRange {
   readonly goneMs?: number;
 }
 
+/** A known segment whose file is damaged or missing. Its content doesn't count as stored. */
+export interface LostSegment extends KnownSegment {
+  readonly isMissing: boolean;
+  /** True if other segments have its content again, but the damaged file couldn't be replaced. */
+  readonly isStoredAgain?: boolean;
+}
+
 /** A `keys` file in the storage that this copy has opened or written. Keys are in hex. */
 export interface KnownKeysFile {
   readonly folder: string;
   /** Null for a file that was just written. */
   readonly tag: string | null;
+  /** Set for a file that this copy has written. */
+  readonly size?: number;
   readonly key: string;
   readonly older: readonly string[];
   readonly readers: readonly DeviceId[];
@@ -50,13 +60,17 @@ export interface KnownStorageState {
   /** The number for this copy's next segment. Numbers are never reused. */
   readonly next: number;
   readonly segments: readonly KnownSegment[];
+  readonly lost?: readonly LostSegment[];
+  readonly sample?: SampleState;
+  /** Names and tags of damage reports that are settled, but that this device may not delete. */
+  readonly clearedReports?: readonly string[];
   /** Files that couldn't be opened, by name: their tag, and how often that was tried. */
   readonly unreadable: Readonly<Record<string, readonly [tag: string, tries: number]>>;
   readonly keys: readonly StorageKey[];
   readonly keysFiles: readonly KnownKeysFile[];
   /** Chunks that the storage lacks. */
   readonly absent: readonly string[];
-  /** Chunks of segments that have disappeared. An upload stores those that no other segment has. */
+  /** Chunks of lost segments. An upload stores those that no other segment has. */
   readonly lostChunks?: ChunkIds;
   /** If the storage decides: the number of revocations that its last slot has taken into account. */
   readonly revocations?: number;

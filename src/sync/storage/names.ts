@@ -10,6 +10,7 @@ import type { StoredFile } from '../../core/ports.js';
 
 const SEGMENT = /^([0-9a-f]{32})\/([0-9a-f]{32}|log-[0-9a-f]{16})\/(\d{8})-(\d{8})$/;
 const KEYS = /^([0-9a-f]{32})\/([0-9a-f]{32})\/keys$/;
+const DAMAGE_REPORT = /^[0-9a-f]{32}\/[0-9a-f]{32}\/damaged$/;
 
 /** A range of a writer's segment numbers. */
 export interface SegmentRange {
@@ -72,6 +73,16 @@ export function isSlotName(name: string): boolean {
 
 export function keysFileName(folder: string, writer: string): string {
   return `${folder}/${writer}/keys`;
+}
+
+/** The name of the file that reports another one as damaged (`damage.ts`). */
+export function damageReportName(damaged: string): string {
+  const folder = toHex(hash('wn/storage-damage/1', utf8(damaged)).subarray(0, 16));
+  return `${damaged.slice(0, damaged.indexOf('/'))}/${folder}/damaged`;
+}
+
+export function isDamageReport(name: string): boolean {
+  return DAMAGE_REPORT.test(name);
 }
 
 /** Picks the segments from a listing, and ignores other files, like Dropbox's conflict copies. */

@@ -37,19 +37,20 @@ const STORED_BATCH_BYTES = 12 * 1024 * 1024;
 
 /**
  * Uploads what the storage lacks, and returns the number of commits uploaded. `listed` has the
- * segments of all writers.
+ * segments of all writers. `restored` are slots that the caller writes next, with their entries.
  */
 export async function uploadSegments(
   session: StorageSession,
   keyring: Keyring,
   listed: readonly ListedSegment[],
+  restored: readonly KnownSegment[] = [],
 ): Promise<number> {
   const publisher = new Publisher(
     session,
     keyring,
     listed.filter(({ writer }) => writer === session.self),
   );
-  await publisher.write();
+  await publisher.write(restored);
   if (session.memory.keys.length === 0) return 0;
   if (session.given.isSilent === true && !publisher.hasWritten) return 0;
   await keyring.share();
@@ -81,14 +82,14 @@ class Publisher {
     private readonly listed: readonly ListedSegment[],
   ) {}
 
-  async write(): Promise<void> {
+  async write(restored: readonly KnownSegment[]): Promise<void> {
     const { session } = this;
     const { memory, given } = session;
     const branch = branchOf(given.store);
     const covered = {
       ...memory,
       have: vectorHeldByStorage(memory.segments, given.store),
-      strong: await this.usableEntries(branch),
+      strong: await this.usableEntries(branch, restored),
       withoutChunks: given.skipsLargeFiles,
     };
     // An interrupted upload may have left large segments without a catalogue.
@@ -113,11 +114,11 @@ class Publisher {
    * readers take its entries only with the move that vouches for them. Slots and earlier uploads
    * lack that move, so their entries are uploaded once more.
    */
-  private async usableEntries(branch: string): Promise<number> {
+  private async usableEntries(branch: string, restored: readonly KnownSegment[]): Promise<number> {
     const { session } = this;
     const { segments, vouchedUpTo = 0 } = session.memory;
     const { store, slots, isSilent } = session.given;
-    const held = strongIndexHeldByStorage(segments, branch);
+    const held = strongIndexHeldByStorage([...segments, ...restored], branch);
     const index = store.strong?.index() ?? 0;
     const movesUpTo = store.strong?.storage?.()?.since ?? index;
     // Spares most syncs the opening of the ledger.
@@ -217,17 +218,17 @@ class Publisher {
   }
 
   /**
-   * Loads this copy's segments for a merge. If one is unreadable, returns null and forgets that
-   * segment, so that the next sync uploads its commits again.
+   * Loads this copy's segments for a merge. If one is unreadable, returns null and marks that segment
+   * for the next sync, which reads it again and heals it.
    */
   private async reread(parts: readonly SegmentRange[]): Promise<readonly Segment[] | null> {
     const { session } = this;
     const opened = await Promise.all(parts.map((part) => session.fetchOwn(part)));
     const bad = parts.filter((_, at) => typeof opened[at] === 'string');
     if (bad.length > 0) {
-      const isGood = (each: KnownSegment): boolean =>
-        !bad.some((part) => isSameSegmentRange(part, each));
-      await session.keep({ segments: session.memory.segments.filter(isGood) });
+      const marked = (each: KnownSegment): KnownSegment =>
+        bad.some((part) => isSameSegmentRange(part, each)) ? { ...each, tag: 'unread' } : each;
+      await session.keep({ segments: session.memory.segments.map(marked) });
       return null;
     }
     return opened.filter((each) => typeof each !== 'string');

@@ -43,9 +43,16 @@ export async function fetchSegment(
       ? opened
       : { ...opened, spans: usableSpans(opened, isSuperseded) };
   } catch (error) {
-    if (error instanceof WnError && error.code === 'too_large') return 'damaged';
+    if (error instanceof WnError && isDamagedFileError(error)) return 'damaged';
     throw error;
   }
+}
+
+/** True if the file is larger than any that wn writes, or lies on a bad sector. */
+export function isDamagedFileError({ code, cause }: WnError): boolean {
+  return (
+    code === 'too_large' || (cause instanceof Error && 'code' in cause && cause.code === 'EIO')
+  );
 }
 
 /** The runs in a segment's readable frames. */

@@ -96,6 +96,8 @@ export interface Segment extends SegmentHeader {
   readonly frames: readonly TimedFrame[];
 }
 
+export const EMPTY_SEGMENT: Segment = { spans: [], strong: null, absent: [], frames: [] };
+
 export function keyId(key: Uint8Array): Uint8Array {
   return hash('wn/storage-key-id/1', key).subarray(0, KEY_ID_BYTES);
 }
@@ -146,7 +148,10 @@ export function unsealSegment(
   if (!equalBytes(bytes.subarray(0, MAGIC.byteLength), MAGIC)) return 'damaged';
   const id = bytes.subarray(MAGIC.byteLength, MAGIC.byteLength + KEY_ID_BYTES);
   const key = keys.find((each) => equalBytes(keyId(each), id));
-  if (key === undefined) return 'locked';
+  // Ids are hashes, so one that almost fits is no other key's.
+  const almostFits = (each: Uint8Array): boolean =>
+    keyId(each).filter((byte, at) => byte === id[at]).length > KEY_ID_BYTES / 2;
+  if (key === undefined) return keys.some(almostFits) ? 'damaged' : 'locked';
   const random = bytes.subarray(HEAD_BYTES - RANDOM_BYTES, HEAD_BYTES);
   const packed = decryptWithOneTimeKey(fileKey(key, random, name), bytes.subarray(HEAD_BYTES));
   const plain = packed && deflate.inflateRaw(packed, STORED_SEGMENT_PLAIN_BYTES_MAX);

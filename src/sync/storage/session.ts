@@ -11,6 +11,7 @@ import type {
   StoredFile,
   StoredTags,
 } from '../../core/ports.js';
+import type { HealingOptions } from './heal.js';
 import type { KnownSegment, KnownStorageState } from './memory.js';
 import { workspaceFolderName, segmentName, writerFolderName, type SegmentRange } from './names.js';
 import { OwnSegmentCache } from './ownSegments.js';
@@ -66,6 +67,7 @@ export interface StorageSyncInputs {
   readonly signal?: AbortSignal;
   /** Without this, the entries in slots aren't taken. */
   readonly slots?: SlotOptions;
+  readonly healing?: HealingOptions;
   readonly startingPoints?: StartingPointOptions | undefined;
 }
 
@@ -112,6 +114,17 @@ export class StorageSession {
 
   isFault(error: unknown): error is WnError {
     return error instanceof WnError && this.faults.has(error);
+  }
+
+  /** For a change that a device may lack the right for. Returns false if the storage fails. */
+  async attempt(work: (storage: FileStorage) => Promise<unknown>): Promise<boolean> {
+    try {
+      await this.request(work);
+      return true;
+    } catch (error) {
+      if (!this.isFault(error) || error.code === 'interrupted') throw error;
+      return false;
+    }
   }
 
   /** Stores segments under names that a clone of this copy may take first. See `isCollision`. */
@@ -179,8 +192,12 @@ export class StorageSession {
   async fetchOwn(part: SegmentRange): Promise<SegmentOrFailure> {
     const name = this.nameOf(part);
     const bytes = await this.own.get(name);
-    const opened = bytes && unsealSegment(bytes, name, this.keys(), this.given.deflate);
+    const opened = bytes && this.unseal(bytes, name);
     return opened === null || typeof opened === 'string' ? this.fetch(part) : opened;
+  }
+
+  unseal(bytes: Uint8Array, name: string): ReturnType<typeof unsealSegment> {
+    return unsealSegment(bytes, name, this.keys(), this.given.deflate);
   }
 
   private keys(): readonly Uint8Array[] {

@@ -50,6 +50,8 @@ export interface SlotOptions {
   readonly trustsEntries: boolean;
   /** The parts of the strong log that storages have ordered, each from one move up to the next. */
   readonly endedPeriods: () => Promise<readonly EntryRange[]>;
+  /** The hash of an entry in hex; null if the ledger lacks the entry. */
+  readonly entryHash: (index: number) => Promise<string | null>;
   /** The number of revocations in this copy. */
   readonly revocations: () => number;
   /**

@@ -4,7 +4,6 @@
  */
 import { groupBy } from '../../core/collections.js';
 import { logId, type DeviceId, type Epoch, type LogId } from '../../core/model/ids.js';
-import { STORED_FILE_REUPLOAD_AFTER_MS } from '../../core/limits.js';
 import type { AdvertisedLogHead, SyncStoreQueries } from '../session/store.js';
 import type { KnownSegment } from './memory.js';
 import {
@@ -16,11 +15,10 @@ import {
 import type { CommitSpan, SegmentHeader, StrongSpan } from './segment.js';
 
 export interface ListingComparison {
+  /** Those that the listing lacks have `goneMs`. */
   readonly known: readonly KnownSegment[];
   /** Segments to read, in the order of their numbers. */
   readonly unread: readonly ListedSegment[];
-  /** Segments that were there before and have disappeared. */
-  readonly gone: readonly KnownSegment[];
 }
 
 /** Leaves out segments that were merged into others of the list. */
@@ -72,10 +70,10 @@ export function compareListing(
     (segment) => !parts.some((part) => containsSegmentRange(part, segment)),
   );
   // No known segment is left: the storage was emptied, or the address leads to another one.
+  // Then nothing is worth waiting for.
   const isNew = kept.length === 0 && others.length > 0;
-  const gone = others.map((segment) => ({ ...segment, goneMs: segment.goneMs ?? nowMs }));
-  const recent = gone.filter(({ goneMs }) => nowMs - goneMs < STORED_FILE_REUPLOAD_AFTER_MS);
-  return { known: isNew ? [] : [...kept, ...recent], unread, gone };
+  const gone = others.map((each) => ({ ...each, goneMs: isNew ? 0 : (each.goneMs ?? nowMs) }));
+  return { known: [...kept, ...gone], unread };
 }
 
 /** A segment that was just written has no tag yet. */
@@ -125,6 +123,13 @@ export function isCoveredBy(segments: readonly KnownSegment[]): (other: KnownSeg
   const hasEntries = ({ branch, after, upTo }: StrongSpan): boolean =>
     strongIndexHeldByStorage(segments, branch, after) >= upTo;
   return ({ spans, strong }) => spans.every(hasCommits) && (strong === null || hasEntries(strong));
+}
+
+/** Returns a test whether a merge of gone writers has put a segment into `segments`. */
+export function isMergedInto(segments: readonly KnownSegment[]): (other: KnownSegment) => boolean {
+  const sources = segments.flatMap(({ replaces = [] }) => replaces);
+  const isCovered = isCoveredBy(segments);
+  return (other) => sources.some((each) => containsSegmentRange(each, other)) && isCovered(other);
 }
 
 /** Joins spans of one log that overlap or touch. */

@@ -62,22 +62,33 @@ describe('an exchange with a storage', function () {
     assert(bucket.requests - before <= whole.length + 4, `${bucket.requests - before} requests`);
   });
 
-  it('notices an old state, and that it changes nothing', async () => {
+  it('stores again what an old state lacks, once, and changes no file here', async () => {
     const old = bucket.files;
     await edit(ann, 'new\n');
     await syncFiles(bea, bucket.at());
-    const now = bucket.files;
     bucket.files = old;
+    const healed = [];
     for (const device of world.devices) {
       const outcome = await syncFiles(device, bucket.at());
-      assert.deepEqual(outcome?.troubles, { ...NO_TROUBLES, gone: 1 });
+      assert.deepEqual(outcome?.troubles, NO_TROUBLES);
       assert.equal(read(device), 'new\n');
+      healed.push(outcome?.healed);
     }
-    assert.equal(bucket.files, old, 'nothing is written twice because of it');
-    bucket.files = now;
-    for (const device of world.devices) {
-      assert.deepEqual((await syncFiles(device, bucket.at()))?.troubles, NO_TROUBLES);
-    }
+    assert.deepEqual(healed, [1, 0]);
+  });
+
+  it('waits an hour before a large upload to a folder whose files may only be late', async () => {
+    ann.files.save('film.mp4', noise(9_000_000, 1));
+    await syncFiles(ann, bucket.at());
+    for (const { name, size } of await bucket.at().list(''))
+      if (size > 100_000) bucket.write(name, null);
+    const sync = () => syncFiles(ann, bucket.at(), 'sync', { isCarried: true });
+    const { files } = bucket;
+    const gone = (await sync())?.troubles.gone ?? 0;
+    assert(gone > 0);
+    assert.equal(bucket.files, files);
+    ann.clock.jump(STORED_FILE_REUPLOAD_AFTER_MS);
+    assert.equal((await sync())?.healed, gone);
   });
 
   it('stores the chunks of a segment again that stays away', async () => {
@@ -86,10 +97,8 @@ describe('an exchange with a storage', function () {
     await syncFiles(ann, bucket.at());
     const large = (await bucket.at().list('')).find(({ size }) => size > film.length);
     bucket.write(large!.name, null);
-    await syncFiles(ann, bucket.at());
     await syncFiles(bea, bucket.at());
     assert.equal(bea.files.find('film.mp4'), null);
-    for (const device of world.devices) device.clock.jump(STORED_FILE_REUPLOAD_AFTER_MS);
     for (const device of [ann, bea]) await syncFiles(device, bucket.at());
     assert.notEqual(bea.files.find('film.mp4'), null);
   });
@@ -99,9 +108,7 @@ describe('an exchange with a storage', function () {
     await syncFiles(bea, bucket.at());
     const [newest = ''] = [...bucket.files.keys()].slice(-1);
     bucket.write(newest, null);
-    assert.equal((await syncFiles(bea, bucket.at()))?.troubles.gone, 1);
-    for (const device of world.devices) device.clock.jump(STORED_FILE_REUPLOAD_AFTER_MS);
-    await syncFiles(bea, bucket.at());
+    assert.equal((await syncFiles(bea, bucket.at()))?.healed, 1);
     const cid = await world.admit(ann, 7);
     await settleFiles(world, bucket);
     assert.equal(read(cid), 'new\n');
