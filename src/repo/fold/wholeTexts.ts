@@ -42,10 +42,11 @@ export class WholeTextVersions {
   }
 
   /** Texts that the strong log set for a file after an entry, newest first. */
-  *strongTexts(node: NodeId, after = 0): Iterable<string> {
+  *strongTexts(node: NodeId, after = 0): Iterable<{ index: number; text: string }> {
     for (const [at, bytes] of this.tables.prefix(key.strongTexts(node), { reverse: true })) {
-      if (seqOfKey(at) <= after) return;
-      yield Buffer.from(bytes).toString('utf8');
+      const index = seqOfKey(at);
+      if (index <= after) return;
+      yield { index, text: Buffer.from(bytes).toString('utf8') };
     }
   }
 

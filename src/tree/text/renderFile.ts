@@ -193,7 +193,7 @@ export function lastTextOnDisk(
   const { view, fold } = replica;
   const merged = fold.documents.text(node, view.record(node).document);
   for (const text of [view.text(node), merged]) if (wasThere(text)) return text;
-  for (const text of fold.wholeTexts.strongTexts(node)) if (wasThere(text)) return text;
+  for (const { text } of fold.wholeTexts.strongTexts(node)) if (wasThere(text)) return text;
   return null;
 }
 

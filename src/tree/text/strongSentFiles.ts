@@ -115,17 +115,19 @@ export function showsOwnStrongContent(
 
 /**
  * The text that was sent from the version that `known` names, with its base. Null if none was, or
- * if the strong log hasn't set it yet: the group may still refuse it.
+ * if the strong log hasn't set it for this device yet: the group may still refuse it. A rival's equal
+ * text doesn't count, because the sent file may differ from it in its fields.
  */
 export function acceptedStrongText(
-  { fold }: Replica,
+  { fold, strong, device }: Replica,
   sent: StrongSentFiles,
   known: TreeEntry,
 ): { readonly text: string; readonly base: BaseVersion } | null {
   for (const { entry, after } of sent.get(known.node) ?? []) {
     if (entry.base === null || !isFrom(entry, known)) continue;
     const base = unpackBase(entry.base);
-    for (const text of fold.wholeTexts.strongTexts(known.node, after)) {
+    for (const { index, text } of fold.wholeTexts.strongTexts(known.node, after)) {
+      if (strong.history.commit(index).author !== device) continue;
       if (matchesEntryHash(entry, base, text)) return { text, base };
     }
   }
