@@ -3,7 +3,7 @@
  * process, or for a restored copy of the index, adds only the commits that it lacks.
  */
 import { lowerBound } from '../core/collections.js';
-import { orNull } from '../core/errors.js';
+import { isDamagedIndexError, orNull, WnError } from '../core/errors.js';
 import { decodePayload } from '../core/model/frame.js';
 import type { Commit } from '../core/model/commit.js';
 import { logId } from '../core/model/ids.js';
@@ -45,6 +45,18 @@ export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   if (replica.damage === null || replica.ports.heals !== true) return;
   await cutUnreadableLogs(replica);
   replica.damage = null;
+}
+
+/** Waits for a fold. True if it has stopped at damage outside of the index. */
+export async function meetsDamage(fold: Promise<void>): Promise<boolean> {
+  try {
+    await fold;
+    return false;
+  } catch (error) {
+    if (error instanceof WnError && error.code === 'damage' && !isDamagedIndexError(error))
+      return true;
+    throw error;
+  }
 }
 
 /** Folds the entries of the local strong log that the index lacks. */

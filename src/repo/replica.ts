@@ -50,38 +50,15 @@ import {
   rebuildIndexFromLogs,
   indexCommitsAfterCrash,
   indexRestOfLog,
+  meetsDamage,
 } from './rebuild.js';
 import { ReplicaState, type ReplicaStatePorts } from './replicaState.js';
 import { KEPT_STARTING_POINT } from './index/startingPointContents.js';
-import type { StrongForkStore, StrongRecordBatch, StrongLogUpdate } from './strongLog.js';
+import type { StrongLogUpdate } from './strongLog.js';
+import type { StrongLogSyncPort } from './strongSyncPort.js';
 import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCommands.js';
 import { writeCommits } from './writer.js';
 import { ForkRepair } from './forkRepair.js';
-
-/**
- * The port through which a sync reads and stores records of the strong log. This layer doesn't
- * decode them.
- */
-export interface StrongLogSyncPort {
-  /** Looks at the ledger's file, for `heldUpTo`. Never throws a `WnError`. */
-  prepare(replica: Replica): Promise<void>;
-  /** The entry after which the ledger is damaged or missing. Infinity if it is whole. */
-  heldUpTo(replica: Replica): number;
-  forks(replica: Replica): StrongForkStore;
-  /** The next records after an entry; empty at the end. Throws `damage`. */
-  read(replica: Replica, after: number, upTo?: number): Promise<StrongRecordBatch>;
-  /**
-   * Returns the number of new entries and the last one's index. Throws `invalid` for data that no
-   * honest peer sends, `damage` if it contradicts the local log, and `busy`.
-   */
-  take(
-    replica: Replica,
-    after: number,
-    records: readonly Uint8Array[],
-    isWithoutCommits?: boolean,
-    isSource?: (storage: { readonly seat: string }) => boolean,
-  ): Promise<{ readonly count: number; readonly upTo: number }>;
-}
 
 export interface ReplicaPorts extends ReplicaStatePorts {
   /** Absent if the strong log isn't exchanged with peers. */
@@ -217,8 +194,7 @@ export class Replica extends ReplicaState {
       const replica = await Replica.on(ports, tables);
       if (!(await fitsRepository(replica))) return null;
       prepare?.(replica);
-      await replica.buildRest();
-      return replica.damage === null ? replica : null;
+      return (await meetsDamage(replica.buildRest())) || replica.damage !== null ? null : replica;
     });
     if (completed === null) await tables.close();
     return completed;
@@ -285,8 +261,14 @@ export class Replica extends ReplicaState {
 
   private async resumeRenewal(): Promise<void> {
     if (!isResumable(this.tables) || !(await fitsRepository(this))) return this.renew();
-    await this.foldRest();
+    if (await meetsDamage(this.foldRest())) return this.renewAfterDamage();
     if (this.damage !== null) throw this.damage;
+  }
+
+  /** A fold that needs a damaged commit can't be finished. A fold from the start ends before it. */
+  private renewAfterDamage(): Promise<void> {
+    this.abandon();
+    return this.renewAfterCut(() => Promise.resolve());
   }
 
   /** Like `renew`, for a `change` that rewrites the logs. Nothing of the old index stays on disk. */
@@ -334,9 +316,12 @@ export class Replica extends ReplicaState {
 
   // The writer lock
 
-  /** Runs `work` as the only writing process. Nested and concurrent calls share the lock. */
-  async transact<T>(work: () => Promise<T>, timeoutMs = LOCK_TIMEOUT_MS): Promise<T> {
-    const isFirst = await this.hold(timeoutMs);
+  /**
+   * Runs `work` as the only writing process. Nested and concurrent calls share the lock. Healing
+   * turns `folds` off, since folding the waiting commits and entries may need a damaged commit.
+   */
+  async transact<T>(work: () => Promise<T>, timeoutMs = LOCK_TIMEOUT_MS, folds = true): Promise<T> {
+    const isFirst = await this.hold(timeoutMs, folds);
     try {
       const result = await work();
       if (isFirst && this.indexCopy.isDueAfterPause) await this.indexCopy.saveIfDue();
@@ -367,12 +352,12 @@ export class Replica extends ReplicaState {
   }
 
   /** Returns true if this call took the lock, after reading the changes of other processes. */
-  private async hold(timeoutMs: number): Promise<boolean> {
+  private async hold(timeoutMs: number, folds = true): Promise<boolean> {
     if (!(await this.lock.hold(timeoutMs))) return false;
     try {
       // The first try may be the one that finds the damage.
-      if ((await catchIndexDamage(() => this.catchUpLocked())) === 'damaged')
-        await this.catchUpLocked();
+      if ((await catchIndexDamage(() => this.catchUpLocked(folds))) === 'damaged')
+        await this.catchUpLocked(folds);
     } catch (error) {
       this.abandon();
       this.lock.letGo();
@@ -382,7 +367,7 @@ export class Replica extends ReplicaState {
   }
 
   /** Reads the changes of other processes, and completes the work of one that was killed. */
-  private async catchUpLocked(): Promise<void> {
+  private async catchUpLocked(folds: boolean): Promise<void> {
     const { tables } = this;
     await this.followNewIndex();
     if (!this.readOthersWrites()) this.readSettings();
@@ -390,9 +375,10 @@ export class Replica extends ReplicaState {
     if (storedIndexVersion(tables) === INDEX_VERSION_REBUILDING) await this.resumeRenewal();
     const writing = tables.get(key.meta('writing'));
     if (writing !== undefined) {
-      await indexCommitsAfterCrash(this, writing);
+      if (await meetsDamage(indexCommitsAfterCrash(this, writing))) await this.renewAfterDamage();
       await this.flush(null);
     }
+    if (!folds) return;
     if (tables.has(key.meta('takingStrong'))) await foldLedger(this, this.genesis);
     await this.settle();
     await this.flush(null);

@@ -131,8 +131,7 @@ export class ReplicaState {
   /** The workspace's first commit. Null if it isn't here yet. */
   get genesis(): Commit | null {
     if (this.first?.id === this.ws) return this.first;
-    const at = this.history.find(this.ws);
-    this.first = at === null ? null : this.history.commit(at);
+    this.first = this.history.genesis();
     return this.first;
   }
 

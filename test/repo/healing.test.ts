@@ -133,6 +133,22 @@ describe('damage that the index has survived', () => {
     for (const device of [ann, bea]) await assertWhole(device, view);
   });
 
+  it('heals a pending commit, which every writer tries to read', async () => {
+    const { world, ann, bea } = await synced(3);
+    const cem = world.device(2);
+    await commit(cem, 'first.md');
+    await world.sync(cem, ann);
+    await commit(ann, 'second.md');
+    const store = new ReplicaStore(bea.replica);
+    const runs = [...runsMissingFromPeer(ann.replica, store.have())];
+    assert.equal((await store.ingest(runs.slice(-1))).pending, 1);
+    flipCommit(bea, await fileOf(bea, KINDS.tail), 0);
+    await bea.reopen();
+    await check(bea);
+    await world.sync(bea, ann);
+    await assertWhole(bea, ann.replica.view.hash());
+  });
+
   it('takes no commit but the lost one', async () => {
     const { ann, bea } = await synced();
     flipCommit(ann, await fileOf(ann, KINDS.tail), 0);

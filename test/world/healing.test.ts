@@ -71,11 +71,15 @@ describe('a damaged device', () => {
       await ben.ok('fsck', '--full');
     }));
 
-  it('heals when the other side calls', () =>
+  it('gets all its logs back when the other side calls', () =>
     inWorld(async (world) => {
       const { ann, ben } = await withBen(world);
-      damage(ann, LOG);
-      assert.match((await ben.ok('sync')).note, /^origin: this sync has healed damage there/);
+      fs.rmSync(join(ann.folder, '.wn/logs'), { recursive: true });
+      ben.write('note.md', `${ben.read('note.md')}Two.\n`);
+      assert.match(
+        (await ben.ok('sync', '-m', 'edit')).note,
+        /^origin: this sync has healed damage there/,
+      );
       await ann.ok('fsck', '--full');
     }));
 
@@ -113,6 +117,24 @@ describe('a damaged device', () => {
       await ben.ok('fsck', '--repair', '--accept-loss');
       await ben.ok('sync');
     }));
+
+  for (const place of ['folder', 'anchor', 'storage'] as const)
+    it(`gets all its logs back from a ${place}, and commits its edit in the same sync`, () =>
+      inWorld(async (world) => {
+        const { ann } = place === 'anchor' ? await withAnchors(world, 1) : await withBen(world);
+        const drive =
+          place === 'storage'
+            ? `file:${join(ann.folder, '../drive')}`
+            : world.machine('ben').folder;
+        if (place !== 'anchor') await ann.ok('remote', 'add', 'other', drive);
+        await ann.ok('set', 'note.md', 'k=1', '--strong');
+        await ann.ok('sync');
+        fs.rmSync(join(ann.folder, '.wn/logs'), { recursive: true });
+        ann.write('note.md', `${ann.read('note.md')}Two.\n`);
+        await ann.ok('sync', '-m', 'edit');
+        await ann.ok('status', '--check');
+        await ann.ok('fsck', '--full');
+      }));
 
   it('heals from a bundle', () =>
     inWorld(async (world) => {
@@ -196,16 +218,17 @@ describe('a damaged device', () => {
 });
 
 describe('a damaged device under wn up', () => {
-  for (const reboots of [false, true])
-    it(`heals from a linked device${reboots ? ' after a reboot' : ''}, and goes on syncing`, () =>
+  for (const fault of ['a flipped bit', 'a flipped bit and a reboot', 'the loss of all logs'])
+    it(`heals from a linked device after ${fault}, and goes on syncing`, () =>
       inWorld(async (world) => {
         const { ann, ben } = await withBen(world);
         const up = (one: SimMachine) =>
           one.serve('up', '--foreground', '--listen', '127.0.0.1:5000');
         await ben.ok('remote', 'remove', 'origin');
         await ben.ok('remote', 'add', 'ann', (await up(ann)).address.replace('127.0.0.1', 'ann'));
-        damage(ben, LOG);
-        if (reboots) await ben.reboot();
+        if (fault.includes('bit')) damage(ben, LOG);
+        else fs.rmSync(join(ben.folder, '.wn/logs'), { recursive: true });
+        if (fault.includes('reboot')) await ben.reboot();
         ben.write('saved.md', 'Saved.\n');
         const { command } = await up(ben);
         await world.until(() => command.stderr.includes('healed damage'), 60_000);

@@ -34,6 +34,7 @@ export async function exchangeAndRepairForks(
   const stage = (): string => `${forks.stage} ${forks.signedCommits} ${knownDamage.stage}`;
   const check = (): Promise<boolean> => checkForDamage(shared, { dir: exchange.here.work.dir });
   await check();
+  let wasPeerDamaged = false;
   for (let round = 1; ; round++) {
     const before = await shared.read(stage);
     // A push can't succeed before this copy has seen the other branch.
@@ -47,7 +48,7 @@ export async function exchangeAndRepairForks(
     const { peerDamage } = report;
     const hasMetDamage = hasSuspects || peerDamage === 'found' || peerDamage === 'healed';
     const hasChanged = (hasMetDamage && round <= 2) || before !== (await shared.read(stage));
-    if (peerDamage === 'healed') warnings.push(`${endpoint.remote.name}: ${PEER_HEALED_TEXT}`);
+    wasPeerDamaged ||= peerDamage !== undefined;
     // The other side may be the one that repairs.
     const isOpen =
       showsFork(report) || (await shared.read(() => waitingMovedLogs(history).length > 0));
@@ -60,6 +61,8 @@ export async function exchangeAndRepairForks(
     }
     if (peerDamage === 'known' || peerDamage === 'found')
       warnings.push(`${endpoint.remote.name}: ${PEER_DAMAGED_TEXT}`);
+    else if (wasPeerDamaged && report.ok)
+      warnings.push(`${endpoint.remote.name}: ${PEER_HEALED_TEXT}`);
     if (isOpen) warnings.push(...(await shared.read(() => waitingMoveWarnings(shared.replica))));
     else if (forks.signedCommits > signedCommits) warnings.push(REPAIRED_TEXT);
     return { ...report, ...total };

@@ -19,7 +19,7 @@ import type { Replica } from '../../repo/replica.js';
 import { isWanted, type ChosenRemotes } from './chooseRemotes.js';
 import { commitRegained, type SyncCommit } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
-import { isHealable, withDamageReport } from './healStep.js';
+import { isHealable, pullLostCommits, withDamageReport } from './healStep.js';
 
 export interface SyncExchange extends ChosenRemotes {
   readonly exchanged: ExchangeResult;
@@ -40,6 +40,7 @@ export async function exchangeInRounds(
   const withFailover = options.remotes === null;
   const remotes = await throughUpLinks(repository, chosen, withFailover);
   const held = heldCommits(replica);
+  if (mode !== 'push') await pullLostCommits(context, repository, { remotes, lan });
   const secondMode = watchForSecondRound(replica, mode);
   const settings = {
     retryMs,

@@ -1,13 +1,18 @@
 /** The parts of a sync that concern damage. The exchange itself brings the lost data back. */
-import { WnError } from '../../core/errors.js';
+import { isDamagedIndexError, WnError } from '../../core/errors.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { ExchangeResult } from '../remotes/exchangeAll.js';
+import { ExchangeContext } from '../remotes/exchangeContext.js';
+import { exchangeOne } from '../remotes/exchangeOne.js';
 import { withGaps } from '../remotes/gaps.js';
+import { exchangeWithLan } from '../remotes/lan.js';
 import { damageText, dataLosses, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { checkForDamage, SCRUB_BYTES_MAX, takeHealed } from '../workspace/healing.js';
 import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import type { Repository } from '../workspace/repository.js';
+import type { ChosenRemotes } from './chooseRemotes.js';
 import type { SyncResult } from './types.js';
 
 export async function checkBeforeSync(context: Context, repository: Repository): Promise<void> {
@@ -20,12 +25,36 @@ export async function checkBeforeSync(context: Context, repository: Repository):
   });
 }
 
+/**
+ * Pulls until the damaged commits are back, and does nothing else. Many steps of an ordinary exchange
+ * read commits, and would fail before any had arrived. That exchange also reports what fails here.
+ */
+export async function pullLostCommits(
+  context: Context,
+  repository: Repository,
+  { remotes, lan }: ChosenRemotes,
+): Promise<void> {
+  const { knownDamage } = repository.replica;
+  const isWhole = (): boolean => knownDamage.state.segments.length === 0;
+  if (isWhole() && !knownDamage.hasSuspects) return;
+  const settings = { backOffAfterRefusedLogin: !context.interactive };
+  const exchange = new ExchangeContext(context, repository, settings);
+  await checkForDamage(exchange.shared, { dir: repository.work.dir });
+  const pullFrom = async (some: readonly Remote[]): Promise<[]> => {
+    for (const remote of some) if (!isWhole()) await exchangeOne(exchange, remote, 'pull');
+    return [];
+  };
+  await pullFrom(remotes);
+  if (lan !== null && !isWhole()) await exchangeWithLan(exchange.lan, lan, pullFrom);
+}
+
 /** True if `error` comes from damage that an exchange can heal. */
 export function isHealable(
   { replica: { knownDamage } }: Repository,
   error: unknown,
 ): error is WnError {
-  const isDamage = error instanceof WnError && error.code === 'damage';
+  const isDamage =
+    error instanceof WnError && error.code === 'damage' && !isDamagedIndexError(error);
   return isDamage && (knownDamage.hasSuspects || knownDamage.lacksData);
 }
 

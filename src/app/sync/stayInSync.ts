@@ -16,7 +16,7 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
-import { checkBeforeSync, explainDamage } from './healStep.js';
+import { checkBeforeSync, explainDamage, pullLostCommits } from './healStep.js';
 import { watchDamage } from '../trouble/watchDamage.js';
 
 /**
@@ -30,8 +30,9 @@ export async function stayInSync(
 ): Promise<void> {
   const repository = await openRepositoryToHeal(context);
   await checkBeforeSync(context, repository);
-  const { waits, heldBack, damage } = await commitBeforeExchange(context, repository, options);
   const { remotes } = await chooseRemotes(repository, options);
+  await pullLostCommits(context, repository, { remotes, lan: null });
+  const { waits, heldBack, damage } = await commitBeforeExchange(context, repository, options);
   const commitsSaves = options.commit !== null && repository.replica.author.tokens.length === 0;
   if (heldBack !== null && !commitsSaves) throw heldBack;
   if (damage !== null && !commitsSaves) await explainDamage(repository, damage);

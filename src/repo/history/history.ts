@@ -6,7 +6,7 @@
 import { RecentCache } from '../../core/collections.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
-import { decodePayload, type FramePosition } from '../../core/model/frame.js';
+import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CapId, CommitId, DeviceId, LogId, WorkspaceId } from '../../core/model/ids.js';
 import {
   capCitedAt,
@@ -55,6 +55,9 @@ interface SearchedPast {
   readonly since: bigint;
   readonly seqs: ReadonlyMap<LogNumber, number>;
 }
+
+const GENESIS_COPY = key.meta('firstCommit');
+const LOG_START = { prev: null, cap: null };
 
 const COMMITS_CACHED_MAX = 256;
 const IDS_CACHED = 8_192;
@@ -265,6 +268,17 @@ export class History {
     return commit;
   }
 
+  /**
+   * The workspace's first commit, perhaps without its signature. Null if it isn't here yet. The index
+   * has a copy, because a replica needs this commit to find the peers that can heal its logs.
+   */
+  genesis(): Commit | null {
+    const at = this.find(this.ws);
+    if (at === null) return null;
+    const copy = this.tables.get(GENESIS_COPY);
+    return copy === undefined ? this.commit(at) : decodePayload(Buffer.from(copy), this.place(at));
+  }
+
   /** Like `commit`, for a pass over many commits. It doesn't cache them. */
   commitOnce(at: CommitRef): Commit {
     const waiting = this.unwrittenAt(at)?.commit;
@@ -322,6 +336,7 @@ export class History {
     } else {
       this.putRecord(log.number, header.seq, recordOf(commit, state, position));
     }
+    if (commit.id === this.ws) this.tables.put(GENESIS_COPY, encodePayload({ ...commit, sig: null }, LOG_START));
     this.ids.note(commit.id, { log: log.number, seq: header.seq });
     if (header.cap !== null && header.cap !== log.cap) {
       recordCitedCap(this.tables, { log: commit.log, seq: header.seq }, header.cap);

@@ -2,7 +2,8 @@
  * Damaged data is missing data: `examineDamage` finds out what a copy has lost, and the next sync
  * brings it back through `ingestAndHeal` and `takeChunksAndHeal`.
  */
-import { WnError } from '../../core/errors.js';
+import { isDamagedIndexError, WnError } from '../../core/errors.js';
+import { LOCK_TIMEOUT_MS } from '../../core/limits.js';
 import { logId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { AdvertisedLogHead, Chunk, CommitRun, IngestResult } from '../history/transfer.js';
@@ -15,16 +16,20 @@ import type { CutLog } from '../damage/record.js';
 import { examineSegments, healSegments } from './healSegments.js';
 
 /** Examines the suspects, and heals what needs no other copy. `dir` has this copy's working files. */
-export function examineDamage(replica: Replica, dir?: WorkDir): Promise<void> {
+export async function examineDamage(replica: Replica, dir?: WorkDir): Promise<void> {
   const { knownDamage } = replica;
-  return replica.transact(async () => {
+  await withoutFolding(replica, async () => {
     await knownDamage.takeSuspects(async (files) => {
       await examineSegments(replica, files);
       await examineChunks(replica, files);
     });
     await (dir === undefined ? noteChunksHealed(replica) : restoreChunksFromFiles(replica, dir));
-    await continueCutLogs(replica, []);
   });
+  if (knownDamage.isHistoryCut) await replica.transact(() => continueCutLogs(replica, []));
+}
+
+function withoutFolding(replica: Replica, work: () => Promise<void>): Promise<void> {
+  return replica.transact(work, LOCK_TIMEOUT_MS, false);
 }
 
 /**
@@ -39,13 +44,13 @@ export async function ingestAndHeal(
   const { knownDamage } = replica;
   try {
     if (knownDamage.state.segments.length > 0)
-      await replica.transact(() => healSegments(replica, runs));
+      await withoutFolding(replica, () => healSegments(replica, runs));
     const result = await ingestRuns(replica, runs, expected);
     if (knownDamage.isHistoryCut) await replica.transact(() => continueCutLogs(replica, expected));
     return result;
   } catch (error) {
     const isOfLog = error instanceof WnError && error.code === 'damage' && knownDamage.hasSuspects;
-    if (!isOfLog) throw error;
+    if (!isOfLog || isDamagedIndexError(error)) throw error;
     const why = 'this copy must first heal a damaged commit';
     return { added: 0, pending: 0, forks: 0, rejected: [{ why, followsGap: true }] };
   }

@@ -2,7 +2,7 @@
  * Heals chunks. A damaged chunk leaves the store and is wanted again, so every kind of remote
  * supplies it like one that has never arrived.
  */
-import { WnError, orNull, unlessBadSector } from '../../core/errors.js';
+import { isDamagedIndexError, WnError, orNull, unlessBadSector } from '../../core/errors.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Path, Storage, WorkDir } from '../../core/ports.js';
@@ -109,7 +109,8 @@ async function wantLostChunks(
       wanted.want(ref);
     }
   } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    if (!(error instanceof WnError) || error.code !== 'damage' || isDamagedIndexError(error))
+      throw error;
     // With a damaged log, nobody can say which chunks are in use.
     for (const hash of dropped) {
       if (blobs.holds(hash) || wanted.has(hash)) continue;

@@ -59,6 +59,8 @@ function unreadableRanges(
 ): DamagedSegment['missing'] {
   const ranges: [number, number][] = [];
   for (let seq = first; seq <= last; seq++) {
+    // Throws if the index is damaged, which mustn't count against the log.
+    history.place({ log, seq: seq + 1 });
     const commit = orNull(() => history.commitOnce({ log, seq }));
     if (commit !== null && (!verifies || commit.sig === null || verifyCommit(commit))) continue;
     const open = ranges.at(-1);

@@ -88,9 +88,8 @@ function instanceAndPort(instance: string, port: number): Uint8Array {
 }
 
 /** Returns null before the genesis commit has arrived, since nobody could be recognized. */
-export function lanKeyOf({ history, ws }: Replica): Uint8Array | null {
-  const genesis = history.find(ws);
-  const [group] = genesis === null ? [] : history.commit(genesis).groups;
+export function lanKeyOf({ history }: Replica): Uint8Array | null {
+  const [group] = history.genesis()?.groups ?? [];
   return group == null ? null : deriveLanKey(group);
 }
 

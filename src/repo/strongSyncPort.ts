@@ -1,0 +1,27 @@
+/**
+ * The port through which a sync reads and stores records of the strong log. This layer doesn't
+ * decode them.
+ */
+import type { Replica } from './replica.js';
+import type { StrongForkStore, StrongRecordBatch } from './strongLog.js';
+
+export interface StrongLogSyncPort {
+  /** Looks at the ledger's file, for `heldUpTo`. Never throws a `WnError`. */
+  prepare(replica: Replica): Promise<void>;
+  /** The entry after which the ledger is damaged or missing. Infinity if it is whole. */
+  heldUpTo(replica: Replica): number;
+  forks(replica: Replica): StrongForkStore;
+  /** The next records after an entry; empty at the end. Throws `damage`. */
+  read(replica: Replica, after: number, upTo?: number): Promise<StrongRecordBatch>;
+  /**
+   * Returns the number of new entries and the last one's index. Throws `invalid` for data that no
+   * honest peer sends, `damage` if it contradicts the local log, and `busy`.
+   */
+  take(
+    replica: Replica,
+    after: number,
+    records: readonly Uint8Array[],
+    isWithoutCommits?: boolean,
+    isSource?: (storage: { readonly seat: string }) => boolean,
+  ): Promise<{ readonly count: number; readonly upTo: number }>;
+}
