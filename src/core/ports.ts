@@ -47,6 +47,8 @@ export interface Storage {
   readSync(path: Path, from?: number, to?: number): Uint8Array | null;
   /** Length in bytes; null if there is no file. */
   size(path: Path): Promise<number | null>;
+  /** When a file was last written, by the file system's clock. Null if there is no file. */
+  modifiedMs?(path: Path): number | null;
   /** Lists every file below `prefix` (a folder, or '' for all), sorted by code unit. */
   list(prefix: Path): Promise<readonly Path[]>;
   /**

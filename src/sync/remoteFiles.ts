@@ -2,7 +2,7 @@
  * Cache files in which a copy keeps the state of each remote. Losing them does no harm, so they are
  * written without fsync.
  */
-import { utf8 } from '../core/bytes.js';
+import { decodeCheckedJson, encodeCheckedJson } from '../core/encoding/checkedJson.js';
 import type { Path, Storage } from '../core/ports.js';
 
 export const REMOTE_STATE_EXTENSIONS = [
@@ -44,17 +44,11 @@ export function remoteDownloadsPath(remote: string): Path {
   return `remotes/${remote}.downloads`;
 }
 
-/** Reads a JSON file. Returns null if it is missing, or was truncated by a power cut. */
+/** Reads a JSON file. Returns null if it is missing or damaged. */
 export async function readJsonCache<T>(storage: Storage, path: Path): Promise<T | null> {
-  const bytes = await storage.read(path);
-  if (bytes === null) return null;
-  try {
-    return JSON.parse(Buffer.from(bytes).toString('utf8')) as T;
-  } catch {
-    return null;
-  }
+  return decodeCheckedJson(await storage.read(path)) as T | null;
 }
 
 export function writeJsonCache(storage: Storage, path: Path, what: object): Promise<void> {
-  return storage.replace(path, utf8(JSON.stringify(what)), false);
+  return storage.replace(path, encodeCheckedJson(what), false);
 }

@@ -18,6 +18,7 @@ import {
 } from '../workspace/repository.js';
 import { checkLedger } from '../workspace/ledgerCheck.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
+import { restoreInvalidConfig } from '../../repo/upkeep/healSmallFiles.js';
 import { acceptLoss } from '../../repo/upkeep/acceptLoss.js';
 import { damageText, dataLosses } from '../results/damage.js';
 import {
@@ -68,7 +69,10 @@ export async function checkRepository(
   const location = findRepository(given.cwd, given.env);
   const anchor = anchorOf(location);
   const context = anchor ? { ...given, env: { ...given.env, WN_HOME: anchor.home } } : given;
-  const result = await checkAndRepairCopy(context, location, { full, repair, acceptsLoss });
+  const isRestored =
+    repair && (await restoreInvalidConfig(createDiskPorts(context, location).storage));
+  const checked = await checkAndRepairCopy(context, location, { full, repair, acceptsLoss });
+  const result = isRestored ? { ...checked, mended: ['config', ...checked.mended] } : checked;
   if (!acceptsLoss || !result.ok || anchor !== null) return result;
   const there = await acceptLossInStorages(context, await openCurrentRepository(context));
   const lost = [...(result.lost ?? []), ...there.lost];

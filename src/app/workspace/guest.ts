@@ -27,12 +27,19 @@ import { Replica } from '../../repo/replica.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context } from './context.js';
+import { SPARE_CONFIG_PATH } from '../../repo/config/spareConfig.js';
 import type { RepositoryLocation } from './location.js';
 import { deviceKeyIn, createDiskPorts, Repository } from './repository.js';
 
 const GUESTS = 'guests';
 /** Files that say which device a repository belongs to. */
-const OWN: ReadonlySet<Path> = new Set(['config', 'place', 'joining', 'strong/seat']);
+const OWN: ReadonlySet<Path> = new Set([
+  'config',
+  SPARE_CONFIG_PATH,
+  'place',
+  'joining',
+  'strong/seat',
+]);
 
 /** The ids of this repository's guests. */
 export async function guestsOf(storage: Storage): Promise<readonly string[]> {

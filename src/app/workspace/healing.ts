@@ -4,6 +4,7 @@ import type { WorkDir } from '../../core/ports.js';
 import { examineDamage } from '../../repo/upkeep/heal.js';
 import type { HealedCounts } from '../../repo/damage/record.js';
 import { verifyIndex } from '../../repo/openIndex.js';
+import { healSmallFiles, needsSmallFilesHealed } from '../../repo/upkeep/healSmallFiles.js';
 import { scrub } from '../../repo/upkeep/scrub.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { watchLedger } from './ledgerCheck.js';
@@ -33,6 +34,8 @@ export async function checkForDamage(
   const { replica } = shared;
   const { knownDamage } = replica;
   const inTurn = <T>(read: () => T): Promise<T> => shared.read(read);
+  if (bytesMax !== undefined && (await needsSmallFilesHealed(replica.ports.storage).catch(putOff)))
+    await shared.write(() => replica.transact(() => healSmallFiles(replica))).catch(putOff);
   const hasEnded =
     bytesMax !== undefined && (await scrub(replica, { bytesMax, inTurn, signal }).catch(putOff));
   if (hasEnded) await shared.write(() => verifyIndex(replica)).catch(putOff);

@@ -87,6 +87,11 @@ class DiskStorage implements NodeStorage {
     return stat?.isFile() === true ? stat.size : null;
   }
 
+  modifiedMs(path: Path): number | null {
+    this.#folders.locate(path);
+    return this.#folders.stat(path)?.mtimeMs ?? null;
+  }
+
   async list(prefix: Path): Promise<readonly Path[]> {
     return this.#folders
       .filesBelow(prefix)

@@ -3,12 +3,19 @@
  * log that this copy writes). They are JSON, because people read them, and each is replaced as a
  * whole. `trustedCommands.ts` decides whether commands in them may run.
  */
-import { WnError } from '../../core/errors.js';
+import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
+import { orNull, WnError } from '../../core/errors.js';
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
 import type { DeviceId, Epoch, NodeId, WorkspaceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Storage } from '../../core/ports.js';
+import {
+  readConfigBytes,
+  readSpareConfig,
+  writeSpareConfig,
+  type ConfigSource,
+} from './spareConfig.js';
 
 export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
 
@@ -105,27 +112,31 @@ export async function checkRepositoryFormat(storage: Storage): Promise<void> {
 }
 
 export async function readConfig(storage: Storage): Promise<Config> {
-  const value = await readJson(storage, 'config');
-  const config = parseConfig(value);
+  const value = configValue(storage);
+  const config = value && parseConfig(value);
   if (config !== null) return config;
+  const otherwise =
+    readSpareConfig(storage) === null
+      ? 'restore it from a backup, or join the workspace again'
+      : 'or go back to the last valid one: wn fsck --repair';
   throw new WnError(
     'damage',
-    `the config file of this repository is wrong: ${whyInvalidConfig(value)}`,
-    {
-      hint: 'nothing was changed; correct .wn/config, restore it from a backup, or join the workspace again',
-    },
+    value === null
+      ? 'the file config of this repository can’t be read'
+      : `the config file of this repository is wrong: ${whyInvalidConfig(value)}`,
+    { hint: `nothing was changed; correct .wn/config, ${otherwise}` },
   );
 }
 
 /** Null while the file is invalid, as it may be while somebody edits it. */
-export function readConfigIfValid(storage: Storage): Config | null {
-  try {
-    return parseConfig(
-      JSON.parse(Buffer.from(storage.readSync('config') ?? []).toString()) as object,
-    );
-  } catch {
-    return null;
-  }
+export function readConfigIfValid(storage: ConfigSource): Config | null {
+  const value = orNull(() => configValue(storage));
+  return value && parseConfig(value);
+}
+
+function configValue(storage: ConfigSource): object | null {
+  const value = decodeCheckedJson(readConfigBytes(storage).bytes);
+  return typeof value === 'object' ? value : null;
 }
 
 /** Null for an invalid configuration. */
@@ -167,22 +178,26 @@ function isRemote(value: unknown): boolean {
 }
 
 export async function writeConfig(storage: Storage, config: Config): Promise<void> {
-  await storage.replace('config', utf8(`${JSON.stringify(config, null, 2)}\n`));
+  await writeConfigBytes(storage, utf8(`${JSON.stringify(config, null, 2)}\n`));
 }
 
-/** Null if this copy has no log yet. */
+export async function writeConfigBytes(storage: Storage, bytes: Uint8Array): Promise<void> {
+  await storage.replace('config', bytes);
+  await writeSpareConfig(storage, bytes);
+}
+
+/** Null if this copy has no log yet, or if the file is damaged. The next commit then begins a log. */
 export async function readCopyIdentity(storage: Storage): Promise<CopyIdentity | null> {
   if ((await storage.size('place')) === null) return null;
-  const { epoch, mark, seated, left, clone } = (await readJson(
-    storage,
-    'place',
-  )) as Partial<CopyIdentity>;
-  if (typeof epoch !== 'string' || typeof mark !== 'string') return null;
+  const place = decodeCheckedJson(await storage.read('place')) as Partial<CopyIdentity> | null;
+  const { epoch, mark, seated, left, clone } = place ?? {};
+  if (typeof epoch !== 'string' || !/^[0-9a-f]{16}$/.test(epoch) || typeof mark !== 'string')
+    return null;
   return { epoch, mark, ...(seated && { seated }), ...(left && { left }), ...(clone && { clone }) };
 }
 
 export async function writeCopyIdentity(storage: Storage, place: CopyIdentity): Promise<void> {
-  await storage.replace('place', utf8(`${JSON.stringify(place)}\n`));
+  await storage.replace('place', encodeCheckedJson(place));
 }
 
 export function removeCopyIdentity(storage: Storage): Promise<void> {

@@ -79,12 +79,12 @@ async function checkOwner(desk: Device, lap: Device, open: Service['files']): Pr
     [first, null],
     [second, two],
   ]);
-  await says(/1 file there disappeared/, 'two\n');
+  await says(/healed origin: stored the data of 1 /, 'two\n');
   await change([
-    [first, two],
+    [first, one],
     [second, one],
   ]);
-  await says(/2 files there can’t be opened/, 'two\n');
+  await says(/healed origin: stored the data of 1 /, 'two\n');
   const next = second.replace(/\d{8}-\d{8}$/, '00000099-00000099');
   await change([...good, [next, two]]);
   await fails(/1 file there can’t be opened/, 'two\n');

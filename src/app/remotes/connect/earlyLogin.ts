@@ -3,7 +3,7 @@
  * This only happens if there is a single remote and `ssh` reaches it. The decision is a guess from
  * the command's words. The exchange uses the login only if it would have started the same one.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { SYNC_ADMISSION_MS } from '../../../core/limits.js';
 import { placeMark } from '../../../node/disk/copyIdentity.js';
@@ -12,7 +12,11 @@ import { serveCommandLine } from '../../../node/ssh/remoteCommand.js';
 import { PrestartedSsh } from '../../../node/ssh/sshProcess.js';
 import { buildSshSpawnOptions } from '../../../node/ssh/systemSsh.js';
 import { withoutUntrustedCommands } from '../../../repo/trustedCommands.js';
-import { isKnownFormatLine, parseConfig, type Config } from '../../../repo/config/configFiles.js';
+import {
+  isKnownFormatLine,
+  readConfigIfValid,
+  type Config,
+} from '../../../repo/config/configFiles.js';
 import { findRepositoryOrNull } from '../../workspace/location.js';
 import { isInteractive } from '../../../node/tty.js';
 import { parseAddressOfKind } from './address.js';
@@ -69,7 +73,10 @@ function configOf(data: string): Config | null {
   checkPrivateFolder(data);
   const format = readFileSync(join(data, 'format'), 'utf8');
   if (!isKnownFormatLine(format)) return null;
-  const config = parseConfig(JSON.parse(readFileSync(join(data, 'config'), 'utf8')) as object);
+  const config = readConfigIfValid({
+    readSync: (path) => (existsSync(join(data, path)) ? readFileSync(join(data, path)) : null),
+    modifiedMs: (path) => statSync(join(data, path), { throwIfNoEntry: false })?.mtimeMs ?? null,
+  });
   const place = {
     get placeMark() {
       return placeMark(data);
