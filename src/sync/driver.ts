@@ -31,6 +31,8 @@ import type { ChunkShare } from './session/chunkReservations.js';
 const LIVE_SIGNS_PER_IDLE_TIME = 3;
 /** During the exchange, a busy side gives a sign of life this often. */
 const TICK_MS = 1_000;
+/** The idle time-out of a session that is no longer needed. */
+const SPARE_IDLE_MS = 5 * TICK_MS;
 /** Earlier versions take a sign of life for an unknown message, and allow only so many of those. */
 const SIGNS_FOR_EARLIER_VERSIONS_MAX = SYNC_UNKNOWN_FRAMES_MAX / 2;
 
@@ -61,6 +63,10 @@ export interface SyncOptions {
   readonly signal?: AbortSignal;
   readonly admissionMs?: number;
   readonly idleMs?: number;
+  /** Once this is aborted, the session is no longer needed, and waits only briefly for a silent peer. */
+  readonly spare?: AbortSignal | undefined;
+  /** True while this side's disk doesn't answer. It then gives no sign of life. */
+  readonly isStalled?: (() => boolean) | undefined;
   /** Protocol versions to offer; by default all that this program supports. */
   readonly versions?: readonly number[];
 }
@@ -142,6 +148,7 @@ class Drive {
   private bytes = 0;
   private frames = 0;
   private readonly onAbort = (): void => this.feed({ on: 'abort' });
+  private readonly onSpare = (): void => void (this.session.admitted && this.watchIdleness());
 
   constructor(
     private readonly store: SyncStore,
@@ -178,6 +185,7 @@ class Drive {
 
   start(): void {
     this.options.signal?.addEventListener('abort', this.onAbort);
+    this.options.spare?.addEventListener('abort', this.onSpare);
     if (this.options.signal?.aborted === true) this.onAbort();
     this.feed({ on: 'open' });
     void this.read();
@@ -409,7 +417,9 @@ class Drive {
 
   private watchIdleness(): void {
     this.silence.stop();
-    this.silence = this.timeOutAfter(this.options.idleMs ?? SYNC_IDLE_MS, () => this.activity());
+    const { idleMs = SYNC_IDLE_MS, spare } = this.options;
+    const limitMs = spare?.aborted === true ? Math.min(idleMs, SPARE_IDLE_MS) : idleMs;
+    this.silence = this.timeOutAfter(limitMs, () => this.activity());
   }
 
   /** A session that only waits for new commits doesn't tick, so that an idle process can sleep. */
@@ -439,7 +449,7 @@ class Drive {
     const activity = this.activity();
     const isBusy = this.working > 0 || this.hasUnanswered || activity !== this.seenActivity;
     this.seenActivity = activity;
-    if (!isBusy || this.sending) return;
+    if (!isBusy || this.sending || this.options.isStalled?.() === true) return;
     if (!this.session.isPaced && ++this.signsOfLife > SIGNS_FOR_EARLIER_VERSIONS_MAX) return;
     this.perform({ do: 'send', frame: this.flow.confirmation() });
   }
@@ -462,6 +472,7 @@ class Drive {
     this.cancelTimer();
     this.unlisten();
     this.options.signal?.removeEventListener('abort', this.onAbort);
+    this.options.spare?.removeEventListener('abort', this.onSpare);
   }
 
   private close(): void {

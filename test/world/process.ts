@@ -20,6 +20,12 @@ export interface ChildRecord {
   signal: string | null;
 }
 
+/** A write that hangs stops the whole process, since Node.js writes on its main thread. */
+export type DiskFault = 'fsync hangs' | 'write hangs' | 'fsync EIO' | 'write EIO' | 'write ENOSPC';
+
+const diskError = (code: string): Error =>
+  Object.assign(new Error(code), { code, syscall: 'write' });
+
 /** What the processes of one world share. */
 export class Kernel {
   /** For the data folder of a cloned machine, the folder whose place mark it has. */
@@ -62,6 +68,8 @@ export class SimProcess {
   events = 0;
   /** What the operating system frees at the end of a process, by file descriptor or object. */
   readonly resources = new Map<unknown, () => unknown>();
+  #diskFault: DiskFault | null = null;
+  readonly #hangingSyncs: (() => void)[] = [];
   readonly #postponed: (() => void)[] = [];
 
   constructor(
@@ -114,8 +122,23 @@ export class SimProcess {
   }
 
   /** Calls `done` after the time that a disk takes to sync. */
-  afterDiskSync(done: () => void): void {
-    this.clock.after(this.random.float() * DISK_SYNC_MS_MAX, done);
+  afterDiskSync(done: (error: Error | null) => void): void {
+    if (this.#diskFault === 'fsync hangs')
+      return void this.#hangingSyncs.push(() => this.afterDiskSync(done));
+    const error = this.#diskFault === 'fsync EIO' ? diskError('EIO') : null;
+    this.clock.after(this.random.float() * DISK_SYNC_MS_MAX, () => done(error));
+  }
+
+  beforeDiskWrite(): void {
+    if (this.#diskFault === 'write hangs') this.suspend();
+    else if (this.#diskFault?.startsWith('write ')) throw diskError(this.#diskFault.slice(6));
+  }
+
+  /** With null, the disk works again. */
+  setDiskFault(fault: DiskFault | null): void {
+    if (this.#diskFault === 'write hangs') this.resume();
+    this.#diskFault = fault;
+    for (const sync of this.#hangingSyncs.splice(0)) sync();
   }
 
   suspend(): void {

@@ -51,7 +51,7 @@ export interface MemberStatusResult {
   readonly lacks?: AnchorLag;
   /** Present for a storage. `name` is then that of its remote. */
   readonly storage?: true;
-  /** Why a storage can't decide for this copy now. */
+  /** Why a storage can't decide for this copy now, or what an anchor says about its bad disk. */
   readonly problem?: string;
 }
 
@@ -86,8 +86,10 @@ export async function fetchGroupStatus(
   const answers = new Map<DeviceId, GroupStatus>();
   const voteless = new Set<DeviceId>();
   const holdings = new Map<DeviceId, Holdings>();
+  const badDisks = new Map<DeviceId, string>();
   const ask = async (member: Member): Promise<void> => {
-    const answer = await probeMember(context, replica, member, timeoutMs);
+    const onBadDisk = (text: string): void => void badDisks.set(member.device, text);
+    const answer = await probeMember(context, replica, member, timeoutMs, { onBadDisk });
     voteless.delete(member.device);
     if (answer === 'voteless') voteless.add(member.device);
     else if (answer !== null) answers.set(member.device, answer);
@@ -143,6 +145,10 @@ export async function fetchGroupStatus(
       ...(voteless.has(device)
         ? { state: 'voteless' as const, ...repairFor(device) }
         : { state: device === leader ? 'leader' : stateOf(answers.has(device), seen) }),
+      ...(badDisks.has(device) && {
+        state: 'unreachable' as const,
+        problem: badDisks.get(device)!,
+      }),
       ...(rightless.has(device) && { rightless: true as const }),
       ...lagOf(replica, holdings, device),
     })),

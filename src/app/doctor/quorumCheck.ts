@@ -123,13 +123,14 @@ function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonl
     return [warning(`${name} lacks ${anchorLagText(lacks)}`, repair)];
   }
   if (state !== 'unreachable' || address === '') return [];
-  const start = 'start wn anchor there, or repair the network';
-  return [
-    problem(
-      `${name} doesn’t answer at ${address}`,
-      hasQuorum ? `${start}; if it is lost for good: ${remove}` : start,
-    ),
-  ];
+  const [what, start] =
+    member.problem === undefined
+      ? [`${name} doesn’t answer at ${address}`, 'start wn anchor there, or repair the network']
+      : [
+          `${name} counts as away: ${member.problem}`,
+          'check the disk there, then restart wn anchor',
+        ];
+  return [problem(what, hasQuorum ? `${start}; if it is lost for good: ${remove}` : start)];
 }
 
 function nameOf({ device, name }: MemberStatusResult): string {

@@ -2,11 +2,13 @@
 import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
+import { DISK_FAILED_TEXT } from '../../consensus/driver/rpcMessages.js';
 import type { GroupStatus } from '../../consensus/driver/decider.js';
 import type { Member } from '../../consensus/strong/types.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ChannelPurpose } from '../../sync/session/frames.js';
+import { DISK_HANGS_TEXT } from '../../sync/session/refusal.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Context } from '../workspace/context.js';
@@ -100,13 +102,18 @@ export async function fetchStatusFromMember(
   return answer === 'voteless' ? null : answer;
 }
 
+export interface ProbeOptions extends DialOptions {
+  /** Receives the member's words if it blames its disk. It then counts as out of reach. */
+  readonly onBadDisk?: (text: string) => void;
+}
+
 /** Like `fetchStatusFromMember`, but returns `voteless` if the member answers and doesn't vote. */
 export async function probeMember(
   context: Context,
   replica: Replica,
   member: Pick<Member, 'address' | 'device'>,
   timeoutMs: number,
-  dialOptions?: DialOptions,
+  { onBadDisk, ...dialOptions }: ProbeOptions = {},
 ): Promise<GroupStatus | 'voteless' | null> {
   if (member.address === '') return null;
   try {
@@ -119,6 +126,10 @@ export async function probeMember(
     }
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    return error.code === 'no_quorum' ? 'voteless' : null;
+    const badDisk = [DISK_HANGS_TEXT, DISK_FAILED_TEXT].find((text) =>
+      error.message.endsWith(text),
+    );
+    if (badDisk !== undefined) onBadDisk?.(badDisk);
+    return error.code === 'no_quorum' && badDisk === undefined ? 'voteless' : null;
   }
 }

@@ -193,6 +193,10 @@ export class Voter implements Decider {
     return this.stopping === null && this.member?.isLeader === true;
   }
 
+  get isDiskFull(): boolean {
+    return this.member?.isDiskFull === true;
+  }
+
   /** Aborted when the voter stops. */
   get stopped(): AbortSignal {
     return this.ending.signal;

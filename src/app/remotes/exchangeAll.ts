@@ -25,6 +25,7 @@ import {
 } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
 import { seedNewRemotes } from './seeding.js';
+import { isWnUrl } from './connect/address.js';
 import { confirmOfferedEntries } from './confirmEntries.js';
 import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
@@ -137,6 +138,7 @@ export async function exchangeWithRemotes(
   const ends = withFailover ? await markCovered(here, named.remotes, outcomes) : outcomes;
   const files = await updater.flush();
   excuseLaggingRemotes(state, ends);
+  if (withFailover) excuseSlowClocks(state, ends);
   const allSucceeded = ends.every(
     ({ error, coveredBy }) => error === null || coveredBy !== undefined,
   );
@@ -174,6 +176,36 @@ function excuseLaggingRemotes(
       rejectedByPeer.length + (gaps.get(name)?.length ?? 0) === 0,
   );
   if (isAccepted) for (const [name] of lagging) gaps.delete(name);
+}
+
+/**
+ * An anchor whose clock is behind holds commits back. That is only worth a warning if at least as
+ * many anchors have taken them, since most clocks then agree with this one.
+ */
+function excuseSlowClocks(
+  { here, gaps, warnings }: ExchangeContext,
+  ends: readonly RemoteOutcome[],
+): void {
+  const { remotes, knownAnchors = [] } = here.replica.config;
+  const anchors = ends.filter(({ name }) =>
+    remotes.some(
+      (remote) => remote.name === name && isWnUrl(remote.url) && knownAnchors.includes(remote.url),
+    ),
+  );
+  const holding = anchors.flatMap(({ name }) =>
+    (gaps.get(name) ?? []).filter(({ kind }) => kind === 'clock').map(() => name),
+  );
+  const accepting = anchors.filter(
+    ({ name, error, rejectedByPeer }) =>
+      error === null && rejectedByPeer.length === 0 && !gaps.has(name),
+  );
+  if (accepting.length < holding.length) return;
+  for (const name of holding) {
+    gaps.delete(name);
+    warnings.push(
+      `${name} holds back commits that other anchors have taken; to check its clock: wn doctor`,
+    );
+  }
 }
 
 function notesAfterExchange(

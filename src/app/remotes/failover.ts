@@ -87,6 +87,11 @@ export class Failover {
     return learned === true ? AbortSignal.any([signal, this.served.signal]) : signal;
   }
 
+  /** Aborted once another remote has done the work of `remote`. */
+  spareSignal({ learned }: Remote): AbortSignal | undefined {
+    return learned === true ? this.served.signal : undefined;
+  }
+
   /** Gives up only before the first answer. A session that has begun may take its time. */
   async dial(
     { learned }: Remote,

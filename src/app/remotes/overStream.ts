@@ -7,6 +7,7 @@ import { CheckpointStore, lastDeviceAtRemote } from '../../sync/checkpointStore.
 import { runSync, type SyncReport } from '../../sync/driver.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
+import { isPeerFailure } from '../../sync/session/refusal.js';
 import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
 import { gapOfLag } from './gaps.js';
@@ -52,6 +53,7 @@ export async function exchangeOverStream(
             admissionMs: idleMs ?? SSH_LOGIN_MS,
             ...(idleMs !== undefined && { idleMs }),
             signal: context.interruption.signal,
+            spare: exchange.failover.spareSignal(remote),
           },
         ),
       );
@@ -65,7 +67,8 @@ export async function exchangeOverStream(
     exchange.settings.earlyUpdater?.schedule();
     await (idleMs === undefined ? connection.gone() : waitAtMost(clock, idleMs, connection.gone()));
   }
-  const fault = report.error?.code === 'unreachable' ? await connection.fault() : null;
+  const isUnexplained = report.error?.code === 'unreachable' && !isPeerFailure(report.error);
+  const fault = isUnexplained ? await connection.fault() : null;
   // A link that breaks in the middle knows only the socket's error. The session's says how to go on.
   const saysLess = fault?.hint === undefined && report.peer !== null;
   return fault === null || saysLess ? report : { ...report, error: fault };

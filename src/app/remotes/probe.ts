@@ -11,9 +11,9 @@ import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { decodeMessage, encodeMessage } from '../../sync/session/frames.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
-import { refusedByPeerError } from '../../sync/session/refusal.js';
 import { reportedFiles } from '../../sync/storage/damage.js';
 import { segmentsInListing, workspaceFolderName } from '../../sync/storage/names.js';
+import { isPeerFailure, refusedByPeerError } from '../../sync/session/refusal.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { openStorage } from './connect/openStorage.js';
 import { endpointOf } from './endpoint.js';
@@ -89,7 +89,7 @@ async function ask(
   try {
     return await askProgram(here, connection, answerMs).catch(explain);
   } catch (error) {
-    throw (await connection.fault()) ?? error;
+    throw isPeerFailure(error) ? error : ((await connection.fault()) ?? error);
   }
 }
 

@@ -86,6 +86,8 @@ type AnchorState =
   | 'ready'
   | 'draining'
   | 'the disk is full'
+  | 'the disk hangs'
+  | 'the disk has failed'
   | 'data is damaged'
   | 'decisions have forked';
 
@@ -184,8 +186,10 @@ export async function runAnchor(
   unlock();
 }
 
-function troubleOf({ disk, damage, voters }: AnchorHost): AnchorState | null {
+function troubleOf({ disk, stalls, damage, voters }: AnchorHost): AnchorState | null {
+  if (stalls.isHung) return 'the disk hangs';
   if (disk.check()) return 'the disk is full';
+  if (voters.diskFailures.size > 0) return 'the disk has failed';
   if (voters.hasSeenFork) return 'decisions have forked';
   return damage.isDamaged ? 'data is damaged' : null;
 }

@@ -5,6 +5,7 @@
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { refusingDecider, type Decider } from '../../consensus/driver/decider.js';
 import { RequestQuotas } from '../../consensus/driver/quotas.js';
+import { DISK_FAILED_TEXT } from '../../consensus/driver/rpcMessages.js';
 import type { Seat, SignedRequest } from '../../consensus/strong/types.js';
 import { toHex } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
@@ -41,8 +42,9 @@ import {
   type SessionHost,
   type SessionResult,
 } from './sessionServer.js';
+import { StallWatch } from './stallWatch.js';
 import { AnchorVoters } from './voters.js';
-import { refusalError } from '../../sync/session/refusal.js';
+import { DISK_HANGS_TEXT, refusalError } from '../../sync/session/refusal.js';
 
 /** A worker makes several requests for each job, so it may make this many times more than others. */
 const WORKER_RATE_FACTOR = 4;
@@ -56,6 +58,7 @@ type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denie
 export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly log: ServerLog;
   readonly disk: DiskWatch;
+  readonly stalls: StallWatch;
   readonly damage: AnchorDamageWatch;
   readonly callers: CallerRateLimiter;
   readonly workspaces: HostedWorkspacePool;
@@ -77,10 +80,11 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   ) {
     this.log = new ServerLog(context);
     this.disk = new DiskWatch(folder.root, context.clock, this.log);
+    this.stalls = new StallWatch(context.clock, this.log, () => this.peers.isAny);
     this.refusalLines = new LogRateLimiter(context.clock);
     this.callers = new CallerRateLimiter(context.clock, config);
     this.workspaces = new HostedWorkspacePool(
-      context,
+      { ...context, watchWrite: this.watchWrite },
       folder,
       this.onError,
       (workspace) => void this.voters.erase(workspace).catch(this.onError),
@@ -104,6 +108,9 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       await denyAndClose(channel);
       return;
     }
+    if (!(await this.stalls.answers()))
+      return sendErrorAndClose(channel, refusalError('failed', DISK_HANGS_TEXT));
+    const stopWatching = this.stalls.onHang(() => void channel.close().catch(this.onError));
     const caller = this.callers.add(device, { from, isLinked }, (bytes) =>
       this.metrics.bytes(bytes),
     );
@@ -118,6 +125,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       // The exchange may have brought the entry that makes this anchor a voter.
       if (result.kind === 'exchange') await this.voters.look(result.workspace);
     } finally {
+      stopWatching();
       this.callers.remove(caller);
     }
   }
@@ -155,7 +163,10 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     { rateLimiter }: Caller,
   ): Promise<Decider> {
     const voter = await this.voters.of(shared.replica.ws);
-    if (voter === null) return NOT_A_VOTER;
+    if (voter === null)
+      return this.voters.diskFailures.has(shared.replica.ws) ? DISK_FAILED : NOT_A_VOTER;
+    // The caller asks another voter at once. A worker stays, since it keeps its decider for long.
+    if (voter.isDiskFull && hello.mode === 'group') return NOT_A_VOTER;
     const { authority, ports } = shared.replica;
     const isWorker = (): boolean =>
       hello.mode === 'jobs' &&
@@ -222,6 +233,14 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   };
 
   readonly isDiskFull = (): boolean => this.disk.check();
+
+  readonly isStalled = (): boolean => this.stalls.isStalled;
+
+  private readonly watchWrite = <T>(write: Promise<T>): Promise<T> =>
+    this.stalls.watch(write).catch((error: unknown) => {
+      this.disk.noteError(error);
+      throw error;
+    });
 
   readonly onError = (error: unknown): void => {
     this.disk.noteError(error);
@@ -306,6 +325,7 @@ function provenDevice({ peer }: SecureChannel): DeviceId {
 
 /** Answers instead of hanging up, so that callers don't take the anchor for unreachable. */
 const NOT_A_VOTER = refusingDecider(() => new WnError('no_quorum', 'this anchor does not vote'));
+const DISK_FAILED = refusingDecider(() => new WnError('no_quorum', DISK_FAILED_TEXT));
 
 function costInSignatures(requests: readonly SignedRequest[]): number {
   const size = requests.reduce((sum, { bytes }) => sum + bytes.byteLength, 0);

@@ -43,6 +43,11 @@ export class AnchorPeers {
     peers.look();
   }
 
+  /** True if any workspace here has another anchor. */
+  get isAny(): boolean {
+    return [...this.byWorkspace.values()].some(({ followers }) => followers.size > 0);
+  }
+
   lookAtAll(): void {
     const hosted = this.options.workspaces.folder.hosted();
     for (const workspace of new Set([...hosted, ...this.byWorkspace.keys()])) this.look(workspace);

@@ -82,6 +82,8 @@ export interface SessionHost<Workspace extends ServedWorkspace> {
   readonly acceptHosting?: (greeting: Greeting) => Promise<void>;
   /** Whether to report a full disk to callers. */
   readonly isDiskFull?: () => boolean;
+  /** True while the disk doesn't answer. */
+  readonly isStalled?: () => boolean;
   /** Receives the numbers of commits that moved since the last call. */
   readonly onCommits?: (received: number, sent: number) => void;
   /** Runs before an exchange reads the workspace. Must not reject. */
@@ -295,6 +297,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
             mode,
             signal,
             about: () => aboutThisSide(clock, host.isDiskFull?.()),
+            isStalled: host.isStalled,
             live: following,
             likely: mode === 'follow' ? channel.peer : null,
           },

@@ -2,13 +2,15 @@
  * An anchor's voters: one for each workspace whose group has the anchor as a member. A voter that
  * fails is logged and stays stopped until the anchor restarts. The others continue. A voter that
  * has forgotten entries gives up its seat instead, so that it can join again at once. One whose
- * ledger is damaged or has forked starts again by itself, once a sync has repaired that.
+ * ledger is damaged or has forked starts again by itself, once a sync has repaired that. So does one
+ * that has met a write error.
  */
-import { WnError } from '../../core/errors.js';
+import { isBadSector, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isWriteBlocked, sleep } from '../../core/retry.js';
+import { FsyncError } from '../../node/disk/durable.js';
 import { metricLabel, type AnchorMetrics, type GroupGauges } from '../../node/net/metrics.js';
 import { finishPurges, hasUnfinishedPurges, isLedgerDue } from '../../repo/upkeep/erasePurged.js';
 import type { Replica } from '../../repo/replica.js';
@@ -37,6 +39,8 @@ const LINGER_MS = 10_000;
 const RESTART_MS = 2_000;
 /** A waiting voter syncs with one of the members that call it at most this often. */
 const REPAIR_SYNC_MS = 5_000;
+/** A voter starts again this long after a write error. */
+const DISK_RETRY_MS = 10_000;
 
 export interface AnchorVotersOptions {
   /** A context whose `WN_HOME` is the folder with the anchor's own key. */
@@ -56,6 +60,8 @@ interface WaitingVoter {
 }
 
 export class AnchorVoters {
+  /** Workspaces whose voter has stopped after an error of the disk. */
+  readonly diskFailures = new Set<WorkspaceId>();
   /** Voters that run or are starting. */
   private readonly voters = new Map<WorkspaceId, Promise<Voter | null>>();
   private readonly running = new Map<WorkspaceId, VotingWorkspace>();
@@ -186,6 +192,7 @@ export class AnchorVoters {
       peers.look(workspace);
       this.held.set(workspace, hosted);
       this.seatless.delete(workspace);
+      this.diskFailures.delete(workspace);
       log.info('votes', { workspace: showId(workspace), member: voter.self.id });
       return voter;
     } finally {
@@ -364,6 +371,7 @@ export class AnchorVoters {
   private failed(workspace: WorkspaceId, error: unknown): void {
     if (error instanceof WnError && (isLostDecisionsError(error) || isForkedError(error)))
       return this.waitForRepair(workspace, error);
+    this.noteDiskFailure(workspace, error);
     // Two failures aren't final: a recovery that left this anchor out, and a blocked write such as
     // a full disk. After those, a later call may start the voter again.
     const isConflict = error instanceof WnError && error.code === 'conflict';
@@ -372,6 +380,21 @@ export class AnchorVoters {
     const next = error instanceof WnError ? error.hint : undefined;
     const facts = { workspace: showId(workspace), why, ...(next !== undefined && { next }) };
     this.options.log.error('votes_no_more', facts);
+  }
+
+  /** A failed write was taken back, so the voter may try again. After a failed fsync, it may not. */
+  private noteDiskFailure(workspace: WorkspaceId, error: unknown): void {
+    const { context, onError } = this.options;
+    const hasFsyncFailed = error instanceof WnError && error.cause instanceof FsyncError;
+    if (!hasFsyncFailed && !isBadSector(error)) return;
+    this.diskFailures.add(workspace);
+    if (hasFsyncFailed) return;
+    const restart = async (): Promise<void> => {
+      await sleep(context.clock, DISK_RETRY_MS, this.stopping.signal);
+      this.failedForGood.delete(workspace);
+      await this.look(workspace);
+    };
+    restart().catch(onError);
   }
 
   /** Serves another member's connection until it ends. */

@@ -3,6 +3,7 @@
  * that it leaves open for the next one. Independent of the terminal, except for `stderr`.
  */
 import type { WnError } from '../../core/errors.js';
+import type { WriteWatcher } from '../../node/disk/storage.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
 import type { World } from '../../node/world/world.js';
 import type { ProgressPort } from '../../core/progress.js';
@@ -99,6 +100,8 @@ export interface Context extends World {
   /** Set in the process of `wn up`. */
   readonly bandwidth?: Bandwidth;
   readonly shared: ProcessState;
+  /** Set in an anchor, which notices a disk that hangs. */
+  readonly watchWrite?: WriteWatcher;
 }
 
 /** Flushes and closes the open repository. Can be called twice. */

@@ -333,18 +333,18 @@ export interface DiskPorts extends ReplicaPorts {
   readonly storage: NodeStorage;
 }
 
-type DiskContext = Pick<Context, 'clock' | 'rng' | 'progress'> &
+type DiskContext = Pick<Context, 'clock' | 'rng' | 'progress' | 'watchWrite'> &
   Partial<Pick<Context, 'stderr' | 'quiet'>>;
 
 /** `home` is the device's home, for copies that write logs of their own. */
 export function createDiskPorts(
-  { clock, rng, progress = NO_PROGRESS, stderr, quiet }: DiskContext,
+  { clock, rng, progress = NO_PROGRESS, stderr, quiet, watchWrite }: DiskContext,
   { data }: RepositoryLocation,
   home?: () => string,
 ): DiskPorts {
   checkPrivateFolder(data);
   const index = join(data, 'index');
-  const storage = openDiskStorage(data);
+  const storage = openDiskStorage(data, watchWrite);
   const boot = sharedBootId(bootId(data), join(data, BOOT_ID_PATH), BOOT_ID_PREFIX);
   let folder: string | null = null;
   let mark: string | undefined;

@@ -38,7 +38,8 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
       }
       const where = address === '' ? 'a repository without an address' : address;
       const lag = lacks === undefined ? '' : ` (lags: lacks ${anchorLagText(lacks)})`;
-      out.line`${out.style.bold(state)} ${name ?? device} ${role} ${where}${lag}`;
+      const why = problem === undefined ? '' : ` (${problem})`;
+      out.line`${out.style.bold(state)} ${name ?? device} ${role} ${where}${lag}${why}`;
     }
     for (const member of members) {
       const { device, hint } = member;

@@ -24,6 +24,7 @@ import type {
 } from '../strong/types.js';
 import { Certifier } from './certifier.js';
 import type { MemberOptions } from './options.js';
+import { LeadershipWatch } from './leadership.js';
 import { LeaseTimer } from './leaseTimer.js';
 import { Outbox } from './outbox.js';
 import { Overlay } from './overlay.js';
@@ -51,6 +52,8 @@ export class RunningMember {
   private readonly proposer: Proposer;
   private readonly outbox: Outbox;
   private readonly leaseTimer: LeaseTimer;
+  private readonly leadership: LeadershipWatch;
+  private diskFullAtMs = -Infinity;
   private unsaved: Ready['hardState'] = null;
   private running: Promise<void> | null = null;
   private kicked = false;
@@ -83,9 +86,11 @@ export class RunningMember {
       disableProposalForwarding: true,
       ...options.raft,
     });
+    this.leadership = new LeadershipWatch(this.raft, options.clock, () => this.configuration);
     this.proposer = new Proposer({
       ...{ raft: this.raft, overlay: this.overlay, clock: options.clock, admits: options.admits },
       forward: (to, requests) => this.send(this.peers.find(to), { frame: 'forward', requests }),
+      isHeld: () => this.leadership.hasWrongClock,
       wake: () => this.kick(),
     });
   }
@@ -143,6 +148,12 @@ export class RunningMember {
   /** The last entry that this member has on disk. It never signed a later one. */
   get lastIndex(): Index {
     return Math.max(this.log.lastIndex(), this.options.ledger.head().index);
+  }
+
+  /** True while a write waits for room. */
+  get isDiskFull(): boolean {
+    const { clock, tickMs } = this.options;
+    return clock.monotonicMs() - this.diskFullAtMs < RAFT_ELECTION_TICKS * tickMs;
   }
 
   get isLeader(): boolean {
@@ -218,6 +229,7 @@ export class RunningMember {
         }
         if (this.isBelowFloor(read.message)) return;
         this.peers.met(from);
+        this.leadership.heard(read.message);
         this.inbox.push(read.message);
         return this.kick();
       case 'vote':
@@ -304,6 +316,7 @@ export class RunningMember {
         const isFull = error instanceof WnError && error.code === 'disk_full';
         if (!isFull || this.stopped) throw error;
       }
+      this.diskFullAtMs = clock.monotonicMs();
       await sleep(clock, tickMs);
     }
   }
@@ -363,7 +376,7 @@ export class RunningMember {
     // Check leases once per batch, not per tick. The previous batch's `expire` requests are in the
     // log by now, so none is proposed twice.
     if (ticks > 0) this.expireClaims();
-    for (; this.ticks > 0; this.ticks--) this.raft.tick();
+    for (; this.ticks > 0; this.ticks--) this.leadership.tick();
     for (const message of this.inbox.splice(0)) {
       if (message.type === 'MsgApp' && message.entries.length > 0) {
         this.voting.endAt(message.index + message.entries.length);
@@ -435,7 +448,10 @@ export class RunningMember {
 
   private sendRaft(message: Message): void {
     if (this.isBelowFloor(message)) return;
-    this.send(this.peers.find(message.to), { frame: 'raft', message });
+    this.send(this.peers.find(message.to), {
+      frame: 'raft',
+      message: this.leadership.withTime(message),
+    });
   }
 
   /** Queues a frame until the end of the batch. Frames for unknown members are dropped. */

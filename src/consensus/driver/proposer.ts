@@ -27,6 +27,8 @@ export interface ProposerOptions extends Pick<MemberOptions, 'clock' | 'admits'>
   readonly overlay: Overlay;
   /** Sends requests to the leader; they may get lost. */
   readonly forward: (leader: RaftId, requests: readonly SignedRequest[]) => void;
+  /** True while this leader must keep requests for its successor. */
+  readonly isHeld: () => boolean;
   /** Called when waiting requests should be proposed. */
   readonly wake: () => void;
 }
@@ -58,7 +60,7 @@ export class Proposer {
     const { lead, role } = this.options.raft.raft;
     if (role === 'leader') {
       this.leaveJoint();
-      if (this.queue.length > 0 && !this.gathers()) this.lead();
+      if (this.queue.length > 0 && !this.options.isHeld() && !this.gathers()) this.lead();
     } else if (lead !== 0) {
       for (let at = 0; at < this.queue.length; at += STRONG_FORWARDED_TOGETHER_MAX) {
         this.options.forward(lead, this.queue.slice(at, at + STRONG_FORWARDED_TOGETHER_MAX));

@@ -133,3 +133,6 @@ function bounded(bytes: Uint8Array): Canonical {
   checkCborItemCount(bytes, STRONG_RPC_CBOR_ITEMS_MAX);
   return decodeCanonical(bytes, STRONG_FRAME_BYTES_MAX);
 }
+
+/** The text of a refusal by a voter that has stopped after an error of its disk. */
+export const DISK_FAILED_TEXT = 'its disk has failed';

@@ -9,7 +9,13 @@ import {
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import type { Decider } from './decider.js';
 import { withFragmentation } from './pieces.js';
-import { decodeCall, encodeReply, type RpcReply, type RpcCall } from './rpcMessages.js';
+import {
+  decodeCall,
+  DISK_FAILED_TEXT,
+  encodeReply,
+  type RpcReply,
+  type RpcCall,
+} from './rpcMessages.js';
 
 /** Entries and certificates in one message. */
 const RECORDS_PER_MESSAGE = 4_096;
@@ -68,7 +74,7 @@ async function* repliesTo(
     } else yield await replyTo(call, decider, signal);
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    yield { say: 'refused', ...refusalFor(error.code) };
+    yield { say: 'refused', ...refusalFor(error) };
   }
 }
 
@@ -127,7 +133,7 @@ const REFUSAL_TEXTS: Partial<Record<ErrorCode, string>> = {
   clock: 'the group would refuse this, because the clocks differ too much',
 };
 
-function refusalFor(code: ErrorCode): { readonly code: string; readonly text: string } {
-  const text = REFUSAL_TEXTS[code];
+function refusalFor({ code, message }: WnError): { readonly code: string; readonly text: string } {
+  const text = message === DISK_FAILED_TEXT ? message : REFUSAL_TEXTS[code];
   return text === undefined ? { code: 'failed', text: 'its store failed' } : { code, text };
 }

@@ -16,10 +16,11 @@ import { storageAppendMessages, storageAppendResponse, storageApplyMessages } fr
 import { storageApplyResponse } from './threads.js';
 import { canProposeConfChange } from './propose.js';
 import { applyConfChange } from './reconfigure.js';
+import { becomeFollower } from './roles.js';
 import { hardStateOf, softStateOf, type Raft } from './state.js';
 import { step, tick } from './step.js';
 import type { RaftConfig, ConfChange, ConfState, EntryType, HardState } from './types.js';
-import type { Message, Ready, SoftState, StepResult } from './types.js';
+import { NONE, type Message, type Ready, type SoftState, type StepResult } from './types.js';
 
 export class RaftNode {
   /** Internal state, for simulations and tests. */
@@ -43,6 +44,11 @@ export class RaftNode {
   /** Starts an election now. */
   campaign(): void {
     step(this.raft, newMessage('MsgHup', { from: this.raft.id }));
+  }
+
+  /** Leader only: becomes a follower, as after losing its quorum. */
+  stepDown(): void {
+    becomeFollower(this.raft, this.raft.term, NONE);
   }
 
   /**

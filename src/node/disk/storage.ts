@@ -28,13 +28,16 @@ export interface NodeStorage extends Storage {
   close(): void;
 }
 
+/** Gets each write as it begins, and settles like it. */
+export type WriteWatcher = <T>(write: Promise<T>) => Promise<T>;
+
 /**
  * The storage in `root`, which must be a folder that `checkPrivateFolder` accepts. Opening
  * writes nothing, so that it works on a full or read-only disk.
  */
-export function openDiskStorage(root: string): NodeStorage {
+export function openDiskStorage(root: string, watch: WriteWatcher = (write) => write): NodeStorage {
   checkPrivateFolder(root);
-  return new DiskStorage(root);
+  return new DiskStorage(root, watch);
 }
 
 /** An append that isn't fsynced yet, with the file's earlier length, so that it can be undone. */
@@ -49,9 +52,11 @@ class DiskStorage implements NodeStorage {
   readonly #root: string;
   readonly #folders: StorageFolders;
   readonly #files = new OpenFileCache();
+  readonly #watch: WriteWatcher;
   #poison: WnError | null = null;
 
-  constructor(root: string) {
+  constructor(root: string, watch: WriteWatcher) {
+    this.#watch = watch;
     this.#root = root;
     this.#folders = new StorageFolders(root);
   }
@@ -103,7 +108,11 @@ class DiskStorage implements NodeStorage {
     return this.appendAll([{ path, bytes }]);
   }
 
-  async appendAll(writes: readonly FileAppend[]): Promise<void> {
+  appendAll(writes: readonly FileAppend[]): Promise<void> {
+    return this.#watch(this.#appendAll(writes));
+  }
+
+  async #appendAll(writes: readonly FileAppend[]): Promise<void> {
     const written = this.#writeAll(writes);
     const files = new Set(written.map(({ file }) => file));
     const synced = await Promise.allSettled(
@@ -234,7 +243,7 @@ class DiskStorage implements NodeStorage {
     const file = this.#folders.locate(path);
     this.#refusePoisoned();
     try {
-      const result = await run(file);
+      const result = await this.#watch(run(file));
       this.#refusePoisoned();
       return result;
     } catch (error) {

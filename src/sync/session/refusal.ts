@@ -33,6 +33,9 @@ export function refusalCodeOf(error: WnError): RefusalCode {
   return kind === undefined ? 'protocol' : (kind as RefusalCode);
 }
 
+/** What an anchor tells all callers while its writes don't end. */
+export const DISK_HANGS_TEXT = 'its disk hangs';
+
 /** Messages for the store errors whose cause the peer may learn. Others get a generic text. */
 const STORE_FAULTS: Partial<Record<ErrorCode, string>> = {
   disk_full: 'its disk is full',
@@ -85,6 +88,11 @@ export function refusedByPeerError(kind: RefusalCode, text: string): WnError {
     `the other side ended the session: ${text}`,
     { details: { refusal: kind }, hint },
   );
+}
+
+/** True if the peer has said that it failed. That explains more than the end of its connection. */
+export function isPeerFailure(error: unknown): boolean {
+  return error instanceof WnError && error.details['refusal'] === 'failed';
 }
 
 /** Creates the error for a connection that was lost during the session. */

@@ -34,8 +34,13 @@ export function close(fd: number, done: Callback): void {
   done(null);
 }
 
+export function writeSync(...args: Parameters<typeof fs.writeSync>): number {
+  currentProcess().beforeDiskWrite();
+  return fs.writeSync(...args);
+}
+
 export function fsync(_fd: number, done: Callback): void {
-  currentProcess().afterDiskSync(() => done(null));
+  currentProcess().afterDiskSync(done);
 }
 
 export function fsyncSync(): void {}
