@@ -3,8 +3,6 @@
  * `docs/guide/anchors.md` adds to it. Each test goes on from the state that the previous one left.
  */
 import assert from 'node:assert/strict';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,6 +11,7 @@ import { ROOT } from '../support/program.js';
 import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { Network } from './support/namespaces.js';
+import { guideCommands, Operator, type Command } from './support/operator.js';
 
 const README = fs.readFileSync(join(ROOT, 'README.md'), 'utf8');
 const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/anchors.md'), 'utf8');
@@ -21,18 +20,6 @@ const ANCHORS = ['a1', 'a2', 'a3'];
 const DEVICES = ['desk', 'lap'];
 const RACES = 20;
 const SYNC_WAIT_MS = 120_000;
-
-interface Command {
-  readonly host: string;
-  readonly line: string;
-}
-
-function guideCommands(text: string): Command[] {
-  return [...text.matchAll(/^(\w+)\$ +(.*)$/gm)].map(([, host = '', line = '']) => ({
-    host,
-    line,
-  }));
-}
 
 /** A comment says where a line is typed. It holds for the rest of its block, or until the next one. */
 const PLACES: readonly (readonly [RegExp, (line: string) => Command[]])[] = [
@@ -57,44 +44,6 @@ function readmeCommands(): Command[] {
       return line === '' || line.startsWith('npm ') ? [] : place(line);
     });
   });
-}
-
-/** A person at the hosts' terminals, who copies the keys that anchors print. */
-class Operator {
-  private readonly lastCd = new Map<string, string>();
-  /** The anchors that were started on each host, newest first. */
-  private readonly anchors = new Map<string, { child: ChildProcess; match: string }[]>();
-
-  constructor(private readonly hosts: ReadonlyMap<string, Host>) {}
-
-  /** Leaves out the lines of the CI job. */
-  async follow(commands: readonly Command[]): Promise<void> {
-    for (const { host, line } of commands) if (host !== 'ci') await this.type(host, line);
-  }
-
-  async killAndWipe(name: string): Promise<void> {
-    const { child } = this.anchors.get(name)![0]!;
-    child.kill('SIGKILL');
-    await once(child, 'exit');
-    fs.rmSync(join(this.hosts.get(name)!.home, 'anchor'), { recursive: true });
-  }
-
-  /** Returns what the line has printed. */
-  async type(name: string, line: string, variables = {}): Promise<string> {
-    const host = this.hosts.get(name)!;
-    if (line.startsWith('cd ')) this.lastCd.set(name, line);
-    else if (line.endsWith('&')) {
-      const started = await host.start(line.slice(0, -1), /(?<=listening: wn:\/\/)\w+(?=@)/);
-      this.anchors.set(name, [started, ...(this.anchors.get(name) ?? [])]);
-    } else {
-      const withKey = line.replace(
-        /(OLD-)?KEY(?=@(\w+))/,
-        (_, old, anchor) => this.anchors.get(anchor)![old ? 1 : 0]!.match,
-      );
-      return host.run(`${this.lastCd.get(name) ?? 'cd'}; ${withKey}`, variables);
-    }
-    return '';
-  }
 }
 
 describe('the README, and the guide to SSH, anchors, cron and CI', function () {
