@@ -165,6 +165,12 @@ export class CommitAuthor {
     return this.place === null ? null : logId(this.replica.device, this.place.epoch);
   }
 
+  /** Like `log`, but null if the next commit will begin another log. */
+  get continuedLog(): LogId | null {
+    const isOwn = this.place?.mark === this.replica.ports.placeMark && this.place.left !== true;
+    return isOwn ? this.log : null;
+  }
+
   /** The log that the next commit goes to. Known as soon as there is a draft. */
   writingLog(): LogId {
     const { log } = this;

@@ -12,12 +12,12 @@ import type { CommitWithDiskPosition } from './history/history.js';
 import { key } from './index/tables.js';
 import { damage } from './log/records.js';
 import { installStagedSegments } from './log/rewrite.js';
-import { segmentPath, type LogKey } from './log/segment.js';
+import { LOGS_FOLDER, segmentPath, type LogKey } from './log/segment.js';
 import type { Replica } from './replica.js';
 import { removeHalfLoadedFiles } from './index/startingPointContents.js';
 import { rankOfEpoch } from './history/movedLogs.js';
 import type { Path } from '../core/ports.js';
-import { cutUnreadableLogs } from './damage/cutLogs.js';
+import { cutUnreadableLogs, lacksPastOf, noteLackingPast } from './damage/cutLogs.js';
 import { CUT_HISTORY_HINT } from './damage/record.js';
 
 /** A log being read, with its next commit. */
@@ -42,7 +42,12 @@ export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   await foldLedger(replica, genesis ?? replica.genesis);
   await foldCursors(replica, lanes);
   await replica.settle();
+  const own = replica.author.continuedLog;
+  const lacksPast = own !== null && lacksPastOf(replica.history, own);
+  if (lacksPast)
+    noteDamage(replica, LOGS_FOLDER, 0, 'commits that this copy has built on are gone');
   if (replica.damage === null || replica.ports.heals !== true) return;
+  if (lacksPast) await noteLackingPast(replica, own);
   await cutUnreadableLogs(replica);
   replica.damage = null;
 }

@@ -146,7 +146,7 @@ describe('a damaged device', () => {
       await ann.ok('fsck', '--full');
     }));
 
-  for (const whose of ['own', 'foreign'])
+  for (const whose of ['own', 'foreign', 'foreign, built-on'])
     it(`doubles and removes nothing if a reboot hides that its ${whose} log was cut short`, () =>
       inWorld(async (world) => {
         const { ann, ben } = await withBen(world);
@@ -157,6 +157,7 @@ describe('a damaged device', () => {
         ann.write('note.md', `${ann.read('note.md')}Two.\n`);
         ann.write('new.md', 'New.\n');
         await ann.ok('sync', '-m', 'two');
+        if (whose.endsWith('built-on')) await ben.ok('set', 'new.md', 'k=1');
         fs.truncateSync(file, before + 10);
         await victim.reboot();
         victim.write('note.md', `${victim.read('note.md')}Three.\n`);

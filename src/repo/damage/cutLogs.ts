@@ -13,7 +13,7 @@ import {
   RECORD_HEAD_BYTES,
   type FramePosition,
 } from '../../core/model/frame.js';
-import { logId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
+import { logId, type DeviceId, type LogId, type WorkspaceId } from '../../core/model/ids.js';
 import type { Path } from '../../core/ports.js';
 import type { CommitRun } from '../history/transfer.js';
 import type { LogRecord } from '../index/records.js';
@@ -62,6 +62,30 @@ export async function cutUnreadableLogs(replica: ReplicaLogs): Promise<void> {
     }
   }
   store.forgetRead();
+}
+
+/**
+ * True if a pending commit of `log` rests on one that isn't stored. This copy's own commits name only
+ * commits that it had. So they reveal a log that is gone, or whose cut end looks like a torn one.
+ */
+export function lacksPastOf(history: History, log: LogId | null): boolean {
+  const logs = new Set(log === null ? [] : [log]);
+  for (const each of logs) {
+    const record = history.log(each);
+    if (record === null || record.folded >= record.stored.seq) continue;
+    for (const dep of history.commit({ log: each, seq: record.folded + 1 }).header.deps) {
+      const at = history.find(dep);
+      if (at === null) return true;
+      if (at.seq > history.log(at.log)!.folded) logs.add(at.log);
+    }
+  }
+  return false;
+}
+
+/** Counts a log as cut whose commits are all here, but can't be folded. */
+export function noteLackingPast(replica: ReplicaLogs, log: LogId): Promise<void> {
+  const { dev, epoch, folded, stored } = replica.history.log(log)!;
+  return noteCut(replica, { dev, epoch, firstSeq: folded + 1, lastSeq: stored.seq });
 }
 
 function indexedPart({ history }: ReplicaLogs, { dev, epoch }: LogKey): LogRecord | null {

@@ -11,7 +11,7 @@ import { foldLedger } from '../rebuild.js';
 import type { Replica } from '../replica.js';
 import { frontierOfLogHeads, ingestRuns } from '../runs.js';
 import { examineChunks, noteChunksHealed, restoreChunksFromFiles } from './healChunks.js';
-import { salvage } from '../damage/cutLogs.js';
+import { lacksPastOf, salvage } from '../damage/cutLogs.js';
 import type { CutLog } from '../damage/record.js';
 import { examineSegments, healSegments } from './healSegments.js';
 
@@ -96,6 +96,12 @@ async function continueCutLogs(
     return (history.log(log)?.stored.seq ?? -1) >= Math.max(lastSeq, ends.get(log) ?? -1);
   };
   if (open.length > 0 || !cutLogs.every(isBack)) return;
+  if (
+    cutLogs.some(
+      ({ dev, epoch }) => dev === replica.device && lacksPastOf(history, logId(dev, epoch)),
+    )
+  )
+    return;
   const commits = cutLogs.reduce((sum, { firstSeq, lastSeq }) => sum + lastSeq + 1 - firstSeq, 0);
   await knownDamage.update({ cutLogs: [] }, { commits });
 }
