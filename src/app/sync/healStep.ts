@@ -11,6 +11,7 @@ import { damageText, dataLosses, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { checkForDamage, SCRUB_BYTES_MAX, takeHealed } from '../workspace/healing.js';
 import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
+import { FORKED_REPAIR, FORKED_TEXT, isForked, isForkedError } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import type { ChosenRemotes } from './chooseRemotes.js';
 import type { SyncResult } from './types.js';
@@ -71,8 +72,13 @@ export async function withDamageReport(
   }));
   const ledger = replica.knownDamage.state.others[LEDGER_SUBJECT];
   const lost = ledger ? [{ kind: 'decision' as const, message: damageText(ledger) }] : [];
+  // A session ends with this as its error. A storage or a bundle has no session.
+  const isUntold = isForked(replica) && !result.ends.some(({ error }) => isForkedError(error));
+  const fork = isUntold
+    ? [{ kind: 'decision' as const, message: `${FORKED_TEXT}; ${FORKED_REPAIR}` }]
+    : [];
   const told = healed && { healed, notes: [...result.notes, healedText(healed)] };
-  return { ...result, ...told, ...withGaps([...losses, ...lost, ...(result.gaps ?? [])]) };
+  return { ...result, ...told, ...withGaps([...losses, ...lost, ...fork, ...(result.gaps ?? [])]) };
 }
 
 /** For a sync that damage has stopped: says what is lost, instead of which bytes were being read. */

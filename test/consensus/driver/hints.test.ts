@@ -64,7 +64,7 @@ describe('a hint of the consensus group', function () {
     await cluster.clock.advance(2_000);
     const { error } = cluster.machine(3);
     assert(error instanceof WnError);
-    assert.match(error.hint ?? '', /same version.*wn anchors remove, then wn anchors add/);
+    assert.match(error.hint ?? '', /same version.*replace this voter.*wn anchors status/);
     await cluster.start(4);
     for (const change of [
       { change: 'remove', id: 3 },

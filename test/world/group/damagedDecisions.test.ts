@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { inWorld } from '../load.js';
-import type { SimMachine, SimWorld } from '../world.js';
+import { countOn, strongFile, threeAnchors } from './counting.js';
 
 type Fault = (file: string, older: Buffer) => void;
 
@@ -22,46 +22,6 @@ const FAULTS: Record<string, Fault> = {
   older: (file, older) => fs.writeFileSync(file, older),
   gone: (file) => fs.rmSync(file),
 };
-
-function strongFile({ folder }: SimMachine, name: string): string {
-  const root = join(folder, 'root');
-  const hosted = fs.existsSync(root) && fs.readdirSync(root).find((one) => one.length > 40);
-  return join(hosted ? join(root, hosted) : folder, '.wn/strong', name);
-}
-
-/** Returns a function that draws the next number, and checks that it is the next. */
-async function countOn(ann: SimMachine) {
-  ann.write('t.md', '---\nn: 0\n---\n');
-  await ann.ok('init', '--no-recovery-key');
-  await ann.ok('commit', '-m', 'import');
-  let last = 0;
-  return async (times = 1) => {
-    for (let left = times; left > 0; left--) {
-      await ann.ok('set', 't.md', 'n++', '--strong', '--timeout', '30s');
-      assert.equal(ann.read('t.md'), `---\nn: ${++last}\n---\n`);
-    }
-  };
-}
-
-async function threeAnchors(world: SimWorld) {
-  const ann = world.machine('ann');
-  const draw = await countOn(ann);
-  const machines = ['a1', 'a2', 'a3'].map((name) => world.machine(name));
-  const running = new Map();
-  const start = async (machine: SimMachine) => running.set(machine, await machine.serveAnchor());
-  for (const machine of machines) {
-    await start(machine);
-    await ann.ok('anchors', 'add', running.get(machine).address);
-  }
-  const kill = (machine: SimMachine) => running.get(machine).command.kill();
-  const assertAllVote = async () => {
-    await world.advance(6_000);
-    const { members } = await ann.ok('anchors', 'status');
-    const states = members.map(({ state }: { state: string }) => state).sort();
-    assert.deepEqual(states, ['follower', 'follower', 'leader']);
-  };
-  return { ann, draw, machines, start, kill, assertAllVote };
-}
 
 describe('damaged decisions', function () {
   this.timeout(120_000);

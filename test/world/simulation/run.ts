@@ -283,6 +283,12 @@ class Run {
         return isAnchorWhole(anchor);
       });
     }
+    // The restarts leave the group without a leader, and the checks after this one expect one.
+    if (this.#anchors.length > 0)
+      await this.#eventually('the group decides', () =>
+        succeeds(this.cluster.people[0]!, 'show', LOCKS[0]!, '--strong'),
+      );
+    await this.world.advance(STEP_MS_MAX);
   }
 
   get #anchors(): readonly SimMachine[] {
