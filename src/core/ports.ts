@@ -43,6 +43,8 @@ export interface Storage {
   read(path: Path, from?: number, to?: number): Promise<Uint8Array | null>;
   /** Like `read` of a whole file, into memory that threads can share. */
   readShared?(path: Path): Promise<Uint8Array | null>;
+  /** zlib's CRC-32. For a whole file, it is several times as fast as `crc32c` in JavaScript. */
+  crc32(bytes: Uint8Array): number;
   /** Like `read`, but synchronous: the fold reads history without yielding. */
   readSync(path: Path, from?: number, to?: number): Uint8Array | null;
   /** Length in bytes; null if there is no file. */
@@ -122,6 +124,8 @@ export interface KeyValue {
   isWiped?(): boolean;
   /** True once a checksum was wrong. All reads and writes throw `damage` from then on. */
   isDamaged?(): boolean;
+  /** Makes the map count as damaged, in all processes. */
+  noteDamage?(): void;
   /** Reads the whole map. Throws `damage`. */
   verify?(): void;
   close(): Promise<void>;

@@ -57,6 +57,16 @@ export async function openSuccessor(
   return { stored: await openEmptyIndex(ports), isEmpty: true, wasDamaged: found === 'damaged' };
 }
 
+/** Like `Replica.catchUp`. Returns false if the index is damaged; call `repairIndex` then. */
+export function tryCatchUp(replica: Replica): boolean {
+  try {
+    replica.catchUp();
+  } catch (error) {
+    if (!isDamagedIndexError(error)) throw error;
+  }
+  return !replica.tables.isDamaged;
+}
+
 /** Reads the whole index, and rebuilds it if it is damaged. */
 export async function verifyIndex(replica: Replica): Promise<void> {
   const verify = (): Promise<void> => Promise.resolve(replica.tables.verify());

@@ -4,7 +4,7 @@
  */
 import { fromHex, toHex } from '../core/bytes.js';
 import type { Signer } from '../core/model/crypto.js';
-import { assert, isDamagedIndexError, WnError } from '../core/errors.js';
+import { assert, WnError } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { CommitAuthor } from './author.js';
@@ -409,16 +409,6 @@ export class Replica extends ReplicaState {
   /** Reads the changes of other processes. Returns false if there are none. */
   catchUp(): boolean {
     return !this.lock.isHeld && this.readOthersWrites();
-  }
-
-  /** Like `catchUp`. Returns false if the index is damaged; call `repairIndex` then. */
-  tryCatchUp(): boolean {
-    try {
-      this.catchUp();
-    } catch (error) {
-      if (!isDamagedIndexError(error)) throw error;
-    }
-    return !this.tables.isDamaged;
   }
 
   /** Replaces an index that is damaged or was wiped. Does nothing while this process has the lock. */

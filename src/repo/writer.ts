@@ -13,7 +13,7 @@ import { key } from './index/tables.js';
 import type { AppendBuffer, FileAppend } from './log/append.js';
 import { nextFramePosition, segmentPath } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
-import { WnError } from '../core/errors.js';
+import { isDamagedIndexError, WnError } from '../core/errors.js';
 import { checkSegment } from './damage/segments.js';
 
 /** Writes all waiting commits, this copy's own last. Durable once resolved. */
@@ -70,14 +70,16 @@ export async function beginAppending(
   const { history, store, knownDamage } = replica;
   const log = logId(place.dev, place.epoch);
   const end = history.log(log)?.end;
-  if (end === undefined || end.offset === 0) return store.begin(place, null);
+  const after = end === undefined || end.offset === 0 ? null : end;
   try {
-    return await store.begin(place, end);
+    return await store.begin(place, after);
   } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
-    const segment = { log, first: end.segment, last: place.seq - 1 };
+    // The index is older than the log, as in a backup that was taken while `wn` ran.
+    if (isDamagedIndexError(error)) throw (replica.tables.noteDamage(), error);
+    if (after === null || !(error instanceof WnError) || error.code !== 'damage') throw error;
+    const segment = { log, first: after.segment, last: place.seq - 1 };
     if (checkSegment(replica, segment).isIntact) throw error;
-    knownDamage.suspect(segmentPath(place, end.segment, 'tail'));
+    knownDamage.suspect(segmentPath(place, after.segment, 'tail'));
     return store.begin(place, null);
   }
 }

@@ -10,7 +10,7 @@
  * DONE has counts and the digest of everything before it.
  */
 import { concat, equalBytes, utf8 } from '../core/bytes.js';
-import { WnError } from '../core/errors.js';
+import { isDamagedIndexError, WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX, SYNC_REJECTED_MAX } from '../core/limits.js';
 import { FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../core/model/op.js';
@@ -105,7 +105,8 @@ export async function importBundle(
     for await (const frame of records(chunks)) await reader.take(frame);
     if (reader.stage !== 'done') throw damaged('it is cut short');
   } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    if (!(error instanceof WnError) || error.code !== 'damage' || isDamagedIndexError(error))
+      throw error;
     await intake.flush();
     const { added, blobs } = intake;
     const kept = added === 1 ? '1 commit' : `${added} commits`;

@@ -7,6 +7,7 @@ import type { CapLookup } from '../caps/attenuate.js';
 import { capLookupFromChain } from '../caps/ticket.js';
 import { isDamagedIndexError } from '../core/errors.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
+import { tryCatchUp } from '../repo/openIndex.js';
 import { foldReadyPendingCommits } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
 import type { CheckpointStore } from './checkpointStore.js';
@@ -108,7 +109,7 @@ export class SharedReplica {
   async settle(): Promise<boolean> {
     const { replica } = this;
     const settled = await this.write(async () => {
-      if (!replica.tryCatchUp() || replica.tables.isWiped) await replica.repairIndex();
+      if (!tryCatchUp(replica) || replica.tables.isWiped) await replica.repairIndex();
       return foldReadyPendingCommits(replica);
     });
     if (settled) this.announce();
@@ -144,7 +145,7 @@ export class SharedReplica {
   /** Resolves between two writes, with the changes of other processes and a usable index. */
   private async catchUp(): Promise<void> {
     await this.lock.reading();
-    if (this.replica.tryCatchUp()) return;
+    if (tryCatchUp(this.replica)) return;
     await this.write(() => this.replica.repairIndex());
     await this.lock.reading();
   }

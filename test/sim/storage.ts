@@ -2,6 +2,7 @@
  * A process's access to a simulated disk (`disk.ts`). Writes are visible at once, as in a page
  * cache, and acknowledged later. In between, the process may be killed or the power cut.
  */
+import { crc32 } from 'node:zlib';
 import { WnError } from '../../src/core/errors.js';
 import type { Path, Storage } from '../../src/core/ports.js';
 import { checkRelativePath } from '../../src/node/disk/paths.js';
@@ -25,6 +26,10 @@ export class SimStorage implements Storage {
 
   read(path: Path, from?: number, to?: number): Promise<Uint8Array | null> {
     return this.#whileAlive(async () => this.readSync(path, from, to));
+  }
+
+  crc32(bytes: Uint8Array): number {
+    return crc32(bytes);
   }
 
   readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {

@@ -175,7 +175,9 @@ describe('tree/scan, with looks ahead', () => {
     const inOrder = await storage.read('tree/state');
     const entries = (await ann.work.treeState()).entries.packed();
     await storage.replace('tree/state', snapshotOf([...entries].reverse()));
-    await ann.reopen();
+    // Such a version wrote no label, and its index is replaced.
+    await storage.remove('tree/invalid');
+    await ann.reindex();
     const { added, modified, vanished } = await scanned(ann);
     assert.deepEqual([added, modified, vanished], [[], [], []]);
     await ann.work.updateFiles(); // who has the lock puts it in order

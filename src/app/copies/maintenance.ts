@@ -253,14 +253,13 @@ const TREE_DAMAGED = 'the record of the working directory is damaged';
 const isTreeProblem = ({ what }: LogProblem): boolean => what === TREE_DAMAGED;
 
 async function treeProblems({ ports, history }: Replica): Promise<readonly LogProblem[]> {
-  try {
-    await TreeState.load(ports.storage, (id) => history.find(id) !== null);
-    return [];
-  } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
-    const file = String(error.details['file']);
-    return [{ file, offset: 0, what: TREE_DAMAGED, remedy: 'run: wn fsck --repair' }];
-  }
+  const { damagedFile: file } = await TreeState.load(
+    ports.storage,
+    (id) => history.find(id) !== null,
+  );
+  return file === null
+    ? []
+    : [{ file, offset: 0, what: TREE_DAMAGED, remedy: 'run: wn fsck --repair' }];
 }
 
 /** Rebuilds the tree state by comparing all files on disk with the workspace, as `wn join` does. */

@@ -36,7 +36,7 @@ import { hasUnfinishedPurges } from '../../repo/upkeep/erasePurged.js';
 import { BOOT_ID_PATH, BOOT_ID_PREFIX } from '../../repo/index/boot.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
-import { replacedRepositoryError } from '../../repo/openIndex.js';
+import { replacedRepositoryError, tryCatchUp } from '../../repo/openIndex.js';
 import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strongLog.js';
 import { signAndBufferOwnCommits } from '../../repo/writer.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
@@ -219,7 +219,7 @@ export function openCurrentRepository(context: Context): Repository | Promise<Re
   session.own.lockTimeoutMs = context.lockTimeoutMs;
   session.replica.author.tokens = [];
   // Other processes may have written since the batch's last line.
-  if (session.replica.tryCatchUp()) return session;
+  if (tryCatchUp(session.replica)) return session;
   return session.replica.repairIndex(context.lockTimeoutMs).then(() => session);
 }
 

@@ -4,6 +4,7 @@
  * checks whether the folder may be trusted.
  */
 import * as fs from 'node:fs';
+import { crc32 } from 'node:zlib';
 import { WnError } from '../../core/errors.js';
 import type { Path, Storage, FileAppend } from '../../core/ports.js';
 import * as durable from './durable.js';
@@ -63,6 +64,10 @@ class DiskStorage implements NodeStorage {
 
   async read(path: Path, from?: number, to?: number): Promise<Uint8Array | null> {
     return this.readSync(path, from, to);
+  }
+
+  crc32(bytes: Uint8Array): number {
+    return crc32(bytes);
   }
 
   async readShared(path: Path): Promise<Uint8Array | null> {

@@ -200,6 +200,10 @@ class SharedMap implements KeyValue {
     return this.#file.isDamaged;
   }
 
+  noteDamage(): void {
+    this.#file.noteDamage();
+  }
+
   isWiped(): boolean {
     if (this.#isClosed) return inodeAt(this.folder.file) !== this.#file.inode;
     const follow = (): boolean => withFileErrors('index', () => this.#followCompaction());

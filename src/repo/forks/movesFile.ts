@@ -43,5 +43,10 @@ export function isFormerId(storage: Storage, id: CommitId): boolean {
 
 function readList<Item>(storage: Storage, path: Path): readonly Item[] {
   const bytes = storage.readSync(path);
-  return bytes === null ? [] : (JSON.parse(Buffer.from(bytes).toString('utf8')) as Item[]);
+  try {
+    return bytes === null ? [] : (JSON.parse(Buffer.from(bytes).toString('utf8')) as Item[]);
+  } catch {
+    // A damaged note must not stop every command.
+    return [];
+  }
 }

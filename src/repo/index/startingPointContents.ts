@@ -28,7 +28,12 @@ export function isSharedFile(path: Path): boolean {
 export function sharedRowTest(): (at: Key) => boolean {
   const tables = ['dirty', 'omitted', 'packed', 'formerText'] as const;
   const notes = ['version', 'resumable', 'generation', 'renewed', 'work', 'copiedWork', 'leases'];
-  const own = [...tables.map(key.table), ...notes.map(key.meta), key.untilReboot('')];
+  const own = [
+    ...tables.map(key.table),
+    ...notes.map(key.meta),
+    key.meta('treeRecord'),
+    key.untilReboot(''),
+  ];
   return (at) => !own.some((prefix) => at.startsWith(prefix));
 }
 

@@ -465,6 +465,10 @@ export class Tables {
     return this.stored.isDamaged?.() === true;
   }
 
+  noteDamage(): void {
+    this.stored.noteDamage?.();
+  }
+
   verify(): void {
     this.stored.verify?.();
   }

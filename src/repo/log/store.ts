@@ -4,7 +4,7 @@
  * records are acknowledged, and callers pass that in. Reading needs no lock. Every method that
  * writes needs the writer lock.
  */
-import { assert } from '../../core/errors.js';
+import { assert, damagedIndexError } from '../../core/errors.js';
 import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import { OPEN_FILES_MAX, SEALED_HEAD_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
@@ -107,7 +107,7 @@ export class LogStore {
    * Prepares a log for appending, starting with the commit at `place`. `after` is the end of its
    * last acknowledged record, or null if it has none. Bytes after that are left over from an
    * interrupted append, and are truncated. Callers must read new commits first (`scan`): an intact
-   * commit beyond `after` fails an assertion.
+   * commit beyond `after` shows that the index is damaged.
    */
   async begin(place: FramePosition, after: LogOffset | null): Promise<AppendBuffer> {
     const folder = logFolder(place);
@@ -181,6 +181,7 @@ export class LogStore {
     const start = await this.storage.read(sealed, 0, SEALED_HEAD_BYTES_MAX);
     const head = start === null ? null : readSealedSegmentHeader(start);
     if (head === null) throw damage(sealed, 0, 'the head of the sealed segment is damaged');
+    if (first + head.commits > seq) throw damagedIndexError();
     assert(
       first + head.commits === seq,
       () => `the next seq of this log is ${first + head.commits}, but the append begins at ${seq}`,
@@ -203,10 +204,8 @@ export class LogStore {
     const stream =
       (await this.storage.read(file, end.offset, SEGMENT_STREAM_BYTES_MAX + 1)) ?? NONE;
     const first = end.offset === 0 ? (readSegmentHeader(stream)?.next ?? 0) : 0;
-    assert(
-      !readRecord(stream, first).ok,
-      'the log has an intact commit after its acknowledged end; scan it before appending',
-    );
+    // The log has an intact commit that the index lacks.
+    if (readRecord(stream, first).ok) throw damagedIndexError();
     const rest = stream.subarray(first);
     const at = { segment: end.segment, offset: end.offset + first };
     if (rest.byteLength > 0 && !isTorn(rest, at, known)) {

@@ -4,7 +4,7 @@
  * the receipt and replaces them.
  */
 import { concat, toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { isDamagedIndexError, WnError } from '../../core/errors.js';
 import type { Rng } from '../../core/ports.js';
 import { importBundle, type BundleImportResult, type BundleTarget } from '../bundle.js';
 import { vectorHash, vectorOf } from '../session/have.js';
@@ -86,7 +86,7 @@ async function storeBundle(
   try {
     return await importBundle(pieces(), target);
   } catch (error) {
-    if (!(error instanceof WnError)) throw error;
+    if (!(error instanceof WnError) || isDamagedIndexError(error)) throw error;
     if (error.code === 'condition_not_met' || error.code === 'unknown_format') return null;
     // This deposit can never be used. Leaving it there would cost the same again each time.
     if (error.code === 'invalid' || error.code === 'damage') {

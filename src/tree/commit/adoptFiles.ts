@@ -60,6 +60,10 @@ export async function beginReconcilingFiles(storage: Storage, name: string): Pro
   await note(storage, { name, equal: 0, merged: [], apart: [], newThere: 0 });
 }
 
+export function isReconcilingFiles(storage: Storage): boolean {
+  return readMarker(storage) !== null;
+}
+
 /** Ends the comparison and returns its results; null if the folder was empty. */
 export async function endReconcilingFiles(storage: Storage): Promise<ReconciledFiles | null> {
   const noted = readMarker(storage);
@@ -75,9 +79,13 @@ async function note(storage: Storage, noted: AdoptionMarker): Promise<void> {
 
 function readMarker(storage: Storage): AdoptionMarker | null {
   const bytes = storage.readSync(NOTED);
-  return bytes === null
-    ? null
-    : (JSON.parse(Buffer.from(bytes).toString('utf8')) as AdoptionMarker);
+  if (bytes === null) return null;
+  try {
+    return JSON.parse(Buffer.from(bytes).toString('utf8')) as AdoptionMarker;
+  } catch {
+    // The marker still counts, and only its counts and the device's name are lost.
+    return { name: '', equal: 0, merged: [], apart: [], newThere: 0 };
+  }
 }
 
 /**

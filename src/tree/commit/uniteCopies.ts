@@ -80,7 +80,7 @@ function withRulesOf(theirs: string, mine: string): string {
 }
 
 /** Whether a file that is kept as a whole once had this content. */
-function wasBody({ view }: Replica, node: string, hash: string): boolean {
+export function wasBody({ view }: Replica, node: string, hash: string): boolean {
   for (const { op, ref } of view.latestOps(node)) {
     const isBody = op.op === 'field' && op.path.length === 1 && op.path[0] === ATTRIBUTE.body;
     if (isBody && fileHashOfBodyValue(register.decode(op.arg, ref.log).value) === hash) return true;

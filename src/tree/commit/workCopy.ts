@@ -7,7 +7,7 @@ import type { Commit } from '../../core/model/commit.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { orNull, WnError } from '../../core/errors.js';
 import type { Hlc } from '../../core/model/hlc.js';
-import type { CommitId, NodeId } from '../../core/model/ids.js';
+import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import type { Value } from '../../crdt/value.js';
@@ -50,6 +50,8 @@ import { addScanToDraft, type ScanToDraftResult } from './record.js';
 import { uniteNewNotes } from './uniteNewNotes.js';
 import { unmarkUnchangedFiles } from '../write/batches.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
+import { checkAfterNewIndex, noteLastRecord } from './repairTreeState.js';
+import { TreeStateCache } from './treeStateCache.js';
 import { reviveInDraft, type RestoredFiles } from './revival.js';
 import type { FieldOfNode } from './strongDraft.js';
 import type { ScanResult } from '../scan/scan.js';
@@ -69,7 +71,6 @@ import { writePrivateRecord } from '../private/record.js';
 import { findChanges } from './findChanges.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import { followMovedCommits } from './movedBases.js';
-import { isFormerId } from '../../repo/forks/movesFile.js';
 
 export interface CommitOptions extends ChangeSelection, Supervision {
   readonly message: string | null;
@@ -149,7 +150,7 @@ export class WorkCopy {
   commitsEachSave = false;
   /** Runs under the lock, before purged files leave the folder. */
   onPurge: (files: PurgedFiles) => Promise<void> = () => Promise.resolve();
-  private state: TreeState | null = null;
+  private readonly states = new TreeStateCache(this);
   private parsed: { readonly text: string; readonly schema: Schema } | null = null;
   /** The error by which earlier lines of a batch failed to be stored; `syncGroup` throws it. */
   private lost: Error | null = null;
@@ -164,33 +165,25 @@ export class WorkCopy {
     private readonly grouped = false,
   ) {}
 
-  /** The record of the files on disk. */
-  async treeState(): Promise<TreeState> {
-    this.replica.knownDamage.refuseCutHistory();
-    if (this.state === null || !(await this.state.catchUp(this.holds))) {
-      this.state = await TreeState.load(this.replica.ports.storage, this.holds);
-    }
-    return this.state;
+  /** The record of the files on disk. Takes the lock only to repair it. */
+  treeState(): Promise<TreeState> {
+    return this.states.current();
   }
 
   /** Like `treeState`, for a caller that goes on to scan the paths `under`, or all. */
   async treeStateForScan(under?: readonly string[]): Promise<TreeState> {
-    if (this.state === null && under === undefined)
+    if (this.states.loaded === null && under === undefined)
       this.dir.prepareLookAhead?.(await TreeState.estimateSize(this.replica.ports.storage));
     return this.treeState();
   }
 
   /** The files that had invalid fields when they were last committed or written. */
-  async invalidPaths(): Promise<readonly string[]> {
-    if (this.state === null) return TreeState.invalidPaths(this.replica.ports.storage, this.holds);
-    return (await this.treeState()).entries.invalidPaths();
+  invalidPaths(): Promise<readonly string[]> {
+    return this.states.invalidPaths();
   }
 
-  private readonly holds = (commit: CommitId): boolean =>
-    this.replica.history.find(commit) !== null || isFormerId(this.replica.ports.storage, commit);
-
   wasExecutable(path: string): boolean {
-    return this.state?.entries.get(path)?.stamp?.executable === true;
+    return this.states.loaded?.entries.get(path)?.stamp?.executable === true;
   }
 
   /** The types that `wn.yaml` declares. Throws `invalid`, with line and column, if it is broken. */
@@ -222,11 +215,11 @@ export class WorkCopy {
   private async settled<T>(
     work: (state: TreeState, finished: MaterialiseResult) => Promise<T>,
   ): Promise<T> {
-    const state = await this.treeState();
-    await state.cutTornEnd();
+    const state = await this.states.forWriting();
     await followMovedCommits(this.replica, state);
     const schemaHash = hashOfSchema(state);
     await recoverInterruptedWrites(this.materialiseInput(state));
+    await checkAfterNewIndex(this.materialiseInput(state));
     await reconcileExistingFiles(this.materialiseInput(state));
     const isPurging = await this.beginPurges(state);
     const finished = await this.materialise(state);
@@ -234,6 +227,7 @@ export class WorkCopy {
     const result = await work(state, finished);
     if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);
     await state.compact();
+    noteLastRecord(this.replica, state);
     return result;
   }
 

@@ -5,14 +5,14 @@
  *
  *     tree/state     "wntree-1" entry… record("count length")      in tree order, numbers in decimal
  *     tree/journal   records since:
- *                    [0, commit | null, [removed path…], [entry…]]
- *                    [1, [[entry, hash]…], [path…]]                an intent
- *     tree/invalid   record([length, [path…]])                     the snapshot's invalid entries
+ *                    [0, commit | null, [removed path…], [entry…], number]
+ *                    [1, [[entry, hash]…], [path…], number]        an intent
+ *     tree/invalid   see `snapshotLabel.ts`
  *
  * A journal record that goes with a commit counts only if that commit is stored. The record is
  * durable first, so there is never one without the other. An intent announces files that are about
  * to be written or removed, and holds until the next record of kind 0. `recover.ts` uses it after a
- * crash.
+ * crash. Records are numbered, so that missing ones show. Those of earlier versions have no number.
  */
 import { bufferOf, equalBytes, fromHex, toHex, utf8 } from '../../core/bytes.js';
 import {
@@ -21,7 +21,7 @@ import {
   encodeCanonical,
   type Canonical,
 } from '../../core/encoding/canonical.js';
-import { WnError } from '../../core/errors.js';
+import { assert } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
 import { TREE_JOURNAL_BYTES_MAX, TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
@@ -31,6 +31,13 @@ import { TreeEntries } from './entries.js';
 import { packEntry, unpackEntry, type TreeEntry } from './entry.js';
 import { PackedEntries } from './packedEntries.js';
 import { NodePaths } from './nodePaths.js';
+import {
+  LABEL_PATH,
+  readLabel,
+  summaryOf,
+  writeLabel,
+  type SnapshotLabel,
+} from './snapshotLabel.js';
 
 /** A file that is about to be written. */
 export interface FileWriteIntent {
@@ -47,7 +54,6 @@ export interface TreeStateChanges {
 
 const SNAPSHOT = 'tree/state';
 const JOURNAL = 'tree/journal';
-const INVALID = 'tree/invalid';
 const MAGIC = 'wntree-1';
 const NOTHING = new Uint8Array();
 /** The maximum size of a snapshot's trailer, which holds the number of entries and of bytes. */
@@ -58,7 +64,7 @@ const LARGE_ENTRY_BYTES = 250;
 
 /** Forgets which files wn wrote, so that they can be compared with the workspace's again. */
 export async function removeTreeState(storage: Storage): Promise<void> {
-  for (const file of [INVALID, JOURNAL, SNAPSHOT]) await storage.remove(file);
+  for (const file of [LABEL_PATH, JOURNAL, SNAPSHOT]) await storage.remove(file);
 }
 
 export class TreeState {
@@ -78,19 +84,35 @@ export class TreeState {
    * `expect`.
    */
   private needsCompaction = false;
-  /** Whether the snapshot isn't in tree order; then each load sorts it until it is rewritten. */
-  private disordered = false;
+  /** True if the snapshot has no checksum, or isn't in tree order, so that each load sorts it. */
+  private isOfEarlierVersion = false;
+  /** The number of the last record that the snapshot includes; null if its label doesn't say. */
+  private snapshotNumber: number | null = 0;
+  private journalNumber: number | null = null;
+  /** The file that is damaged, or doesn't fit the other. The entries are then only those before it. */
+  damagedFile: string | null = null;
 
   private constructor(private readonly storage: Storage) {}
 
-  /** Loads the tree state. `holds` checks whether the repository has a commit. Throws `damage`. */
+  /** Loads the tree state. `holds` checks whether the repository has a commit. */
   static async load(storage: Storage, holds: (commit: CommitId) => boolean): Promise<TreeState> {
     const state = new TreeState(storage);
     const snapshot = await (storage.readShared?.(SNAPSHOT) ?? storage.read(SNAPSHOT));
-    if (snapshot !== null) state.adopt(bufferOf(snapshot));
-    const journal = await storage.read(JOURNAL);
+    if (snapshot !== null) state.readSnapshot(bufferOf(snapshot), await readLabel(storage));
+    const journal = state.damagedFile === null ? await storage.read(JOURNAL) : null;
     if (journal !== null) state.readJournal(journal, holds);
+    if (state.lastNumber < (state.snapshotNumber ?? 0)) state.damagedFile ??= JOURNAL;
     return state;
+  }
+
+  /** The number of the last record. */
+  get lastNumber(): number {
+    return this.journalNumber ?? this.snapshotNumber ?? 0;
+  }
+
+  /** True if nothing was ever recorded, or if all of it is gone. */
+  get isMissing(): boolean {
+    return this.snapshot.length === 0 && this.goodBytes === 0;
   }
 
   /** Guesses the number of entries without reading them, rather too few than too many. */
@@ -98,15 +120,17 @@ export class TreeState {
     return ((await storage.size(SNAPSHOT)) ?? 0) / LARGE_ENTRY_BYTES;
   }
 
-  /** The paths whose entries are marked as invalid. Usually needn't read the snapshot. Throws `damage`. */
+  /** The paths whose entries are marked as invalid. Usually needn't read the snapshot. */
   static async invalidPaths(
     storage: Storage,
     holds: (commit: CommitId) => boolean,
   ): Promise<readonly string[]> {
-    const noted = await notedInvalidPaths(storage);
-    if (noted === null) return (await TreeState.load(storage, holds)).entries.invalidPaths();
+    const label = await readLabel(storage);
+    if (label?.length !== (await storage.size(SNAPSHOT)))
+      return (await TreeState.load(storage, holds)).entries.invalidPaths();
     const state = new TreeState(storage);
-    state.entries.adopt(PackedEntries.none(noted));
+    state.entries.adopt(PackedEntries.none(label.invalidPaths));
+    state.snapshotNumber = null;
     state.readJournal((await storage.read(JOURNAL)) ?? NOTHING, holds);
     return state.entries.invalidPaths();
   }
@@ -117,7 +141,11 @@ export class TreeState {
    */
   async catchUp(holds: (commit: CommitId) => boolean): Promise<boolean> {
     const { storage, snapshot, lastRecord, goodBytes } = this;
-    if (this.needsCompaction || ((await storage.size(SNAPSHOT)) ?? 0) !== snapshot.length)
+    if (
+      this.needsCompaction ||
+      this.damagedFile !== null ||
+      ((await storage.size(SNAPSHOT)) ?? 0) !== snapshot.length
+    )
       return false;
     // A new snapshot can be as long as the old one. Its journal then lacks the last known record.
     const rest = (await storage.read(JOURNAL, goodBytes - lastRecord.length)) ?? NOTHING;
@@ -204,8 +232,9 @@ export class TreeState {
     for (const path of removals) this.removals.add(path);
   }
 
-  private journaled(record: Canonical): FileAppend {
-    const bytes = encodeRecord(encodeCanonical(record));
+  private journaled(record: readonly Canonical[]): FileAppend {
+    this.journalNumber = this.lastNumber + 1;
+    const bytes = encodeRecord(encodeCanonical([...record, this.journalNumber]));
     this.journalBytes += bytes.byteLength;
     this.goodBytes = this.journalBytes;
     this.lastRecord = bytes;
@@ -225,17 +254,49 @@ export class TreeState {
     const long =
       this.journalBytes > Math.max(TREE_JOURNAL_BYTES_MAX, this.snapshot.length / JOURNAL_COST);
     const asked = force && this.journalBytes > 0;
-    if (!this.needsCompaction && !long && !asked && !this.disordered) return;
+    if (!this.needsCompaction && !long && !asked && !this.isOfEarlierVersion) return;
     if (this.intents.size + this.removals.size + this.leftovers.size > 0) return;
+    await this.writeSnapshot([
+      summaryOf(this.storage, this.snapshot, this.snapshotNumber ?? this.lastNumber),
+    ]);
+  }
+
+  /** Replaces a damaged or outdated state. */
+  async replaceAll(entries: readonly TreeEntry[]): Promise<void> {
+    this.apply({ put: [], removed: [...this.entries.keys()] });
+    this.apply({ put: entries, removed: [] });
+    this.journalNumber = Math.max(this.lastNumber, this.snapshotNumber ?? 0) + 1;
+    await this.writeSnapshot([]);
+    this.damagedFile = null;
+  }
+
+  private async writeSnapshot(before: SnapshotLabel['snapshots']): Promise<void> {
+    const { storage, lastNumber } = this;
     const snapshot = encodeSnapshot(this.entries);
-    await this.storage.replace(SNAPSHOT, snapshot);
-    this.adopt(snapshot);
-    const invalid = encodeCanonical([snapshot.length, this.entries.invalidPaths()]);
-    await this.storage.replace(INVALID, encodeRecord(invalid));
-    await this.storage.remove(JOURNAL);
+    const snapshots = [summaryOf(storage, snapshot, lastNumber), ...before];
+    const invalidPaths = this.entries.invalidPaths();
+    await writeLabel(storage, { length: snapshot.length, invalidPaths, snapshots });
+    await storage.replace(SNAPSHOT, snapshot);
+    assert(this.adopt(snapshot), 'a snapshot that was just written must be readable');
+    await storage.remove(JOURNAL);
     this.journalBytes = this.goodBytes = 0;
     this.lastRecord = NOTHING;
+    this.snapshotNumber = lastNumber;
+    this.journalNumber = null;
     this.needsCompaction = false;
+  }
+
+  private readSnapshot(snapshot: Buffer, label: SnapshotLabel | null): void {
+    const [length, checksum] = summaryOf(this.storage, snapshot, 0);
+    const asLong = label?.snapshots.filter((each) => each[0] === length) ?? [];
+    const summary = asLong.find((each) => each[1] === checksum);
+    if ((asLong.length > 0 && summary === undefined) || !this.adopt(snapshot)) {
+      this.damagedFile = SNAPSHOT;
+      return;
+    }
+    // A snapshot that its label doesn't name is an older one, or from a version without labels.
+    this.snapshotNumber = summary?.[2] ?? ((label?.snapshots.length ?? 0) > 0 ? 0 : null);
+    this.isOfEarlierVersion ||= summary === undefined;
   }
 
   /** `bytes` are those after the last whole record that is known here. */
@@ -244,10 +305,12 @@ export class TreeState {
     for (let at = 0; ;) {
       const read = readRecord(bytes, at, TREE_RECORD_BYTES_MAX);
       if (!read.ok) {
-        if (read.why === 'damaged' && isFollowed(bytes, at)) throw damaged(JOURNAL);
+        if (read.why === 'damaged' && isFollowed(bytes, at)) this.damagedFile = JOURNAL;
         break;
       }
-      this.readChange(read.payload, holds);
+      const parts = asArray(decodeCanonical(read.payload, TREE_RECORD_BYTES_MAX), 'tree record');
+      if (!this.takeNumber(parts[parts[0] === 1 ? 3 : 4])) break;
+      this.readChange(parts, holds);
       this.lastRecord = bytes.subarray(at, read.next);
       at = read.next;
       this.goodBytes = start + at;
@@ -255,8 +318,17 @@ export class TreeState {
     this.journalBytes = start + bytes.byteLength;
   }
 
-  private readChange(payload: Uint8Array, holds: (commit: CommitId) => boolean): void {
-    const parts = asArray(decodeCanonical(payload, TREE_RECORD_BYTES_MAX), 'tree record');
+  /** False if records before this one are missing. A crash can leave a journal that the snapshot includes. */
+  private takeNumber(number: Canonical | undefined): boolean {
+    if (typeof number !== 'number') return true;
+    this.snapshotNumber ??= number - 1;
+    if (number > this.lastNumber + 1)
+      this.damagedFile = this.journalNumber === null ? SNAPSHOT : JOURNAL;
+    else this.journalNumber = number;
+    return this.damagedFile === null;
+  }
+
+  private readChange(parts: readonly Canonical[], holds: (commit: CommitId) => boolean): void {
     if (parts[0] === 1) {
       this.plan(asArray(parts[1], 'intents').map(decodeIntent), parts[2] as readonly string[]);
       return;
@@ -272,25 +344,18 @@ export class TreeState {
     });
   }
 
-  /** Every command reads the whole snapshot, so it is packed for speed. */
-  private adopt(snapshot: Buffer): void {
-    this.snapshot = snapshot;
+  /** Every command reads the whole snapshot, so it is packed for speed. False if it is damaged. */
+  private adopt(snapshot: Buffer): boolean {
     const end = endOf(snapshot);
     const packed =
       end === null ? null : PackedEntries.read(snapshot, MAGIC.length, end.at, end.count);
-    if (packed === null) throw damaged(SNAPSHOT);
+    if (packed === null) return false;
+    this.snapshot = snapshot;
     this.entries.adopt(packed);
     this.whereabouts = new NodePaths(packed);
-    this.disordered = !packed.inOrder;
+    this.isOfEarlierVersion = !packed.inOrder;
+    return true;
   }
-}
-
-/** Null if the list isn't that of the snapshot, as after a crash, or if an earlier version wrote it. */
-async function notedInvalidPaths(storage: Storage): Promise<readonly string[] | null> {
-  const read = readRecord((await storage.read(INVALID)) ?? NOTHING, 0, TREE_RECORD_BYTES_MAX);
-  if (!read.ok) return null;
-  const [length, paths] = asArray(decodeCanonical(read.payload, TREE_RECORD_BYTES_MAX), 'list', 2);
-  return length === (await storage.size(SNAPSHOT)) ? (paths as readonly string[]) : null;
 }
 
 function encodeSnapshot(entries: TreeEntries): Buffer {
@@ -320,13 +385,6 @@ function isFollowed(bytes: Uint8Array, at: number): boolean {
   return next < bytes.byteLength && readRecord(bytes, next, TREE_RECORD_BYTES_MAX).ok;
 }
 
-function damaged(file: string): WnError {
-  return new WnError('damage', `the record of the working directory (${file}) is damaged`, {
-    hint: 'your files are untouched; run: wn fsck --repair',
-    details: { file },
-  });
-}
-
 function decodeIntent(value: Canonical): FileWriteIntent {
   const [entry = null, hash] = asArray(value, 'intent', 2);
   return { entry: decodeEntry(entry), hash: toHex(hash as Uint8Array) };
@@ -334,6 +392,6 @@ function decodeIntent(value: Canonical): FileWriteIntent {
 
 function decodeEntry(value: Canonical): TreeEntry {
   const unpacked = unpackEntry(bufferOf(value as Uint8Array), 0);
-  if (unpacked === null) throw damaged(JOURNAL);
+  assert(unpacked !== null, 'a journal record with the right checksum must have whole entries');
   return unpacked;
 }

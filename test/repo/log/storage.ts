@@ -2,6 +2,7 @@
  * An in-memory storage for tests of the log store, with one planned crash. The n-th change is
  * applied not at all, by half or completely, and never returns. Has no time, locks or syncs.
  */
+import { crc32 } from 'node:zlib';
 import type { Path, Storage } from '../../../src/core/ports.js';
 
 export class Crash extends Error {}
@@ -32,6 +33,10 @@ export class MemoryStorage implements Storage {
     const found = this.files.get(path);
     if (found === undefined) throw new Error(`no file ${path}`);
     return Buffer.from(found);
+  }
+
+  crc32(bytes: Uint8Array): number {
+    return crc32(bytes);
   }
 
   readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {

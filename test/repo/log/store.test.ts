@@ -234,10 +234,7 @@ describe('log store: the end of a log', () => {
     const end = lastEnd(positions);
     await write(open(storage), chain, 1, end);
     const before = storage.files.get(segmentPath(chain.key, 0, 'tail'));
-    await assert.rejects(
-      write(open(storage), chain, 1, end),
-      /bug: the log has an intact commit after its acknowledged end/,
-    );
+    await assert.rejects(write(open(storage), chain, 1, end), /the index is damaged/);
     assert.equal(storage.files.get(segmentPath(chain.key, 0, 'tail')), before);
   });
 

@@ -36,6 +36,7 @@ export async function openKeyValue(folder: string): Promise<KeyValue> {
     renew: () => index.renew(),
     isWiped: () => index.isWiped?.() === true,
     isDamaged: () => index.isDamaged?.() === true,
+    noteDamage: () => index.noteDamage?.(),
     verify: () => index.verify?.(),
     close: () => index.close(),
   };

@@ -1,0 +1,55 @@
+/** Keeps the tree state in memory between the calls of one process, and never returns a damaged one. */
+import type { CommitId } from '../../core/model/ids.js';
+import { isFormerId } from '../../repo/forks/movesFile.js';
+import { TreeState } from '../snapshot/state.js';
+import { catchUpOutdatedIndex, isSound, repairTreeState } from './repairTreeState.js';
+import type { WorkCopy } from './workCopy.js';
+
+export class TreeStateCache {
+  /** Null until the state is needed. */
+  loaded: TreeState | null = null;
+
+  constructor(private readonly work: WorkCopy) {}
+
+  /** Takes the lock only to repair the state. */
+  async current(): Promise<TreeState> {
+    const { replica, dir, lockTimeoutMs } = this.work;
+    replica.knownDamage.refuseCutHistory();
+    // The second try is for a reader that has met another process's compaction.
+    for (let tries = 0; tries < 2; tries++) {
+      const state = await this.load();
+      if (isSound(replica, state)) return state;
+      this.loaded = null;
+    }
+    await this.work.syncGroup();
+    return replica.transact(async () => {
+      const state = await this.load();
+      if (!isSound(replica, state)) await repairTreeState({ replica, dir, state });
+      return state;
+    }, lockTimeoutMs);
+  }
+
+  /** Like `current`, for the holder of the lock, who goes on to add records. */
+  async forWriting(): Promise<TreeState> {
+    if (await catchUpOutdatedIndex(this.work.replica, await this.current())) this.loaded = null;
+    const state = this.loaded ?? (await this.current());
+    await state.cutTornEnd();
+    return state;
+  }
+
+  async invalidPaths(): Promise<readonly string[]> {
+    if (this.loaded !== null) return (await this.current()).entries.invalidPaths();
+    return TreeState.invalidPaths(this.work.replica.ports.storage, this.holds);
+  }
+
+  private async load(): Promise<TreeState> {
+    if (this.loaded === null || !(await this.loaded.catchUp(this.holds)))
+      this.loaded = await TreeState.load(this.work.replica.ports.storage, this.holds);
+    return this.loaded;
+  }
+
+  private readonly holds = (commit: CommitId): boolean => {
+    const { history, ports } = this.work.replica;
+    return history.find(commit) !== null || isFormerId(ports.storage, commit);
+  };
+}
