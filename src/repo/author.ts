@@ -458,6 +458,7 @@ export class CommitAuthor {
       await this.keepPlace();
     }
     this.beginOwnLog();
+    this.intake.refuseIfEntriesLost(this.writingLog());
   }
 
   /** Stops writing to this copy's log if it is one of these, which a clone may continue. */

@@ -5,6 +5,7 @@
  */
 import type { Revocation } from '../caps/revocation.js';
 import { mergeSorted } from '../core/collections.js';
+import { WnError } from '../core/errors.js';
 import type { Commit } from '../core/model/commit.js';
 import { hlcMs } from '../core/model/hlc.js';
 import type { CommitId, LogId } from '../core/model/ids.js';
@@ -18,6 +19,7 @@ import { addToHistoryTables } from './historyTables.js';
 import { forgetAutosave } from './index/autosaves.js';
 import { encodeSeq, type CommitState, type LogRecord } from './index/records.js';
 import { key } from './index/tables.js';
+import { LEDGER_DAMAGE_DETAILS, LOST_DECISIONS_REPAIR } from './ledgerNotes.js';
 import type { RecordPosition } from './log/segment.js';
 import { noteIfUnerased } from './purge/standIns.js';
 import type { ReplicaState } from './replicaState.js';
@@ -121,6 +123,27 @@ export class CommitIntake {
   /** Checks whether `settle` would fold anything. Only reads. */
   canSettle(): boolean {
     return this.waitingLogs().some((log) => this.nextReady(log) !== null);
+  }
+
+  /**
+   * Throws `damage` if commits of this copy's own log are pending for entries of the strong log. That
+   * happens when the index is rebuilt after the ledger has lost them, and no commit can follow then.
+   */
+  refuseIfEntriesLost(own: LogId): void {
+    const { history, fold, strong } = this.replica;
+    const record = history.log(own);
+    if (record === null || record.folded >= record.stored.seq) return;
+    const declaresLostEntry = (log: LogId): boolean => {
+      const { folded, stored } = history.log(log)!;
+      if (folded >= stored.seq) return false;
+      const commit = history.commitOnce({ log, seq: folded + 1 });
+      return strongIndexDeclaredIn(fold.groups.of(commit)) > strong.index;
+    };
+    if (!this.waitingLogs().some(declaresLostEntry)) return;
+    throw new WnError('damage', 'this copy has lost decisions that its own commits rest on', {
+      hint: `nothing was changed; ${LOST_DECISIONS_REPAIR}`,
+      details: LEDGER_DAMAGE_DETAILS,
+    });
   }
 
   refresh(): void {

@@ -17,6 +17,12 @@ interface LogEnd {
   readonly successions: readonly Succession[];
 }
 
+/** Details of an error that ends once the ledger is whole again. */
+export const LEDGER_DAMAGE_DETAILS = { reason: 'lost_decisions' } as const;
+
+export const LOST_DECISIONS_REPAIR =
+  'to fetch the decisions from another copy: wn sync; only if no copy has them: wn anchors recover';
+
 const GROUP_CHARS = 16;
 
 /** A short name for the group that decides after these recoveries. */

@@ -10,7 +10,7 @@ import { exchangeWithLan } from '../remotes/lan.js';
 import { damageText, dataLosses, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { checkForDamage, SCRUB_BYTES_MAX, takeHealed } from '../workspace/healing.js';
-import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
+import { isLostDecisionsError, LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked, isForkedError } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import type { ChosenRemotes } from './chooseRemotes.js';
@@ -54,6 +54,7 @@ export function isHealable(
   { replica: { knownDamage } }: Repository,
   error: unknown,
 ): error is WnError {
+  if (isLostDecisionsError(error)) return true;
   const isDamage =
     error instanceof WnError && error.code === 'damage' && !isDamagedIndexError(error);
   return isDamage && (knownDamage.hasSuspects || knownDamage.lacksData);

@@ -16,6 +16,7 @@ import { standInsAmongRecords } from '../../consensus/ledger/recordBases.js';
 import { refusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import type { MemberId } from '../../consensus/strong/types.js';
 import { raiseRepositoryFormat } from '../../repo/config/configFiles.js';
+import { LEDGER_DAMAGE_DETAILS } from '../../repo/ledgerNotes.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import type { StrongLogUpdate } from '../../repo/strongLog.js';
@@ -28,7 +29,6 @@ import {
   firstUnreadableEntry,
   isBehindIndex,
   lacksEntries,
-  LEDGER_DAMAGE_DETAILS,
   noteLossOfVoter,
   recordLedgerDamage,
   setAside,

@@ -18,7 +18,12 @@ import { WnError } from '../../core/errors.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { compareSuccessions } from '../../core/model/successions.js';
 import type { Storage } from '../../core/ports.js';
-import { entriesReached, noteEntriesReached } from '../../repo/ledgerNotes.js';
+import {
+  entriesReached,
+  LEDGER_DAMAGE_DETAILS,
+  LOST_DECISIONS_REPAIR,
+  noteEntriesReached,
+} from '../../repo/ledgerNotes.js';
 import type { Replica } from '../../repo/replica.js';
 import { hasSeatFile, untieSeatFromLedger } from '../../repo/seat.js';
 
@@ -26,14 +31,8 @@ export const SET_ASIDE_FOLDER = 'strong/set-aside';
 const UNREADABLE_PATH = 'strong/unreadable';
 const NAME_HASH_CHARS = 16;
 
-/** Details of the error of a voter that can go on once its ledger is whole again. */
-export const LEDGER_DAMAGE_DETAILS = { reason: 'lost_decisions' } as const;
-
 /** The ledger's name in the record of damage. */
 export const LEDGER_SUBJECT = 'the strong log';
-
-const LOST_DECISIONS_REPAIR =
-  'to fetch the decisions from another copy: wn sync; only if no copy has them: wn anchors recover';
 
 /** True if this copy has had entries that its ledger no longer has. */
 export function lacksEntries(replica: Replica, ledger: Ledger): boolean {

@@ -49,6 +49,22 @@ describe('damaged decisions', function () {
       }
     }));
 
+  it('come back before a commit, if the index was rebuilt without them', () =>
+    inWorld(async (world) => {
+      const ann = world.machine('ann');
+      await countOn(ann);
+      await ann.ok('set', 't.md', 'n=1', '--strong', '-m', 'a message is a commit of its own');
+      await ann.ok('clone', '.', join(world.root, 'copy'));
+      await ann.ok('remote', 'add', 'copy', join(world.root, 'copy'));
+      fs.rmSync(strongFile(ann, 'log'));
+      await ann.ok('reindex');
+      ann.write('note.md', 'New.\n');
+      assert.match((await ann.run('commit')).failure!.hint!, /wn sync/);
+      await ann.ok('sync', '--commit');
+      assert.deepEqual([ann.read('t.md'), ann.read('note.md')], ['---\nn: 1\n---\n', 'New.\n']);
+      await ann.ok('status', '--check');
+    }));
+
   for (const file of ['log', 'raft']) {
     it(`in an anchor’s file ${file} cost no vote`, () =>
       inWorld(async (world) => {
