@@ -1,4 +1,4 @@
-/** What the slow reading costs an idle anchor: a month of hourly slices, on a clock that skips ahead. */
+/** What the slow reading costs an idle anchor: its slices, on a clock that skips ahead. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -27,28 +27,35 @@ async function month(folder: string): Promise<Row[]> {
   let nowMs = clock.wallMs();
   Object.assign(replica.ports, { clock: Object.create(clock, { wallMs: { value: () => nowMs } }) });
   const shared = new SharedReplica(replica, clock);
-  const start = process.cpuUsage();
-  let passes = 0;
-  for (const endMs = nowMs + SCRUB_PASS_MS; nowMs < endMs; nowMs += SCRUB_INTERVAL_MS)
-    if (await checkForDamage(shared, { bytesMax: Infinity })) passes += 1;
-  const { user, system } = process.cpuUsage(start);
-  assert(
-    passes > 0 && !replica.knownDamage.isAny,
-    'the month must read everything, and find nothing',
-  );
-  await repository.close();
-  const cpuMs = (user + system) / 1_000;
-  const percent = (100 * cpuMs) / SCRUB_PASS_MS;
-  assert(percent < CORE_PERCENT_MAX, `the slow reading takes ${percent} % of a core`);
-  const ours = `${(cpuMs / 1_000).toFixed(1)} s for ${passes} passes, ${percent.toFixed(5)} % of a core`;
-  const limit = `limit ${CORE_PERCENT_MAX} %`;
-  return [
-    row('CPU of the slow reading of 1 GiB in 30 days', ours, limit, percent / CORE_PERCENT_MAX),
+  const cpuMsOf = async (slices: number, everyMs: number): Promise<number> => {
+    const start = process.cpuUsage();
+    for (let slice = 0; slice < slices; slice++) {
+      nowMs += everyMs;
+      await checkForDamage(shared, { bytesMax: Infinity });
+    }
+    const { user, system } = process.cpuUsage(start);
+    return (user + system) / 1_000;
+  };
+  // The first of these ends the pass that has begun.
+  await cpuMsOf(2, SCRUB_PASS_MS);
+  const rows = [
+    share('all of 1 GiB once in 30 days', await cpuMsOf(1, SCRUB_PASS_MS), SCRUB_PASS_MS),
+    share('a day of hourly slices', await cpuMsOf(24, SCRUB_INTERVAL_MS), 24 * SCRUB_INTERVAL_MS),
   ];
+  assert(!replica.knownDamage.isAny, 'the slow reading has found damage');
+  await repository.close();
+  return rows;
+}
+
+function share(what: string, cpuMs: number, withinMs: number): Row {
+  const percent = (100 * cpuMs) / withinMs;
+  assert(percent < CORE_PERCENT_MAX, `${what} takes ${percent} % of a core`);
+  const ours = `${(cpuMs / 1_000).toFixed(1)} s, ${percent.toFixed(4)} % of a core`;
+  return row(`CPU: ${what}`, ours, `limit ${CORE_PERCENT_MAX} %`, percent / CORE_PERCENT_MAX);
 }
 
 await measureSection(
   'bench:scrub',
-  'One process runs the 720 hourly slices that an anchor runs in a month, without the pauses.',
+  'One process runs the slow reading of an idle anchor on a copy with 1 GiB, without the pauses.',
   { month },
 );
