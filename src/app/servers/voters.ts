@@ -145,19 +145,18 @@ export class AnchorVoters {
     let voter: Voter | null = null;
     try {
       const { ports } = shared.replica;
-      // Comes first, because a ledger that has lost entries may name an earlier seat, or none.
-      if (shared.replica.genesis !== null) {
-        await checkForDamage(shared);
+      const hasHistory = shared.replica.genesis !== null;
+      // Comes first, because it keeps the seat if the ledger's file is gone.
+      if (hasHistory) await checkForDamage(shared);
+      const seat = await readSeat(ports);
+      if (seat === null) await this.reportMissingSeat(shared.replica);
+      if (hasHistory) {
         const ledger = await openLedger(shared.replica);
         await shared.read(() => checkMayDecide(shared.replica, ledger));
       }
       this.waiting.get(workspace)?.cancelRestart();
       this.waiting.delete(workspace);
-      const seat = await readSeat(ports);
-      if (seat === null) {
-        await this.reportMissingSeat(shared.replica);
-        return null;
-      }
+      if (seat === null) return null;
       // Ties the seat to the ledger's file, so that a copy of this folder can't vote. If there is
       // no ledger yet, `synced` tries again.
       let isSeatTied = await writeAnchorSeat(ports, seat);

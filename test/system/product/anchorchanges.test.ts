@@ -47,7 +47,7 @@ describe('changes of the anchors that vote', function () {
     cpSync(last.root, copy, { recursive: true });
     const again = await group.start(copy, { listen: `127.0.0.1:${last.port}` });
     const told = await again.logged('cannot_vote');
-    assert.match(String(told['next']), /wn anchors remove did:key:\S+, then wn anchors add/);
+    assert.match(String(told['next']), /wn anchors status/);
     const add = ['anchors', 'add', again.address, ...PATIENCE];
     const said = await group.desk.refuses(add, 14, 'conflict');
     const [, device = ''] = /wn anchors remove (did:key:\S+), then wn anchors add/.exec(said) ?? [];

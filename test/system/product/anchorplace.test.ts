@@ -71,7 +71,7 @@ describe('an anchor that votes', function () {
     await expectAdvised(await group.restart(anchor), 1);
   });
 
-  it('notices by what others hold that it was set back in place', async () => {
+  it('gets its decisions back from others after it was set back in place', async () => {
     const anchor = await group.add();
     await claim(1);
     await anchor.stop('SIGTERM');
@@ -84,7 +84,9 @@ describe('an anchor that votes', function () {
     execFileSync('cp', ['-a', `${saved}/.`, again.root]);
     const back = await group.restart(again);
     await group.desk.run(['sync']);
-    assert.ok((await expectAdvised(back, 3)) > before);
+    await group.desk.refuses(['claim', 'tasks/2.md', ...PATIENCE], 14, 'conflict');
+    assert.ok((await claim(3)) > before);
+    assert.deepEqual(back.log('cannot_vote'), []);
   });
 
   it('stays the only one where the founder is set back to a time before it', async () => {
