@@ -197,6 +197,8 @@ class Exchange {
     if (this.intake.chunks.size > 0) await filter?.dropStrayChunks(this.intake.chunks);
     const uploads = mode !== 'pull' && session.given.readers().length > 0;
     if (uploads) await this.upload(files, keyring, filter);
+    // A decision stores the commits that the storage lacks, too.
+    else if (heals && slots?.next !== undefined) await healer.finish(files, keyring);
     if (!skipsLargeFiles) await healer.updateReports(files, uploads);
   }
 
@@ -353,6 +355,7 @@ class Exchange {
     const { store } = session.given;
     const fetch = (part: ListedSegment): Promise<SegmentOrFailure> => this.slots.fetch(part);
     const [heldBefore, indexBefore] = [heldBy(store), store.strong?.index() ?? 0];
+    const refusedBefore = this.intake.rejected.length;
     const imported = await importSegments(unread, fetch, this.intake);
     const { fault } = imported;
     const read = await this.slots.takeEntries(imported.read, fault === null);
@@ -363,8 +366,12 @@ class Exchange {
     const forked = new Set(forkedRanges(this.intake.rejected).map(logKey));
     const isStored = (header: SegmentHeader): boolean =>
       holds(store, header) && !header.spans.some((span) => forked.has(logKey(span)));
+    // Commits that were stored again come after the commits and entries that need them. So a gap
+    // may be closed by now, and the segments after it get another reading.
+    const refused = this.intake.rejected.slice(refusedBefore);
+    const hadGap = forked.size === 0 && refused.some(({ followsGap }) => followsGap === true);
     await this.note(read, (header) =>
-      isStored(header) ? undefined : wasEarly(header) ? heldBefore : held,
+      isStored(header) ? undefined : hadGap || wasEarly(header) ? heldBefore : held,
     );
     if (fault !== null) throw fault;
   }

@@ -144,6 +144,24 @@ describe('a storage with a bad file', function () {
     }
   }
 
+  it('gives a new device all commits, although the first ones are now in the last segment', () =>
+    inWorld(async (world) => {
+      const { ann, bucket, named, joined } = await setUp(world, true);
+      const [[first], ben] = [named(/0{8}-0{8}$/), await joined('ben')];
+      for (const round of ['One.\n', 'Two.\n']) {
+        for (const machine of [ben, ann]) {
+          machine.write(`${machine.name}.md`, round);
+          await machine.ok('sync', '-m', 'edit');
+        }
+      }
+      damage(bucket, first!, 'missing');
+      await count(ann);
+      assert.match(await noteOfSync(ann), HEALED);
+      ben.write('ben.md', 'Three.\n');
+      await ben.ok('sync', '-m', 'edit');
+      assert.equal((await joined('cat')).read('ben.md'), 'Three.\n');
+    }));
+
   it('gets no slots back after a rollback, since another copy may know later ones', () =>
     inWorld(async (world) => {
       const { ann, bucket, joined } = await setUp(world, true);
