@@ -25,7 +25,8 @@ async function month(folder: string): Promise<Row[]> {
   const { replica } = repository;
   const { clock } = replica.ports;
   let nowMs = clock.wallMs();
-  Object.assign(replica.ports, { clock: Object.create(clock, { wallMs: { value: () => nowMs } }) });
+  const later = Object.create(clock, { wallMs: { value: () => nowMs } }) as typeof clock;
+  Object.assign(replica.ports, { clock: later });
   const shared = new SharedReplica(replica, clock);
   const cpuMsOf = async (slices: number, everyMs: number): Promise<number> => {
     const start = process.cpuUsage();

@@ -336,7 +336,8 @@ export class History {
     } else {
       this.putRecord(log.number, header.seq, recordOf(commit, state, position));
     }
-    if (commit.id === this.ws) this.tables.put(GENESIS_COPY, encodePayload({ ...commit, sig: null }, LOG_START));
+    if (commit.id === this.ws)
+      this.tables.put(GENESIS_COPY, encodePayload({ ...commit, sig: null }, LOG_START));
     this.ids.note(commit.id, { log: log.number, seq: header.seq });
     if (header.cap !== null && header.cap !== log.cap) {
       recordCitedCap(this.tables, { log: commit.log, seq: header.seq }, header.cap);

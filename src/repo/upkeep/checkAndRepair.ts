@@ -161,14 +161,12 @@ async function lostChunks(replica: Replica): Promise<readonly LogProblem[]> {
     // The checks of the logs and of the ledger report their damage.
     if (!(error instanceof WnError) || error.code !== 'damage') throw error;
   }
-  return [...lost]
-    .slice(0, LOG_PROBLEMS_MAX)
-    .map((hash) => ({
-      file: singleChunkPath(hash),
-      offset: 0,
-      what: CHUNK_GONE,
-      remedy: REPAIR_REMEDY,
-    }));
+  return [...lost].slice(0, LOG_PROBLEMS_MAX).map((hash) => ({
+    file: singleChunkPath(hash),
+    offset: 0,
+    what: CHUNK_GONE,
+    remedy: REPAIR_REMEDY,
+  }));
 }
 
 /** Without `full`, reads only the table and the length of each pack. */

@@ -546,7 +546,8 @@ export class SyncSession {
     const { compared } = this.opening;
     const incoming = this.halves?.incoming;
     const peerProgram = this.peerProgram ?? programOfHello(this.opening.peer?.hello);
-    const forks = (compared?.forks.length ?? 0) + (incoming?.forksProven ?? 0);
+    const forksProven = incoming?.forksProven ?? 0;
+    const forks = (compared?.forks.length ?? 0) + forksProven;
     return {
       peer: this.opening.peer?.hello.device ?? null,
       error,
@@ -561,7 +562,7 @@ export class SyncSession {
       blobsSent: this.out.blobs,
       blobsReceived: incoming?.blobs ?? 0,
       blobsAbsent: incoming?.blobsAbsent ?? 0,
-      forksProven: incoming?.forksProven ?? 0,
+      forksProven,
       // Forked logs are sent as missing, which doesn't mean that the peer lost commits.
       wentBack: forks === 0 && compared?.wentBack === true && this.damage.ofPeer === null,
       ...(this.damage.ofPeer !== null && { peerDamage: this.damage.ofPeer }),

@@ -10,7 +10,10 @@ async function loseVotes(cluster: Cluster, id: number): Promise<void> {
 }
 
 const isolate = ({ network }: Cluster, id: number): void => {
-  for (const other of [1, 2, 3]) if (other !== id) (network.cut(id, other), network.cut(other, id));
+  for (const other of [1, 2, 3].filter((each) => each !== id)) {
+    network.cut(id, other);
+    network.cut(other, id);
+  }
 };
 
 describe('a member that has lost its votes', function () {
