@@ -123,6 +123,8 @@ describe('a claim as a lock', function () {
       first.write('result.bin', world.random.bytes(400_000));
       await first.ok('commit');
       rmSync(join(first.folder, '.wn/blobs'), { recursive: true });
+      // Otherwise wn would store the content again from this file.
+      first.remove('result.bin');
       await first.ok('release', '--token', String(token));
       const { exit, failure } = await second.run('claim', 'lock.md', '--', 'true');
       assert.equal(exit, 15);
