@@ -55,7 +55,10 @@ export async function loadStartingPoint(replica: Replica, point: StartingPoint):
 async function fill(replica: Replica, pieces: readonly Uint8Array[]): Promise<void> {
   const purgeFiles = await writeItems(replica, pieces);
   replica.refresh();
-  // Any other commit is compared with its id in the index when something reads it.
+  // The index has a copy of the genesis commit, so read the log's. Any other commit is compared with
+  // its id in the index when something reads it.
+  const first = replica.history.find(replica.ws);
+  if (first !== null) replica.history.commitOnce(first);
   if (replica.genesis === null || !(await fitsLedger(replica)))
     throw refused('whose index doesn’t match its logs');
   // These come last, because a replica never forgets an order that it has read.
