@@ -86,9 +86,10 @@ describe('a copy on a stick with a FUSE driver', function () {
     desk.write('how?/so.md', 'so\n');
     fs.symlinkSync('todo.md', join(desk.folder, 'link'));
     await desk.ok('commit');
-    const { unwritten } = await desk.ok('clone', '.', stick);
+    const { exit, result } = await desk.run('clone', '.', stick);
     const why = 'the file system takes no such name';
-    assert.deepEqual(unwritten, [
+    assert.equal(exit, 3);
+    assert.deepEqual(result.unwritten, [
       { path: 'how?', why },
       { path: 'how?/so.md', why },
       { path: 'link', why: 'the disk keeps no links' },
