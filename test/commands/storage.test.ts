@@ -216,10 +216,10 @@ describe('a folder as storage', () => {
     assert.match((await sync(lap)).note ?? '', /^healed origin: stored the data of 1 /);
     fs.cpSync(before, drive, { recursive: true });
 
+    const known = files();
     desk.write('a.md', 'four\n');
     await sync(desk);
-    const isNew = (path: string): boolean => !fs.existsSync(join(before, path));
-    const added = join(drive, files().find(isNew) ?? '');
+    const added = join(drive, files().find((path) => !known.includes(path)) ?? '');
     const good = fs.readFileSync(added);
     for (const bad of [
       fs.readFileSync(join(drive, second)),
