@@ -53,7 +53,7 @@ describe('long texts that the group decides over', function () {
     assert.match(await desk.text('status'), /long\.txt: .* not here yet; run wn sync/);
     assert.match(
       (await desk.run('status', '--check')).failure?.message ?? '',
-      /content of 1 file not here/,
+      /long\.txt: its newest content is not here/,
     );
     await lap.ok('sync');
     assert.deepEqual((await desk.ok('status')).incomplete, []);
