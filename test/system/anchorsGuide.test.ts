@@ -15,7 +15,7 @@ import { guideCommands, Operator, type Command } from './support/operator.js';
 
 const README = fs.readFileSync(join(ROOT, 'README.md'), 'utf8');
 const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/anchors.md'), 'utf8');
-const [SET_UP = '', REPLACE = ''] = GUIDE.split('## Replace an anchor');
+const [SET_UP = '', REPLACE = ''] = GUIDE.split(/^## (?:Replace an anchor|A damaged anchor)$/m);
 const ANCHORS = ['a1', 'a2', 'a3'];
 const DEVICES = ['desk', 'lap'];
 const RACES = 20;
