@@ -143,7 +143,8 @@ describe('a device that was rolled back', function () {
       assert.equal(lap.read('a.md'), note(3, 'One', 'Two', 'Today', 'On both'));
       assert.match(await lap.text('status'), /run wn sync on phone, then here/);
       await lap.ok('reindex');
-      await lap.ok('sync', 'phone');
+      // The moved commits wait for the other branch, which only origin has.
+      assert.equal((await lap.run('sync', 'phone')).exit, 3);
       for (const machine of [lap, phone]) await machine.ok('sync', 'origin');
       assert.equal(desk.read('a.md'), note(6, ...BOTH, 'On both'));
       await joinAt(address, world.machine('new'));
