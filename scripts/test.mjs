@@ -38,6 +38,7 @@ const LONG_FILES = [
   'test/tree/@(overtaken|recover|mergeForms).test.ts',
   'test/repo/@(longHistory|runnerDeps).test.ts',
   'test/consensus/driver/mutants.test.ts',
+  'test/strong/races.test.ts',
   'test/conform/traces.test.ts',
   'test/crdt/text/traces.test.ts',
 ];

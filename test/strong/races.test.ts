@@ -1,5 +1,6 @@
 /** Two devices under `wn up` change one thing from the same value, and both run `wn commit --strong`. */
 import assert from 'node:assert/strict';
+import { rounds } from '../support/seed.js';
 import { filesOn, shareFolder } from '../world/folders/devices.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
@@ -80,7 +81,10 @@ describe('a race of strong commits under wn up', function () {
     it(`for ${what} has one winner, and both choices of the loser work`, () =>
       inWorld(async (world) => {
         const [ann, ben] = await devicesUnderUp(world);
-        const orders = [...ORDERS, ...(start?.length === 0 ? OVERWRITING_ORDERS : [])];
+        const all = [...ORDERS, ...(start?.length === 0 ? OVERWRITING_ORDERS : [])];
+        // Each thing begins at another order, so that a third of the rounds still has every order.
+        const first = (2 * kind) % all.length;
+        const orders = [...all.slice(first), ...all.slice(0, first)].slice(0, rounds(all.length));
         for (const [round, order] of orders.entries()) {
           const path = `${round}.${ending}`;
           if (start !== undefined) {
