@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { rounds, SEED } from '../../support/seed.js';
-import { operatedShapeOf, runApplication } from './run.js';
+import { damagedShapeOf, operatedShapeOf, runApplication } from './run.js';
 
 describe('the simulated application', function () {
   this.timeout(300_000);
@@ -29,6 +29,10 @@ describe('the simulated application', function () {
   it('keeps its guarantees while an operator moves the decisions', async () => {
     const shape = { ...operatedShapeOf(0), changes: ['renameStorage', 'moveToAnchor'] as const };
     await runApplication(SEED, { steps: 10, shape });
+  });
+
+  it('keeps its guarantees if two devices and each of three anchors lose stored data', async () => {
+    await runApplication(SEED, { steps: 12, shape: damagedShapeOf(0) });
   });
 
   it('repeats a run exactly', async () => {
