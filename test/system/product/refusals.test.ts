@@ -46,7 +46,6 @@ describe('bad input', function () {
     for (const [file, content, exit, code] of [
       ['format', 'wn repository 99\n', 1, 'unknown_format'],
       ['config', '{', 16, 'damage'],
-      ['config', '', 16, 'damage'],
       ['config', configWith({ remotes: [{ name: 'usb' }] }), 16, 'damage'],
       ['config', configWith({ remotes: {} }), 16, 'damage'],
       ['config', configWith({ remotes: [null] }), 16, 'damage'],
@@ -61,6 +60,10 @@ describe('bad input', function () {
       fs.writeFileSync(path, good);
     }
     assert.equal((await a.json(['status'])).result?.['clean'], true);
+    // An empty file is no edit, so the spare copy counts.
+    fs.writeFileSync(join(a.root, '.wn/config'), '');
+    assert.equal((await a.json(['status'])).result?.['clean'], true);
+    fs.writeFileSync(join(a.root, '.wn/config'), config);
   });
 
   it('a data folder or key that others may read is refused with the chmod', async () => {
