@@ -35,6 +35,9 @@ describe('a cloned machine', function () {
     assert.match(stdout + stderr, /or cloned.*has kept both lines of work/);
     for (const file of [join(desk.root, '2.md'), join(clone.root, '1.md')])
       assert.equal(readFileSync(file, 'utf8'), 'new\n');
+    // Both have decided a claim, so the strong log has forked, too.
+    assert.match(stderr, /the decisions have forked[^]*wn anchors recover/);
+    await desk.json(['anchors', 'recover']);
     const ticket = join(folder, 'ticket');
     await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
     renameSync(join(clone.root, '.wn'), join(second, 'away'));
