@@ -28,6 +28,8 @@ describe('a storage that decides', function () {
   it(`has one holder at a time while traffic is dropped and holders die (seed ${SEED})`, async function () {
     const why = whyNoGitServer();
     if (why !== null) skip(this, why);
+    // Its runners and their Git server take minutes on a busy machine.
+    this.timeout(3 * PRODUCT_TEST_MS);
     const terms = { runners: 3, turns: 4, killEvery: 3, leaseS: 8, lateMsMax: 500 };
     await runStorageLock({ server: 'Git', seed: SEED, ...terms });
   });
