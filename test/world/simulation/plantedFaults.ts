@@ -103,7 +103,7 @@ export const RARE_FAULTS: Readonly<Record<string, KnownFault>> = {
     symptom: /property 5/,
   },
   'an entry that a one-way sync stores without its commits': {
-    file: 'app/workspace/ledger.ts',
+    file: 'app/workspace/ledgerSync.ts',
     pattern: 'isWithoutCommits ? recordsBeforeWaitingEntry',
     replacement: 'false ? recordsBeforeWaitingEntry',
     symptom: /property 5/,
@@ -184,8 +184,8 @@ export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
   },
   'a sync that needs every learned remote': {
     file: 'app/remotes/exchangeAll.ts',
-    pattern: 'error === null || NEVER_COVERED',
-    replacement: 'true || NEVER_COVERED',
+    pattern: 'error === null || remote === undefined',
+    replacement: 'true',
     symptom: /property 10/,
     ...operated(0, 'moveToStorage'),
   },
@@ -233,8 +233,8 @@ export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
   },
   'a join that doesn’t follow the moves since its ticket': {
     file: 'app/copies/adopt.ts',
-    pattern: 'ticket ? await followMoves',
-    replacement: 'false ? await followMoves',
+    pattern: 'await followMoves(context, repository, ticket)',
+    replacement: '[]',
     symptom: /property 10/,
     ...operated(1, 'joinDuringMove'),
     steps: 0,
