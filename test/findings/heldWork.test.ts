@@ -13,6 +13,7 @@ import { trouble } from '../../src/board/cards/trouble.js';
 import { WnError } from '../../src/core/errors.js';
 import { sharedClock } from '../commands/clock.js';
 import { workspaceOfTwo, type Json, type Machine } from '../commands/machine.js';
+import { skip } from '../support/skip.js';
 
 const DAY_MS = 86_400_000;
 const NOTES = Object.fromEntries(
@@ -137,7 +138,7 @@ describe('work that waits', () => {
   });
 
   it('shows received changes for a file that a program has open', async function () {
-    if (process.platform !== 'linux') this.skip();
+    if (process.platform !== 'linux') skip(this, 'only Linux shows which files are open');
     const output = fs.openSync(join(lap.folder, 'a.md'), 'a');
     const program = spawn('sleep', ['60'], { stdio: ['ignore', output, 'ignore'] });
     fs.closeSync(output);
