@@ -110,6 +110,18 @@ describe('a schedule on a host', function () {
     assert.equal((await diagnosis()).level, 'ok');
   });
 
+  it('syncs again once a login that failed in the terminal, too, is repaired', async () => {
+    await type(`${SCHEDULE}; mv ~/.ssh/id_ed25519 ~/key; rm -rf /run/user/*`);
+    assert.equal(await doesCronSync(), false);
+    const { level, message, repair } = await diagnosis();
+    assert.equal(level, 'problem');
+    assert.equal(message, 'scheduled runs can’t log in at origin either');
+    assert.match(repair, /^repair origin for this terminal, then: /);
+    await type(`mv ~/key ~/.ssh/id_ed25519; ${commandIn(repair)}`);
+    assert.equal(await doesCronSync(), true);
+    assert.equal((await diagnosis()).level, 'ok');
+  });
+
   it('is not excused by a login that the user’s ssh keeps open', async () => {
     const config = 'ControlMaster auto\nControlPath /run/shared\nControlPersist 10m\n';
     fs.writeFileSync(join(desk.home, '.ssh/config'), config);
