@@ -17,7 +17,8 @@ import { revisionArgument } from '../cli/options/revisionArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
-import { stateAtMoment, type FoldedState } from '../repo/past.js';
+import { stateAtMoment } from '../repo/past.js';
+import type { PastAndPresent } from '../tree/history/restorePrivacy.js';
 import type { CommitOutcome } from '../tree/commit/workCopy.js';
 import {
   listDeletions,
@@ -99,7 +100,12 @@ export default class Restore extends CommitCommand<typeof Restore> {
         repository,
         await blobsToRestore(replica, path, moment),
       );
-    if (to !== undefined) return this.writeTo(to, await stateAtMoment(replica, moment), path);
+    if (to !== undefined)
+      return this.writeTo(
+        to,
+        { past: await stateAtMoment(replica, moment), present: replica },
+        path,
+      );
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = await committerOf(this.context, repository, this.flags);
     if (hasMoved && !strong) return reviveFile(work, deletion.node, message);
@@ -122,7 +128,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     });
   }
 
-  private writeTo(folder: string, past: FoldedState, path: string): CommitOutcome {
+  private writeTo(folder: string, states: PastAndPresent, path: string): CommitOutcome {
     const root = resolve(this.context.cwd, folder);
     const there = statSync(root, { throwIfNoEntry: false });
     if (there !== undefined && (!there.isDirectory() || readdirSync(root).length > 0))
@@ -133,7 +139,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       mkdirSync(root, { recursive: true });
       return openWorkDir(root);
     };
-    return withoutCommit(writePastTo(makeTarget, past, path));
+    return withoutCommit(writePastTo(makeTarget, states, path));
   }
 
   protected override render(result: CommitCommandResult, out: TextOutput): void {

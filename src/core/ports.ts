@@ -157,6 +157,11 @@ export interface FileStat {
   readonly birthtimeMs: number;
   readonly ino: number;
   readonly executable: boolean;
+  /**
+   * True if only the owner has rights, false if everybody may read. Undefined if the mode says
+   * neither, as 640 does, or means nothing, as for a link or on FAT.
+   */
+  readonly isPrivate?: boolean | undefined;
 }
 
 /**
@@ -213,6 +218,8 @@ export interface WriteOptions {
   /** True if the replaced file has the same bytes, so that nobody needs to notice. */
   readonly isSameContent?: boolean;
 }
+
+export type FolderOptions = Pick<WriteOptions, 'isPrivate' | 'movedFrom'>;
 
 export interface FileWrite extends WriteOptions {
   readonly path: Path;
@@ -332,13 +339,18 @@ export interface WorkDir {
   clearLeftovers(folder: Path): void;
   /** Changes a file's executable bit. Throws `not_found` if there is no file. */
   setExecutable(path: Path, executable: boolean): FileStat;
+  /**
+   * Takes all rights to a file or folder from group and others, or gives them those of a new one.
+   * Throws `not_found` if there is neither.
+   */
+  setPrivate(path: Path, isPrivate: boolean): FileStat;
   /** Creates a symlink and missing folders. Throws `exists` if the name is taken. */
   symlink(path: Path, target: string): FileStat;
   /**
    * Creates a folder and its missing parents. Throws `exists` if something else has one of the
-   * names. `movedFrom` works as in `WriteOptions`.
+   * names. The options don't apply to the parents.
    */
-  makeFolder(path: Path, movedFrom?: Path): void;
+  makeFolder(path: Path, options?: FolderOptions): void;
   /**
    * Renames a file, symlink or folder without replacing anything. Creates missing folders. Throws
    * `not_found` without `from`, and `exists` if `to` is taken (other than by another spelling of

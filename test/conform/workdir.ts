@@ -343,6 +343,23 @@ export function describeWorkDir(name: string, make: () => WorkDirFixture, isReal
       assert.deepEqual(names('a/b'), []);
     });
 
+    it('closes and opens files and folders, and keeps a private file private', function () {
+      diskNeeds(this, 'file modes');
+      workdir.makeFolder('a/keys', { isPrivate: true });
+      assert.deepEqual(
+        [workdir.stat('a')?.isPrivate, workdir.stat('a/keys')?.isPrivate],
+        [false, true],
+      );
+      assert.equal(workdir.setPrivate('a/keys', false).isPrivate, false);
+      assert.equal(workdir.write('f', bytes('x')).isPrivate, false);
+      assert.equal(workdir.setPrivate('f', true).isPrivate, true);
+      assert.equal(workdir.write('f', bytes('y'), { executable: true }).isPrivate, true);
+      user.symlink('link', 'f');
+      assert.equal(workdir.stat('link')?.isPrivate, undefined);
+      throws(() => workdir.setPrivate('link', false), 'not_found');
+      throws(() => workdir.setPrivate('nothing', true), 'not_found');
+    });
+
     it('sets the executable bit of files alone', function () {
       diskNeeds(this, 'file modes');
       user.overwrite('f', 'x');

@@ -20,6 +20,7 @@ export interface Node {
   mtimeMs: number;
   ctimeMs: number;
   executable: boolean;
+  isPrivate: boolean;
   /** Content of a file. */
   readonly content: Content;
   /** Target of a symlink. */
@@ -186,6 +187,7 @@ export class SimFiles {
       mtimeMs: nowMs,
       ctimeMs: nowMs,
       executable: kind === 'folder',
+      isPrivate: false,
       content: { bytes: what.bytes ?? new Uint8Array(0) },
       target: what.target ?? '',
       children: new Map(),

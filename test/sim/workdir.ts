@@ -9,6 +9,7 @@ import type {
   FileRemoval,
   FileStat,
   FileWrite,
+  FolderOptions,
   ParallelStatCheck,
   PackedFileStats,
   Path,
@@ -122,6 +123,8 @@ export class SimWorkDir implements WorkDir {
     );
     const node = this.#files.create('file', { bytes: new Uint8Array(bytes) });
     node.executable = options.executable ?? (old?.kind === 'file' && old.executable);
+    node.isPrivate =
+      options.isPrivate === true || this.#files.find(options.movedFrom ?? path)?.isPrivate === true;
     const { modifiedMs = node.mtimeMs, isSameContent = false } = options;
     const looksOld = options.modifiedMs === old?.mtimeMs && !isSameContent;
     node.mtimeMs = old !== null && looksOld ? modifiedMs + 1_000 : modifiedMs;
@@ -169,6 +172,15 @@ export class SimWorkDir implements WorkDir {
     return toStat(node);
   }
 
+  setPrivate(path: Path, isPrivate: boolean): FileStat {
+    this.#change('write', path);
+    const node = this.#files.find(path);
+    if (node?.kind !== 'file' && node?.kind !== 'folder') throw notFound(path);
+    node.isPrivate = isPrivate;
+    this.#files.chmod(path, node.executable);
+    return toStat(node);
+  }
+
   symlink(path: Path, target: string): FileStat {
     this.#change('write', path);
     this.#makeFolders(path);
@@ -178,9 +190,11 @@ export class SimWorkDir implements WorkDir {
     return toStat(node);
   }
 
-  makeFolder(path: Path): void {
+  makeFolder(path: Path, { isPrivate = false }: FolderOptions = {}): void {
     this.#change('folder', path);
     this.#makeFolders(`${path}/.`);
+    const node = this.#files.find(path);
+    if (node !== null && isPrivate) node.isPrivate = true;
   }
 
   rename(from: Path, to: Path): FileStat {
@@ -284,6 +298,7 @@ function toStat(node: Node): FileStat {
     birthtimeMs: node.birthtimeMs,
     ino: node.ino,
     executable: node.executable,
+    isPrivate: node.kind === 'symlink' ? undefined : node.isPrivate,
   };
 }
 

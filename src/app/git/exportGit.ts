@@ -1,7 +1,10 @@
 /** Writes a workspace's files with their history to a new Git repository. */
+import { chmodSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { FOLDER_MODE } from '../../node/disk/durable.js';
+import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { commitsBeyond, frontierAtTime } from '../../repo/history/frontier.js';
 import {
   possiblyDifferingNodes,
@@ -11,7 +14,7 @@ import {
 } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
+import { isPrivateNode, renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import { deviceNameOrShortKey, authorOfLog, deviceIdAndName } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
 import { strongCommitMessage } from '../results/strongCommit.js';
@@ -54,7 +57,10 @@ export async function exportGit(
   await fetchBlobsOrThrow(context, repository, await oldVersionsNotHere(replica));
   const counted = { commits: 0 };
   await runGit({ env, args: ['init', '--quiet', folder] });
-  const input = commitsFor(replica, counted);
+  // Git has no private files, so only the folder can keep others from reading them.
+  const closeFolder = (): void => void ignoringSystemErrors(() => chmodSync(folder, FOLDER_MODE));
+  if ([...replica.view.walk()].some(({ node }) => isPrivateNode(replica.view, node))) closeFolder();
+  const input = commitsFor(replica, counted, closeFolder);
   await runGit({ env, args: ['-C', folder, 'fast-import', '--quiet'], input });
   if (counted.commits > 0) await runGit({ env, args: ['-C', folder, 'checkout', '-q', BRANCH] });
   return { folder, ...counted, ...(await withOldVersionsLeftOut(replica)) };
@@ -68,6 +74,7 @@ const BRANCH = 'main';
 async function* commitsFor(
   replica: Replica,
   counted: { commits: number },
+  onPrivate: () => void,
 ): AsyncGenerator<string | Uint8Array> {
   const steps = squashToLimit(listSteps(replica));
   const files = new Map<string, ExportedFile>();
@@ -80,7 +87,7 @@ async function* commitsFor(
       time,
       strong,
     });
-    const changes = changesBetween(replica, before, now, files);
+    const changes = changesBetween(replica, before, now, files, onPrivate);
     before = now;
     if (changes.length === 0) continue;
     counted.commits++;
@@ -143,6 +150,7 @@ function changesBetween(
   before: StateAtMoment | null,
   now: StateAtMoment,
   files: Map<string, ExportedFile>,
+  onPrivate: () => void,
 ): readonly Iterable<string | Uint8Array>[] {
   const touched = before === null ? null : possiblyDifferingNodes(replica, before, now);
   const written = (entry: ViewEntry): readonly Iterable<string | Uint8Array>[] => {
@@ -151,6 +159,7 @@ function changesBetween(
     const isSame = known?.node === node && touched !== null;
     if (isSame && !entry.united.some((each) => touched.has(each))) return [];
     const shown = renderNode(now, node, path);
+    if (shown !== null && shown.type !== 'symlink' && shown.isPrivate) onPrivate();
     if (shown === null || shown.type === 'folder') return [];
     const isLink = shown.type === 'symlink';
     const mode = isLink ? '120000' : shown.executable ? '100755' : '100644';
@@ -166,8 +175,8 @@ function changesBetween(
       return entry === null ? [] : written(entry);
     });
   }
-  const entries = [...now.view.walk()].filter(({ type }) => type !== 'folder');
-  const paths = new Set(entries.map(({ path }) => path));
+  const entries = [...now.view.walk()];
+  const paths = new Set(entries.flatMap(({ path, type }) => (type === 'folder' ? [] : path)));
   const gone = [...files.keys()].filter((path) => !paths.has(path));
   for (const path of gone) files.delete(path);
   return [...gone.map((path) => [`D ${quoted(path)}\n`]), ...entries.flatMap(written)];

@@ -9,6 +9,7 @@ import type { Replica } from '../../repo/replica.js';
 import { hasConflict } from '../../tree/conflicts/conflicts.js';
 import { toJson } from '../../tree/fields/field.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
+import { isPrivateNode } from '../../tree/text/renderFile.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { Schema } from '../../tree/fields/schema.js';
@@ -44,6 +45,8 @@ export interface WorknodeResult extends Partial<Authorship>, ClaimAndOwnedFields
   readonly size?: number;
   readonly hash?: string;
   readonly executable?: true;
+  /** Present for a file or folder that only its owner may read. */
+  readonly private?: true;
   /** Present if this copy lacks part of the content. */
   readonly missing?: true;
   /** The number of entries in a folder. */
@@ -71,6 +74,7 @@ export function worknodeResult(
     type,
     declared: schema.typeOf(path)?.name ?? null,
     ...(type === 'folder' ? folderFacts(folded, path) : fileFacts(folded, node, path)),
+    ...(isPrivateNode(view, node) && { private: true as const }),
     ...(record.updated !== null && by(record.updated)),
     ...claimAndOwnedFields(replica, record.strong),
     created: record.created === null ? null : by(record.created.at),

@@ -64,7 +64,14 @@ export const NO_SAVES: TakenSaves = {
 };
 
 const { body, executable, eol, bom, format } = ATTRIBUTE;
-const CONTENT_ATTRIBUTES: readonly unknown[] = [body, executable, eol, bom, format];
+const CONTENT_ATTRIBUTES: readonly unknown[] = [
+  body,
+  executable,
+  eol,
+  bom,
+  format,
+  ATTRIBUTE.private,
+];
 
 /**
  * Call it under the lock, after the uncommitted changes are in the draft. With `force`, the edits

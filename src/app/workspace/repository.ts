@@ -36,6 +36,7 @@ import { hasUnfinishedPurges } from '../../repo/upkeep/erasePurged.js';
 import { BOOT_ID_PATH, BOOT_ID_PREFIX } from '../../repo/index/boot.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
+import { settingOf } from '../../repo/config/setting.js';
 import { replacedRepositoryError, tryCatchUp } from '../../repo/openIndex.js';
 import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strongLog.js';
 import { signAndBufferOwnCommits } from '../../repo/writer.js';
@@ -316,6 +317,7 @@ export function repositoryFromReplica(
   const dir = openFolder(context, location.root, {
     savedRoot: location.data,
     wasExecutable: (path) => work.wasExecutable(path),
+    readsPrivacy: () => settingOf(replica.config, 'commit.privateBit'),
   });
   const signer = deviceSigner(context, location);
   replica.signer = signer;

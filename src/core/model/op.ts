@@ -65,6 +65,8 @@ export const ATTRIBUTE = {
   encoded: 9,
   /** Never set. An op on it lists the modification times of files (`modifiedTimes.ts`). */
   times: 10,
+  /** True for a file or folder that only its owner may read. */
+  private: 11,
 } as const;
 
 /**

@@ -8,7 +8,14 @@ import type { FileStat } from '../ports.js';
 
 export const PACKED_NODE_TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
 const TYPE_BITS = 3;
-export const PACKED_FLAG_BITS = { stamped: 4, executable: 8, invalid: 16 } as const;
+export const PACKED_FLAG_BITS = {
+  stamped: 4,
+  executable: 8,
+  invalid: 16,
+  hasPrivacy: 32,
+  private: 64,
+  ownMode: 128,
+} as const;
 
 /** flags u8, node 16, hash 32, five doubles, path u16 + bytes, base u32 + CBOR. */
 export const PACKED_STAT_OFFSET = 1 + 16 + 32;

@@ -6,6 +6,8 @@ import { TEMP_PREFIX } from './durable.js';
 
 const { S_IFDIR, S_IFLNK, S_IFMT, S_IFREG } = fs.constants;
 const OWNER_MAY_RUN = 0o100;
+const ALL_MAY_READ = 0o004;
+export const GROUP_AND_OTHERS = 0o077;
 
 /** The needed part of `fs.Stats`. */
 export type NodeStatFields = Pick<
@@ -22,6 +24,7 @@ export function toFileStat(stat: NodeStatFields): FileStat {
     birthtimeMs: stat.birthtimeMs,
     ino: stat.ino,
     executable: isExecutableMode(stat.mode),
+    isPrivate: isPrivateMode(stat.mode),
   };
 }
 
@@ -42,6 +45,13 @@ export function withoutUnreliableTimes(stat: FileStat): FileStat {
 /** A link's own mode means nothing: on most systems, everybody may run it. */
 export function isExecutableMode(mode: number): boolean {
   return (mode & OWNER_MAY_RUN) !== 0 && (mode & S_IFMT) !== S_IFLNK;
+}
+
+/** See `FileStat.isPrivate`. */
+export function isPrivateMode(mode: number): boolean | undefined {
+  if ((mode & S_IFMT) === S_IFLNK) return undefined;
+  if ((mode & GROUP_AND_OTHERS) === 0) return true;
+  return (mode & ALL_MAY_READ) === 0 ? undefined : false;
 }
 
 export function kindOfMode(mode: number): FileKind {

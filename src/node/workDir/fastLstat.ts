@@ -5,7 +5,7 @@
  */
 import { lstatSync } from 'node:fs';
 import type { FileStat } from '../../core/ports.js';
-import { isExecutableMode, kindOfMode, toFileStat } from '../disk/entries.js';
+import { isExecutableMode, isPrivateMode, kindOfMode, toFileStat } from '../disk/entries.js';
 
 /** Undefined after any error. The result is valid until the next call. */
 export type Lstat = (path: Uint8Array) => FileStat | undefined;
@@ -52,6 +52,7 @@ function internalLstat(stat: { -readonly [Name in keyof FileStat]: FileStat[Name
       if (values === undefined) return undefined;
       stat.kind = kindOfMode(values[1]!);
       stat.executable = isExecutableMode(values[1]!);
+      stat.isPrivate = isPrivateMode(values[1]!);
       stat.ino = values[7]!;
       stat.size = values[8]!;
       stat.mtimeMs = values[12]! * 1e3 + values[13]! / 1e6;

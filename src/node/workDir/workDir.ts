@@ -13,6 +13,7 @@ import type {
   FileRemoval,
   FileStat,
   FileWrite,
+  FolderOptions,
   GitCheckout,
   ParallelStatCheck,
   OuterIgnoreFile,
@@ -22,7 +23,7 @@ import type {
   WriteOptions,
   WriteAllResult,
 } from '../../core/ports.js';
-import { fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
+import { FOLDER_MODE, fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { readFolderEntries, toFileStat, withoutUnreliableTimes } from '../disk/entries.js';
 import { errnoOf, isMissingFileError, toFileError } from '../disk/faults.js';
@@ -32,6 +33,7 @@ import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '..
 import { readBytes, readInPieces, readRegularFile } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits } from '../disk/probes.js';
 import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
+import { giveName, makeLink, namesStream } from './createName.js';
 import { removeStaleSideFiles } from './databaseState.js';
 import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
@@ -42,7 +44,6 @@ import type { Traits } from '../disk/probes.js';
 import {
   badFileNameError,
   behindSymlinkError,
-  noSymlinksError,
   changedMeanwhileError,
   pathTakenError,
   fileGoneError,
@@ -62,6 +63,8 @@ export interface WorkDirOptions {
   readonly rulesIgnoreCase?: (onDisk: boolean) => boolean;
   /** Returns a file's recorded executable bit. Used on disks without permissions, such as FAT. */
   readonly wasExecutable?: (path: Path) => boolean;
+  /** False if `stat` is to leave `isPrivate` undefined. */
+  readonly readsPrivacy?: () => boolean;
 }
 
 /** The working directory `root`. Opening touches nothing. */
@@ -76,9 +79,10 @@ class DiskWorkDir implements WorkDir {
   readonly rulesIgnoreCase: () => boolean;
   readonly checkout: GitCheckout;
   readonly #wasExecutable: ((path: Path) => boolean) | null;
+  readonly #readsPrivacy: () => boolean;
   readonly #checked = new Set<Path>();
   #traits: Traits | null = null;
-  #hasRunBits: boolean | null = null;
+  #hasModes: boolean | null = null;
 
   constructor(root: string, options: WorkDirOptions) {
     const { savedRoot, outerRules, rulesIgnoreCase = (onDisk) => onDisk, wasExecutable } = options;
@@ -88,6 +92,7 @@ class DiskWorkDir implements WorkDir {
     this.outerRules = outerRules ?? (() => []);
     this.rulesIgnoreCase = () => rulesIgnoreCase(this.traits.caseInsensitive);
     this.#wasExecutable = wasExecutable ?? null;
+    this.#readsPrivacy = options.readsPrivacy ?? (() => true);
   }
 
   get traits(): Traits {
@@ -107,9 +112,15 @@ class DiskWorkDir implements WorkDir {
 
   #toFileStat(path: Path, stat: fs.Stats): FileStat {
     const found = withoutUnreliableTimes(toFileStat(stat));
-    if (this.#wasExecutable === null || found.kind !== 'file') return found;
-    this.#hasRunBits ??= keepsPermissions(this.#probed());
-    return this.#hasRunBits ? found : { ...found, executable: this.#wasExecutable(path) };
+    if (this.#wasExecutable === null) return found;
+    if (this.#keepsModes())
+      return this.#readsPrivacy() ? found : { ...found, isPrivate: undefined };
+    const executable = found.kind === 'file' ? this.#wasExecutable(path) : found.executable;
+    return { ...found, executable, isPrivate: undefined };
+  }
+
+  #keepsModes(): boolean {
+    return (this.#hasModes ??= keepsPermissions(this.#probed()));
   }
 
   list(path: Path): readonly DirEntry[] | null {
@@ -244,6 +255,14 @@ class DiskWorkDir implements WorkDir {
     return this.#made(path);
   }
 
+  setPrivate(path: Path, isPrivate: boolean): FileStat {
+    // FAT refuses a mode that it can't store.
+    const isPossible = this.#savedRoot === null || this.#keepsModes();
+    if (isPossible && !this.#change(path, (target) => workfile.setPrivate(target, isPrivate)))
+      throw new WnError('not_found', `there is no file or folder '${path}'`);
+    return this.#made(path);
+  }
+
   symlink(path: Path, target: string): FileStat {
     this.#change(path, (absolute) => {
       this.#makeFolders(path);
@@ -253,11 +272,13 @@ class DiskWorkDir implements WorkDir {
     return this.#made(path);
   }
 
-  makeFolder(path: Path, movedFrom?: Path): void {
+  makeFolder(path: Path, { movedFrom, isPrivate = false }: FolderOptions = {}): void {
     this.#change(path, (folder) => {
-      this.#makeFolders(`${path}/.`);
+      this.#makeFolders(path);
+      this.#makeFolders(`${path}/.`, isPrivate ? FOLDER_MODE : undefined);
       if (movedFrom !== undefined) copyFolderAttributes(this.#absolute(movedFrom), folder);
     });
+    if (isPrivate && this.stat(path)?.isPrivate === false) this.setPrivate(path, true);
   }
 
   rename(from: Path, to: Path): FileStat {
@@ -493,14 +514,14 @@ class DiskWorkDir implements WorkDir {
     this.#checked.add(folder);
   }
 
-  #makeFolders(path: Path): void {
+  #makeFolders(path: Path, mode?: number): void {
     for (const folder of foldersAbove(path)) {
       const absolute = this.#absolute(folder);
       const stat = workfile.lstatIfExists(absolute);
       if (stat?.isSymbolicLink() === true) throw behindSymlinkError(path, folder);
       if (stat?.isDirectory() === true) continue;
       if (stat !== undefined) throw pathTakenError(folder);
-      giveName(folder, [dirname(absolute)], () => fs.mkdirSync(absolute));
+      giveName(folder, [dirname(absolute)], () => fs.mkdirSync(absolute, mode));
       fsyncFolderSync(dirname(absolute));
     }
   }
@@ -563,35 +584,4 @@ class DiskWorkDir implements WorkDir {
 function prepareToReplace(absolute: string, path: Path): void {
   const why = whyInUse(absolute) ?? (removeStaleSideFiles(absolute) ? null : IN_USE);
   if (why !== null) throw fileInUseError(path, why);
-}
-
-/** Windows doesn't refuse `a:b`, but takes it for a hidden stream of the file `a`. */
-function namesStream(path: Path): boolean {
-  return SYSTEM.files.hasDriveLetters && path.includes(':');
-}
-
-/**
- * Runs a system call that creates `path`. FUSE drivers refuse an invalid name with ENOENT, so if
- * all `inputs` of the call exist, ENOENT is reported as a bad name.
- */
-function giveName(path: Path, inputs: readonly string[], call: () => void): void {
-  try {
-    call();
-  } catch (error) {
-    const isRefused =
-      errnoOf(error) === 'ENOENT' &&
-      inputs.every((input) => workfile.lstatIfExists(input) !== undefined);
-    throw isRefused ? badFileNameError(path) : error;
-  }
-}
-
-/** The errors of symlink(2) on file systems without links. A lack of permission is EACCES. */
-const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOSYS', 'ENOTSUP']);
-
-function makeLink(target: string, absolute: string, path: Path): void {
-  try {
-    giveName(path, [dirname(absolute)], () => fs.symlinkSync(target, absolute));
-  } catch (error) {
-    throw NO_LINKS.has(errnoOf(error) ?? '') ? noSymlinksError(path) : error;
-  }
 }

@@ -12,6 +12,7 @@ import {
   TEMP_PREFIX,
   writeFully,
 } from '../disk/durable.js';
+import { GROUP_AND_OTHERS } from '../disk/entries.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { errnoOf, isMissingFileError } from '../disk/faults.js';
 import { withOpenFile } from '../disk/readFile.js';
@@ -98,7 +99,9 @@ export function writeTemp(
   const temp = { path, fd, bytes: 0 };
   try {
     for (const piece of pieces) appendToTemp(temp, piece);
-    if (former === null || old === null || isPrivate) return temp;
+    if (former === null || old === null) return temp;
+    // The access list of an open file would open the new one, too.
+    if (isPrivate && (old.mode & GROUP_AND_OTHERS) !== 0) return temp;
     copyLocalAttributes(former, old, fd);
     fs.fchmodSync(fd, withRunBits(old.mode, executable));
     return temp;
@@ -227,6 +230,22 @@ export function setExecutable(path: string, executable: boolean): boolean {
   } finally {
     fs.closeSync(fd);
   }
+}
+
+/** False if there is no such file or folder. */
+export function setPrivate(path: string, isPrivate: boolean): boolean {
+  const found = lstatIfExists(path);
+  if (found?.isFile() !== true && found?.isDirectory() !== true) return false;
+  if (!SYSTEM.files.hasModes) return true;
+  withOpenFile(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, (fd) => {
+    const mode = fs.fstatSync(fd).mode & ~fs.constants.S_IFMT;
+    const likeOwner = ((mode >> 6) & 0o7) * 0o11;
+    const next = isPrivate ? mode & ~GROUP_AND_OTHERS : mode | (likeOwner & ~process.umask());
+    if (next === mode) return;
+    fs.fchmodSync(fd, next);
+    fs.fsyncSync(fd);
+  });
+  return true;
 }
 
 /** Returns `mode` with an execute bit for each read bit if `executable`, else with none. */

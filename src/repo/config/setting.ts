@@ -96,6 +96,11 @@ export const SETTINGS = {
     'The same limit for photos, PDFs, audio, video and office files.',
     size,
   ),
+  'commit.privateBit': spec(
+    true,
+    'Commit whether only its owner may read a file or folder, as with mode 600 or 700.',
+    boolean,
+  ),
   'core.sshCommand': spec(
     'ssh',
     'Program that reaches ssh:// remotes, split into words. WN_SSH_COMMAND overrides it.',

@@ -10,6 +10,7 @@ import type { FileStat, Storage, WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
+import { privacyAsFound } from '../snapshot/privacy.js';
 import { whyFieldsInvalid } from '../text/invalid.js';
 import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
@@ -192,7 +193,7 @@ function respelled({ replica, dir }: MaterialiseInput, path: string): FileStat |
 function put(
   { replica, dir, schema, nowMs }: MaterialiseInput,
   { path, node }: ViewEntry,
-  { hash, base, executable }: RenderedFile,
+  { hash, base, executable, isPrivate }: RenderedFile,
   local: FileBytes,
   united: FileBytes,
 ): TreeEntry {
@@ -200,11 +201,12 @@ function put(
   const isThere = local.hash === united.hash;
   const stat = isThere
     ? dir.setExecutable(path, executable)
-    : dir.write(path, united.pieces(), { executable, saveAs });
+    : dir.write(path, united.pieces(), { executable, isPrivate, saveAs });
   const isEdited = united.hash !== hash;
   const stamp = { ...statSignatureOf(stat, nowMs()), executable, ...(isEdited && { mtimeMs: -1 }) };
   const invalid = whyFieldsInvalid(path, united.bytes, schema) !== null;
-  return { path, node, type: 'file', stamp, hash, base, invalid };
+  const privacy = privacyAsFound(isPrivate, stat);
+  return { path, node, type: 'file', stamp, hash, base, invalid, privacy };
 }
 
 /**

@@ -6,7 +6,9 @@ import type { Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { registerWriteOp } from '../fields/fieldOps.js';
+import { isPrivateNode } from '../text/renderFile.js';
 import { textOps } from '../text/textOps.js';
+import { privateBitOp } from './recordPrivacy.js';
 
 /** Adds a file beside the file `node`. */
 export function addFileBeside(
@@ -17,6 +19,7 @@ export function addFileBeside(
   content: Value | undefined,
 ): void {
   const file = draft.create(replica.view.record(node).placed?.parent ?? replica.root, name, 'file');
+  if (isPrivateNode(replica.view, node)) draft.add(privateBitOp(replica, file));
   const ops =
     typeof content === 'string'
       ? textOps(replica, file, [], diffToTextRuns('', content))

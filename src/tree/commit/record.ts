@@ -34,6 +34,7 @@ import {
   refuseUnseen,
   lostToNewestError,
 } from './lostRace.js';
+import { PrivacyRecorder } from './recordPrivacy.js';
 import type { SaveKind } from './saveRecord.js';
 import type { FieldOfNode } from './strongDraft.js';
 import { affectsOtherFiles } from '../write/batches.js';
@@ -130,6 +131,7 @@ function begin(input: ScanToDraftInput, replaced: ReplacedVersionsByNode, found:
     isSave: input.consent.save !== undefined,
     namesTimes: input.replica.author.mayNameTimes && !isOneFreshEdit(found, input.nowMs),
     refused: [...found.refused],
+    modes: new PrivacyRecorder(input.replica, input.draft),
     /** Folders by path, as they are after this draft. */
     folders: new Map<string, NodeId>(),
     put: [] as TreeEntry[],
@@ -168,9 +170,9 @@ export async function addScanToDraft(
   const { put, removed, refused, late, texts, onDisk, state } = recording;
   const kept = new Set(put.map((entry) => entry.path));
   const nodeOf = (folder: string): NodeId | null => folderAt(recording, folder);
-  const listed = fullyTrackedFolderEntries(found.listed, put, state.entries, nodeOf);
+  const changed = [...put, ...found.restamped];
   return {
-    put: [...put, ...found.restamped, ...listed],
+    put: [...changed, ...fullyTrackedFolderEntries(found.listed, changed, state.entries, nodeOf)],
     removed: [...removed].filter((path) => !kept.has(path)),
     refused,
     late,
@@ -196,8 +198,8 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   if (type === 'folder') {
     const node = draft.create(parent, baseName(path), 'folder');
     recording.folders.set(path, node);
-    keep(recording, item, node, null);
-    return;
+    recording.modes.addNew(node, item);
+    return keep(recording, item, node, null);
   }
   const mayLose = draft.whole || recording.isJustSaved === true;
   const taken = mayLose ? decidedFileAt(recording.replica, item) : null;
@@ -266,6 +268,7 @@ async function recordMove(
     if (!shown || !isThere) recording.draft.add({ op: 'place', node, parent, name });
   }
   recording.removed.add(from.path);
+  recording.modes.addChange(from, item);
   if (item.type === 'folder') {
     recording.folders.set(item.path, node);
     keep(recording, item, node, null);
@@ -307,6 +310,10 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   const entry = recording.state.entries.get(item.path);
   if (entry === undefined) return;
   const { node, path } = entry;
+  if (item.type === 'folder') {
+    recording.modes.addChange(entry, item);
+    return keep(recording, item, node, null);
+  }
   // The file counts as new if the strong log deleted its worknode, since that is final. The same
   // goes for a worknode whose creating commit is pending because its time is in the future.
   const { strong, created } = recording.replica.view.record(node);
@@ -318,6 +325,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   if (content === null) return;
   const rewritten = content.kind !== 'text' && item.hash !== entry.hash;
   if (rewritten && refusesOwned(recording, node, path, [BODY_FIELD_PATH])) return;
+  recording.modes.addChange(entry, item);
   writeContent(recording, node, item, content, entry);
   const [, ...twins] = nodesUnitedWithEntry(recording, entry);
   for (const twin of twins) recording.draft.add({ op: 'delete', node: twin });
@@ -374,7 +382,8 @@ function keep(
 ): void {
   const { path, type, hash, stat } = item;
   const stamp = statSignatureOf(stat, recording.nowMs);
-  recording.put.push({ path, node, type, hash, base, stamp, invalid });
+  const privacy = recording.modes.privacyOf(node, item);
+  recording.put.push({ path, node, type, hash, base, stamp, invalid, privacy });
 }
 
 function writeContent(
@@ -384,6 +393,7 @@ function writeContent(
   content: ScannedContent,
   from: TreeEntry | null,
 ): void {
+  if (from === null) recording.modes.addNew(node, item);
   const { executable } = item.stat;
   const was = from === null ? false : (from.stamp?.executable ?? false);
   if (executable !== was) setAttribute(recording, node, ATTRIBUTE.executable, executable);

@@ -8,7 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { renderNode } from '../text/renderFile.js';
+import { isPrivateNode, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
 
 /** Files that a restore has written. Text that they lack counts as deleted on purpose. */
@@ -37,7 +37,9 @@ export function revivableEntries(
 const UNREAD = { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0 };
 
 function staleEntry(replica: Replica, { node, path, type }: ViewEntry): TreeEntry {
-  const entry = { path, node, type, stamp: null, hash: '', base: null, invalid: false };
+  // The restore has written the file with this device's umask, which is no change.
+  const privacy = { isPrivate: isPrivateNode(replica.view, node), hasOwnMode: true };
+  const entry = { path, node, type, stamp: null, hash: '', base: null, invalid: false, privacy };
   const last = renderNode(replica, node, path);
   if (last === null || last.type === 'folder') return entry;
   const { executable, base } = last.type === 'file' ? last : { executable: false, base: null };

@@ -11,7 +11,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { parentPath } from '../paths/names.js';
 import { isProse } from '../text/content.js';
-import { fieldsShown, renderDocumentAtPath } from '../text/renderFile.js';
+import { fieldsShown, isPrivateNode, renderDocumentAtPath } from '../text/renderFile.js';
 import { catchPathFault, compareWithDisk } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { commitKeeping, type KeepingEdit } from './keepEdited.js';
@@ -36,7 +36,10 @@ export async function uniteNewNotes(
     for (const note of notes) for (const each of note.united) checked.add(each);
     const [longest, ...others] = notes.sort(longestFirst);
     if (longest === undefined || !input.replica.author.may(['write'], [longest.node])) return;
+    const isPrivate = ({ node }: Note): boolean => isPrivateNode(input.replica.view, node);
     const deletes = others
+      // The open note would take the place of the private one.
+      .filter((note) => isPrivate(longest) || !isPrivate(note))
       .filter((note) => isContained(note.lines, longest.lines) && mayDelete(input, note))
       .flatMap(({ united }) => united.map((each): Op => ({ op: 'delete', node: each })));
     // The commit marks the note that stays. A mark on the other one would be an edit, which beats

@@ -48,6 +48,7 @@ import { commitFormMerges } from './mergeForms.js';
 import { finishPurgedFiles, releasePurgedFiles, type PurgedFiles } from './purgedFiles.js';
 import { addScanToDraft, type ScanToDraftResult } from './record.js';
 import { uniteNewNotes } from './uniteNewNotes.js';
+import { noteUnrecordedModes } from '../write/applyPrivacy.js';
 import { unmarkUnchangedFiles } from '../write/batches.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
 import { checkAfterNewIndex, noteLastRecord } from './repairTreeState.js';
@@ -220,6 +221,7 @@ export class WorkCopy {
     const schemaHash = hashOfSchema(state);
     await recoverInterruptedWrites(this.materialiseInput(state));
     await checkAfterNewIndex(this.materialiseInput(state));
+    await noteUnrecordedModes(this.materialiseInput(state));
     await reconcileExistingFiles(this.materialiseInput(state));
     const isPurging = await this.beginPurges(state);
     const finished = await this.materialise(state);

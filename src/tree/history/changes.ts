@@ -10,7 +10,9 @@ import { compareFiles, type FileDiff, type ComparedFile } from './compare.js';
 import type { FieldOrUnset } from '../fields/field.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { fileContentOf, fileContentOfBytes, type FileContent } from '../text/readFile.js';
-import { renderDocumentAtPath, fieldsShown } from '../text/renderFile.js';
+import { renderDocumentAtPath, fieldsShown, isPrivateNode } from '../text/renderFile.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { isPrivacyChanged } from '../snapshot/privacy.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import type { Schema } from '../fields/schema.js';
 import { matchesPathFilter } from '../paths/names.js';
@@ -55,8 +57,14 @@ export async function compareViewWithDisk(
     else onDisk.set(known, change === 'deleted' ? null : path);
   }
   const { progress } = work.replica;
-  const read = (path: string, was: ComparedFile | null): Promise<ComparedFile | null> =>
-    interruptiblyIfLarge(progress, work.dir, path, () => sideOnDisk(work, schema, path, was));
+  const read = (
+    path: string,
+    was: ComparedFile | null,
+    known?: TreeEntry,
+  ): Promise<ComparedFile | null> =>
+    interruptiblyIfLarge(progress, work.dir, path, () =>
+      sideOnDisk(work, schema, path, was, known),
+    );
   const diffs: (FileDiff | null)[] = [];
   await forEachInSteps(progress, 'comparing', fresh, async (path) => {
     diffs.push(compareSides(null, await read(path, null), under));
@@ -68,7 +76,8 @@ export async function compareViewWithDisk(
     async (node) => {
       const was = comparedFileIn(before, node);
       const path = onDisk.has(node) ? onDisk.get(node) : state.pathOf(node);
-      const now = path == null ? null : await read(path, was);
+      const known = state.entries.get(state.pathOf(node) ?? '');
+      const now = path == null ? null : await read(path, was, known);
       const is = path === null && !onDisk.has(node) ? comparedFileIn(work.replica, node) : now;
       diffs.push(compareSides(was, is, under));
     },
@@ -76,7 +85,7 @@ export async function compareViewWithDisk(
   return sorted(diffs.filter((diff) => diff !== null));
 }
 
-/** Reports a folder only if it moved; its files show all other changes. */
+/** Reports a folder only if it moved or its private bit changed; its files show all other changes. */
 function compareSides(
   before: ComparedFile | null,
   after: ComparedFile | null,
@@ -105,6 +114,7 @@ export function comparedFileIn(folded: FoldedState, node: NodeId): ComparedFile 
     path,
     type,
     executable: view.attribute(node, ATTRIBUTE.executable) === true,
+    isPrivate: isPrivateNode(view, node),
     file: fileContentOf(folded, node, path),
     fields: fieldsShown(folded, node),
   };
@@ -112,10 +122,11 @@ export function comparedFileIn(folded: FoldedState, node: NodeId): ComparedFile 
 
 /** A file on disk; its fields are read as an edit of `was`. Null if there is none. */
 function sideOnDisk(
-  { dir }: WorkCopyWithoutCommit,
+  { dir, replica }: WorkCopyWithoutCommit,
   schema: Schema,
   path: string,
   was: ComparedFile | null,
+  known: TreeEntry | undefined,
 ): ComparedFile | null {
   const stat = dir.stat(path);
   if (stat === null || stat.kind === 'other') return null;
@@ -125,7 +136,11 @@ function sideOnDisk(
   const target = type === 'symlink' ? fileBytesOf(utf8(dir.readLink(path) ?? '')) : null;
   const bytes = type === 'file' ? readFileBytes(dir, path, stat.size) : target;
   const file = bytes === null ? null : fileContentOfBytes(bytes);
-  return { path, type, executable, file, fields: fieldsIn(path, file, was, schema) };
+  const isPrivate =
+    known === undefined || isPrivacyChanged(known.privacy, stat)
+      ? stat.isPrivate === true
+      : isPrivateNode(replica.view, known.node);
+  return { path, type, executable, isPrivate, file, fields: fieldsIn(path, file, was, schema) };
 }
 
 function fieldsIn(

@@ -9,6 +9,7 @@ export interface ComparedFile {
   readonly path: string;
   readonly type: NodeType;
   readonly executable: boolean;
+  readonly isPrivate: boolean;
   /** Null for a folder. */
   readonly file: FileContent | null;
   readonly fields: ReadonlyMap<string, FieldOrUnset>;
@@ -25,7 +26,7 @@ export interface FieldDifference extends BeforeAndAfter<FieldValue> {
 }
 
 export interface AttributeChange extends BeforeAndAfter<string | boolean> {
-  readonly attribute: 'type' | 'executable' | 'eol' | 'bom';
+  readonly attribute: 'type' | 'executable' | 'private' | 'eol' | 'bom';
 }
 
 export interface BlobSummary {
@@ -100,14 +101,20 @@ function compareAttributes(
   });
 }
 
-const ATTRIBUTES = ['type', 'executable', 'eol', 'bom'] as const;
+const ATTRIBUTES = ['type', 'executable', 'private', 'eol', 'bom'] as const;
 type Attributes = Readonly<Record<(typeof ATTRIBUTES)[number], string | boolean>>;
-const ORDINARY: Attributes = { type: 'file', executable: false, eol: 'lf', bom: false };
+const ORDINARY: Attributes = {
+  type: 'file',
+  executable: false,
+  private: false,
+  eol: 'lf',
+  bom: false,
+};
 
 function attributesOf(side: ComparedFile | null): Attributes | null {
   if (side === null) return null;
   const { eol, bom } = side.file?.form ?? { eol: 'lf', bom: false };
-  return { type: side.type, executable: side.executable, eol, bom };
+  return { type: side.type, executable: side.executable, private: side.isPrivate, eol, bom };
 }
 
 type Contents = Pick<FileDiff, 'hunks' | 'binary'>;

@@ -22,7 +22,12 @@ import { compareWithDisk, blockingPath, statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { isCommittedSideFile } from '../write/withheld.js';
 import { hashOfFile, interruptiblyIfLarge } from '../text/fileBytes.js';
-import { renderNode, type RenderedFile, type RenderedNode } from '../text/renderFile.js';
+import {
+  isPrivateNode,
+  renderNode,
+  type RenderedFile,
+  type RenderedNode,
+} from '../text/renderFile.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import { revivableEntries } from '../commit/revival.js';
 import { closeSaves } from '../commit/saveRecord.js';
@@ -40,6 +45,12 @@ import {
   parentPath,
   type SkippedPath,
 } from '../paths/names.js';
+import {
+  isRestoredPrivately,
+  restoreFolders,
+  withRestoredPrivacy,
+  type PastAndPresent,
+} from './restorePrivacy.js';
 import type { BlobRef } from '../../repo/blobs/blobs.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 
@@ -72,7 +83,11 @@ export async function restoreAt(
   const all = entries.filter((entry) => !isOldSideFile(work, entry));
   for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
-  const unkept = await keepUncommitted(work, all, under);
+  // Before an uncommitted `chmod` is committed, since the restore takes that back.
+  const closed = new Set(
+    all.filter((entry) => isRestoredPrivately({ past: before, present: replica }, entry)),
+  );
+  const unkept = await keepUncommitted(work, before, all, under);
   const past = await stateAtMoment(replica, moment);
   const spared = new Map<ViewEntry, SkippedPath>();
   for (const file of unkept) {
@@ -90,7 +105,8 @@ export async function restoreAt(
   const revived = strong ? await reviveFirst(work, wanted, message) : null;
   const missing: SkippedPath[] = [];
   await transactKeepingPrivate(work, async (state) => {
-    for (const entry of wanted) missing.push(...(await writeOut(work, state, past, entry)));
+    for (const entry of wanted)
+      missing.push(...(await writeOut(work, state, past, entry, closed.has(entry))));
   });
   const left = new Set(missing.map((each) => each.path));
   const written = wanted.filter((entry) => !left.has(entry.path));
@@ -137,9 +153,10 @@ export async function discardEdits(
  */
 export function writePastTo(
   makeTarget: () => WorkDir,
-  past: FoldedState,
+  states: PastAndPresent,
   top: string,
 ): readonly SkippedPath[] {
+  const { past } = states;
   const entries = entriesAt(past, top);
   if (entries.length === 0) {
     throw new WnError('not_found', 'the workspace had no files then', {
@@ -147,15 +164,18 @@ export function writePastTo(
     });
   }
   const target = makeTarget();
-  return entries.flatMap(({ node, path }) => {
+  restoreFolders(target, states, parentPath(top));
+  return entries.flatMap((entry) => {
+    const { node, path } = entry;
+    const isPrivate = isRestoredPrivately(states, entry);
     const shown = renderNode(past, node, path);
     if (shown === null)
       return [{ path, why: 'not all of its content is here; try after: wn sync' }];
     const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
     if (why !== null) return [{ path, why }];
-    if (shown.type === 'folder') target.makeFolder(path);
+    if (shown.type === 'folder') target.makeFolder(path, { isPrivate });
     else if (shown.type === 'symlink') target.symlink(path, shown.target);
-    else target.write(path, shown.pieces(), { executable: shown.executable });
+    else target.write(path, shown.pieces(), { executable: shown.executable, isPrivate });
     return [];
   });
 }
@@ -209,9 +229,10 @@ export async function restoreReplacedVersion(
     });
   }
   const under = { under: [path] };
-  refuseLoss(await keepUncommitted(work, [entry], under));
+  refuseLoss(await keepUncommitted(work, replica, [entry], under));
+  const isPrivate = statOf(dir, path) === null && isPrivateNode(replica.view, node);
   await transactKeepingPrivate(work, async (state) =>
-    dir.write(path, bytes, backupOptions(work, state, entry)),
+    dir.write(path, bytes, { ...backupOptions(work, state, entry), isPrivate }),
   );
   return commitRestored(by, replica, [entry], { message, ...under });
 }
@@ -277,14 +298,14 @@ function entriesAt({ view }: FoldedState, path: string): readonly ViewEntry[] {
  */
 async function keepUncommitted(
   work: WorkCopy,
+  past: FoldedState,
   wanted: readonly ViewEntry[],
   under: { readonly under?: readonly string[] },
 ): Promise<readonly UncommittableFile[]> {
   for (const entry of wanted) checkKind(work.dir, entry);
   // Recreates a missing folder first. Incoming changes aren't written while it is missing, and
   // would later collide with the restored file.
-  const folder = parentPath(wanted[0]?.path ?? '');
-  if (statOf(work.dir, folder) === null) work.dir.makeFolder(folder);
+  restoreFolders(work.dir, { past, present: work.replica }, parentPath(wanted[0]?.path ?? ''));
   const undeleted = new Set(wanted.map(({ path }) => path));
   const { refused } = await work.commit({ message: null, leavesAll: true, undeleted, ...under });
   const state = await work.treeState();
@@ -371,11 +392,26 @@ function isThere(dir: WorkDir, path: string, shown: RenderedNode | null): boolea
 }
 
 /** Writes an entry's past content to disk. Returns the entry if that isn't possible. */
-async function writeOut(
+function writeOut(
   work: WorkCopy,
   state: TreeState,
   past: FoldedState,
   entry: ViewEntry,
+  isPrivate = isPrivateNode(past.view, entry.node),
+): Promise<readonly SkippedPath[]> {
+  restoreFolders(work.dir, { past, present: work.replica }, parentPath(entry.path));
+  const known = state.entries.get(entry.path);
+  return withRestoredPrivacy(work.dir, entry, { known, isPrivate }, (isNewPrivate) =>
+    writeContent(work, state, past, entry, isNewPrivate),
+  );
+}
+
+async function writeContent(
+  work: WorkCopy,
+  state: TreeState,
+  past: FoldedState,
+  entry: ViewEntry,
+  isPrivate: boolean,
 ): Promise<readonly SkippedPath[]> {
   const { dir } = work;
   const { node, path } = entry;
@@ -388,7 +424,7 @@ async function writeOut(
   )
     return [];
   if (shown.type === 'folder') {
-    dir.makeFolder(path);
+    dir.makeFolder(path, { isPrivate });
     return [];
   }
   const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
@@ -402,7 +438,7 @@ async function writeOut(
   if (known?.node === node && !isUpToDate(work.replica, known)) work.replica.markOutdated(node);
   if (shown.type === 'symlink' || dir.stat(path)?.kind === 'symlink') dir.remove(path, saved);
   if (shown.type === 'symlink') dir.symlink(path, shown.target);
-  else return writeFile(work, path, shown, saved);
+  else return writeFile(work, path, shown, { ...saved, isPrivate });
   return [];
 }
 

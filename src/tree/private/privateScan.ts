@@ -26,7 +26,11 @@ export function scanWithoutPrivate(
   const { replica, dir, state } = input;
   const released = selection.named === true && selection.force === true ? selection.under : [];
   const scanWith = ({ kept }: PrivateRecord): ScanResult =>
-    scan(dir, state, { ...options, isKept: keptUnlessReleased(kept, released ?? []) });
+    scan(dir, state, {
+      ...options,
+      forced: new Set(released),
+      isKept: keptUnlessReleased(kept, released ?? []),
+    });
   const stored = readPrivateRecord(replica.ports.storage);
   const known: PrivateRecord = { ...stored, kept: [...stored.kept, ...exposed] };
   let [record, found] = [known, scanWith(known)];

@@ -117,8 +117,12 @@ function keepEntries(
 const NO_STAMP = { size: 0, ctimeMs: 0, birthtimeMs: 0, ino: 0, executable: false };
 
 /** An entry at another path, with a stamp that makes the next scan read the file. */
-export function unchangedItem({ type, hash, stamp }: TreeEntry, path: string): ScannedItem {
-  const stat = { ...(stamp ?? NO_STAMP), kind: type, mtimeMs: -1 };
+export function unchangedItem(
+  { type, hash, stamp, privacy }: TreeEntry,
+  path: string,
+): ScannedItem {
+  const isPrivate = privacy && privacy.isPrivate !== privacy.hasOwnMode;
+  const stat = { ...(stamp ?? NO_STAMP), kind: type, mtimeMs: -1, isPrivate };
   return { path, type, stat, hash: type === 'folder' ? '' : hash };
 }
 

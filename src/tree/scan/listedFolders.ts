@@ -36,12 +36,18 @@ export function fullyTrackedFolderEntries(
   nodeOf: (folder: string) => NodeId | null,
 ): readonly TreeEntry[] {
   const fresh = put.map(({ path }) => path).filter((path) => !entries.has(path));
+  const folders = new Map(
+    put.flatMap((each) => (each.type === 'folder' ? [[each.path, each]] : [])),
+  );
   const byFolder = groupBy(fresh, parentPath);
   return listed.flatMap(({ path, stamp, rules, added }): TreeEntry[] => {
     const node = path === '' ? null : nodeOf(path);
     if (node === null || (byFolder.get(path)?.length ?? 0) !== added) return [];
     const known = entries.get(path);
     if (known?.hash === rules && known.stamp?.ctimeMs === stamp.ctimeMs) return [];
-    return [{ path, node, type: 'folder', stamp, hash: rules, base: null, invalid: false }];
+    const privacy = (folders.get(path) ?? known)?.privacy;
+    return [
+      { path, node, type: 'folder', stamp, hash: rules, base: null, invalid: false, privacy },
+    ];
   });
 }

@@ -91,7 +91,7 @@ function changesOf(known: TreeEntries, { found }: Findings, gone: readonly TreeE
   const [lost, edited] = [[...gone], [] as TreeEntry[]];
   for (const { path, stat } of found.modified) {
     const entry = known.get(path);
-    if (entry !== undefined)
+    if (entry !== undefined && entry.type !== 'folder')
       (stat.size === 0 && entry.stamp?.size !== 0 ? lost : edited).push(entry);
   }
   return { lost, edited };

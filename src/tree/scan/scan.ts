@@ -15,6 +15,7 @@ import {
 } from '../../core/limits.js';
 import type { DirEntry, FileStat, OuterIgnoreFile, WorkDir } from '../../core/ports.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
+import { isPrivacyChanged, privacyAfterScan } from '../snapshot/privacy.js';
 import { IgnoreRules } from './ignore.js';
 import type { ListedFolder } from './listedFolders.js';
 import {
@@ -43,6 +44,8 @@ export interface ScannedItem {
   readonly hash: string;
   /** True for a small file that the commit is to read and check (`readNewFile`). */
   readonly isLeftToCommit?: boolean;
+  /** For a modified item: whether its private bit changes. */
+  readonly hasNewPrivacy?: boolean;
 }
 
 /** Ignore patterns of a folder that are skipped: there are too many, or they take too long. */
@@ -79,6 +82,8 @@ export interface ScanOptions {
   readonly leavesNewUnread?: boolean;
   /** Selects new paths that count as ignored without a rule. */
   readonly isKept?: (path: string) => boolean;
+  /** Paths whose mode counts even if it is this copy's own. */
+  readonly forced?: ReadonlySet<string>;
 }
 
 /** For more paths than this, a listing of their folders is faster than a look at each. */
@@ -190,6 +195,8 @@ function enter(walk: Walk, folder: string, above: IgnoreRules, depth: number): N
 function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: number): NameState {
   // Taken before the listing, so that a later change gives the folder a newer time.
   const stat = walk.options.under === undefined ? walk.dir.stat(folder) : null;
+  if (folder !== '' && matchesPathFilter(folder, walk.options.under))
+    visitFolderMode(walk, folder, stat ?? walk.dir.stat(folder));
   if (stat !== null && checkTrackedOnly(walk, folder, stat, above, depth)) return 'new';
   const entries = namedEntries(walk, folder) ?? walk.dir.list(folder);
   if (entries === null) return 'new';
@@ -421,6 +428,20 @@ function visitFolder(walk: Walk, path: string, known: number): void {
   if (stat !== null) walk.added.push({ path, type: 'folder', stat, hash: '' });
 }
 
+function visitFolderMode(walk: Walk, path: string, stat: FileStat | null): void {
+  const known = walk.state.entries.get(path);
+  if (known?.type !== 'folder' || stat?.kind !== 'folder') return;
+  const privacy = privacyAfterScan(known.privacy, stat);
+  if (hasNewPrivacy(walk, known, stat))
+    walk.modified.push({ path, type: 'folder', stat, hash: '', hasNewPrivacy: true });
+  else if (privacy.hasOwnMode !== known.privacy?.hasOwnMode)
+    walk.restamped.push({ ...known, hash: '', privacy });
+}
+
+function hasNewPrivacy({ options }: Walk, { path, privacy }: TreeEntry, stat: FileStat): boolean {
+  return isPrivacyChanged(privacy, stat, options.forced?.has(path));
+}
+
 function visitFile(walk: Walk, path: string, known: number): void {
   if (isSideFile(walk.dir, path)) return visitSideFile(walk, path, known);
   const stat = walk.dir.stat(path);
@@ -435,7 +456,8 @@ function visitFile(walk: Walk, path: string, known: number): void {
     return;
   }
   countFiles(walk, 1);
-  if (known >= 0 && walk.state.entries.isUntouched(known, stat)) markSeen(walk, known);
+  const isUntouched = known >= 0 && walk.state.entries.isUntouched(known, stat);
+  if (isUntouched && walk.options.forced?.has(path) !== true) markSeen(walk, known);
   else visitTouched(walk, path, known, stat);
 }
 
@@ -503,10 +525,13 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   }
   if (known === undefined || known.type !== type) {
     walk.added.push({ path, type, stat, hash });
+  } else if (hasNewPrivacy(walk, known, stat)) {
+    walk.modified.push({ path, type, stat, hash, hasNewPrivacy: true });
   } else if (known.hash !== hash || known.stamp?.executable !== stat.executable) {
     walk.modified.push({ path, type, stat, hash });
   } else {
-    walk.restamped.push({ ...known, stamp: statSignatureOf(stat, walk.options.nowMs) });
+    const stamp = statSignatureOf(stat, walk.options.nowMs);
+    walk.restamped.push({ ...known, stamp, privacy: privacyAfterScan(known.privacy, stat) });
   }
 }
 

@@ -27,6 +27,7 @@ import type { FileStat } from '../../core/ports.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import type { Eol, EolAndBom } from '../../core/text/textForm.js';
 import type { CrdtName, Field, FieldOrUnset, FieldValue } from '../fields/field.js';
+import type { RecordedPrivacy } from './privacy.js';
 
 /** Attributes that must be equal for a file to count as untouched. */
 export type StatSignature = Pick<
@@ -78,10 +79,12 @@ export interface TreeEntry {
   readonly base: Uint8Array | null;
   /** Its front matter can't be read, or has a value that the schema didn't allow. */
   readonly invalid: boolean;
+  /** Absent if nobody has looked at the mode yet, as in the entries of earlier versions. */
+  readonly privacy?: RecordedPrivacy | undefined;
 }
 
 export function packEntry(entry: TreeEntry): Buffer {
-  const { stamp, base } = entry;
+  const { stamp, base, privacy } = entry;
   const [pathBytes, baseBytes] = [Buffer.byteLength(entry.path), base?.byteLength ?? 0];
   const bytes = Buffer.allocUnsafe(PACKED_HEADER_BYTES + pathBytes + baseBytes);
   bytes.fill(0, 0, PACKED_HEADER_BYTES);
@@ -89,6 +92,9 @@ export function packEntry(entry: TreeEntry): Buffer {
     PACKED_NODE_TYPES.indexOf(entry.type) |
     (stamp === null ? 0 : PACKED_FLAG_BITS.stamped) |
     (stamp?.executable === true ? PACKED_FLAG_BITS.executable : 0) |
+    (privacy === undefined ? 0 : PACKED_FLAG_BITS.hasPrivacy) |
+    (privacy?.isPrivate === true ? PACKED_FLAG_BITS.private : 0) |
+    (privacy?.hasOwnMode === true ? PACKED_FLAG_BITS.ownMode : 0) |
     (entry.invalid ? PACKED_FLAG_BITS.invalid : 0);
   bytes.write(entry.node + entry.hash, 1, 'hex');
   if (stamp !== null) {
@@ -131,6 +137,12 @@ export function unpackEntry(bytes: Buffer, at: number): TreeEntry | null {
     hash: packedEntryHash(bytes, at),
     base: baseLength === 0 ? null : bytes.subarray(next - baseLength, next),
     invalid: hasPackedInvalidFlag(bytes, at),
+    ...((flags & PACKED_FLAG_BITS.hasPrivacy) !== 0 && {
+      privacy: {
+        isPrivate: (flags & PACKED_FLAG_BITS.private) !== 0,
+        hasOwnMode: (flags & PACKED_FLAG_BITS.ownMode) !== 0,
+      },
+    }),
   };
 }
 

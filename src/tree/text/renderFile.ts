@@ -19,7 +19,7 @@ import { fieldWithDateResolved, fieldsWithDatesResolved } from '../fields/latest
 import { renderFieldsIntoText, supportsFields, type RenderedDocument } from './renderFields.js';
 
 export type RenderedNode =
-  | { readonly type: 'folder' }
+  | { readonly type: 'folder'; readonly isPrivate: boolean }
   | { readonly type: 'symlink'; readonly target: string; readonly hash: string }
   | RenderedFile;
 
@@ -31,6 +31,7 @@ export interface RenderedFile {
   /** Reads the bytes piece by piece, for writing. Each piece is valid until the next. */
   readonly pieces: () => Iterable<Uint8Array>;
   readonly executable: boolean;
+  readonly isPrivate: boolean;
   readonly hash: string;
   /** Packed `BaseVersion`; null if the file isn't a text document. */
   readonly base: Uint8Array | null;
@@ -44,7 +45,7 @@ export function renderNode(replica: FoldedState, node: NodeId, path: string): Re
   const content = view.content(node);
   switch (content.kind) {
     case 'folder':
-      return { type: 'folder' };
+      return { type: 'folder', isPrivate: isPrivateNode(view, node) };
     case 'link':
       return { type: 'symlink', target: content.target, hash: fileHash(utf8(content.target)) };
     case 'text': {
@@ -88,7 +89,25 @@ function file(
   base: Uint8Array | null,
 ): RenderedFile {
   const executable = view.attribute(node, ATTRIBUTE.executable) === true;
-  return { type: 'file', size, read, pieces, executable, hash, base, isOnlyFields: false };
+  const isPrivate = view.attribute(node, ATTRIBUTE.private) === true;
+  return {
+    type: 'file',
+    size,
+    read,
+    pieces,
+    executable,
+    isPrivate,
+    hash,
+    base,
+    isOnlyFields: false,
+  };
+}
+
+/** Folders of one name show as one, which is private if any of them is. */
+export function isPrivateNode(view: FoldedState['view'], node: NodeId): boolean {
+  const isSet = (each: NodeId): boolean => view.attribute(each, ATTRIBUTE.private) === true;
+  if (isSet(node)) return true;
+  return view.typeOf(node) === 'folder' && view.entryOf(node)?.united.some(isSet) === true;
 }
 
 export function fileHash(bytes: Uint8Array): string {

@@ -11,6 +11,7 @@ import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { baseName, parentPath } from '../paths/names.js';
 import { WN_IGNORE } from '../scan/ruleFiles.js';
 import type { TreeState } from '../snapshot/state.js';
+import { isPrivacyUpToDate } from './applyPrivacy.js';
 import type { WritePlanInput } from './plan.js';
 import { writeTargetsOf, type WriteTargets } from './targets.js';
 import { isUpToDate } from './upToDate.js';
@@ -121,5 +122,10 @@ function isUnchangedFile({ replica, state }: WritePlanInput, node: NodeId): bool
   const { touches, placed } = view.record(node);
   if (touches.size > 1 || placed?.name !== name) return false;
   const named = view.namedIn(folder, name);
-  return named.length === 1 && named[0] === node && isUpToDate(replica, known);
+  return (
+    named.length === 1 &&
+    named[0] === node &&
+    isUpToDate(replica, known) &&
+    isPrivacyUpToDate(replica, known)
+  );
 }

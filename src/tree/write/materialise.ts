@@ -17,6 +17,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, FileWrite, WorkDir } from '../../core/ports.js';
 import { lastChangeMs, MERGE_DELAY_MS } from './lastChange.js';
 import { statSignatureOf, type StatSignature, type TreeEntry } from '../snapshot/entry.js';
+import { PrivacyUpdate } from './applyPrivacy.js';
 import { noteReplacedVersions } from '../text/staleSave.js';
 import {
   catchPathFault,
@@ -84,10 +85,16 @@ export const NOTHING_MATERIALISED: MaterialiseResult = {
 /** A plan and what was done of it. */
 type Pass = ReturnType<typeof begin>;
 
-function begin(input: MaterialiseInput, plan: WritePlan, step: (written: number) => Promise<void>) {
+function begin(
+  input: MaterialiseInput,
+  plan: WritePlan,
+  modes: PrivacyUpdate,
+  step: (written: number) => Promise<void>,
+) {
   return {
     ...input,
     ...plan,
+    modes,
     step,
     written: 0,
     removed: 0,
@@ -214,12 +221,19 @@ async function writeNodes(input: MaterialiseInput, dirty: readonly NodeId[]): Pr
     await replica.progress.step('writing', outcome.written + written, dirty.length);
   };
   for (const targets of await targetBatches(input, dirty)) {
+    const modes = new PrivacyUpdate(input);
+    await modes.close(targets);
     const plan = (): WritePlan => makeWritePlan(input, targets, sent);
     // The plan reads the files that it would replace.
     const isLong =
       targets.size > 2 * FILES_PER_BATCH ||
       [...targets.keys()].some((node) => replica.tables.has(key.largeFile(node)));
-    const pass = begin(input, isLong ? await replica.progress.interruptible(plan) : plan(), step);
+    const pass = begin(
+      input,
+      isLong ? await replica.progress.interruptible(plan) : plan(),
+      modes,
+      step,
+    );
     upToDate = upToDate.concat(await carryOut(pass));
     // A file that couldn't follow its moved folder needs its own mark, since the folder's is removed.
     for (const path of pass.faults.keys()) {
@@ -256,7 +270,12 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   moveLocalFiles(pass, localFiles);
   await clear(pass, leftoversOf(state));
   const gone = pass.hidden.filter(({ node }) => state.pathOf(node) === null);
-  return [...pass.settled, ...gone.map(({ node }) => node)];
+  const done = await pass.modes.finish(pass.settled);
+  for (const [path, why] of pass.modes.faults) pass.faults.set(path, why);
+  pass.written += done.filter(
+    (node) => pass.modes.changed.has(node) && pass.steps.get(node)?.writes !== true,
+  ).length;
+  return [...done, ...gone.map(({ node }) => node)];
 }
 
 /** Stops tracking the files that belong to this device alone. */
@@ -310,7 +329,8 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
     const then = made.get(step) ?? step.over;
     const { path, node, type, hash, base, invalid } = entry;
     const stamp = entry.stamp ?? stampAfter(pass, step, then);
-    put.push({ path, node, type, hash, base, stamp, invalid });
+    const privacy = pass.modes.privacyAfter(step, then);
+    put.push({ path, node, type, hash, base, stamp, invalid, privacy });
   }
   await replica.flush(null, [state.record({ put, removed }, null)]);
   if (failure !== null) throw failure;
@@ -361,7 +381,7 @@ async function write(
   const made = new Map<WriteStep, FileStat | null>();
   const files: WriteStep[] = [];
   for (const step of steps) {
-    const now = catchPathFault(faults, step.entry.path, () => make(dir, step));
+    const now = catchPathFault(faults, step.entry.path, () => make(pass, step));
     if (now === 'file') files.push(step);
     else if (now !== 'folder') made.set(step, now);
   }
@@ -379,7 +399,7 @@ async function write(
  * together. Null if another program has just changed the path.
  */
 function make(
-  dir: WorkDir,
+  { dir, modes }: Pass,
   { entry, shown, from, over, renames }: WriteStep,
 ): FileStat | 'file' | 'folder' | null {
   const { path, type } = entry;
@@ -395,7 +415,7 @@ function make(
   if (isOtherwise) dir.rename(from.path, path);
   if (shown.type === 'file') return 'file';
   if (shown.type === 'folder') {
-    dir.makeFolder(path, from?.path);
+    dir.makeFolder(path, { movedFrom: from?.path, isPrivate: modes.writesPrivately(entry.node) });
     return 'folder';
   }
   const old = there?.kind === 'symlink' ? dir.readLink(path) : null;
@@ -420,7 +440,7 @@ function link(dir: WorkDir, path: string, target: string): FileStat | null {
   }
 }
 
-function fileOf(input: MaterialiseInput, step: WriteStep): FileWrite {
+function fileOf(input: Pass, step: WriteStep): FileWrite {
   const { replica, nowMs } = input;
   const { entry, shown, over, mine, merged, executable, from, edited } = step;
   const { path, node } = entry;
@@ -441,6 +461,7 @@ function fileOf(input: MaterialiseInput, step: WriteStep): FileWrite {
     over,
     movedFrom,
     executable,
+    isPrivate: input.modes.writesPrivately(node),
     modifiedMs,
     isSameContent,
     afterPiece,

@@ -13,6 +13,7 @@ import { unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.
 import { equalFieldsOrUnset } from '../fields/field.js';
 import type { SkippedPath } from '../paths/names.js';
 import { unsyncedTest } from '../scan/unsynced.js';
+import { isPrivacyUpToDate } from './applyPrivacy.js';
 import { statOf } from './onDisk.js';
 import { currentBase, fileHash, textHeadsOf, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -55,7 +56,8 @@ export function unwrittenPaths(
   for (const [node, entry] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
     const known = state.entries.get(state.pathOf(node) ?? '');
     const isDone =
-      known?.path === entry?.path && (known === undefined || isUpToDate(replica, known));
+      known?.path === entry?.path &&
+      (known === undefined || (isUpToDate(replica, known) && isPrivacyUpToDate(replica, known)));
     const path = entry?.path ?? known?.path;
     if (isDone || path === undefined) continue;
     if (

@@ -1,0 +1,129 @@
+/**
+ * Gives files and folders the mode that their private bit asks for. A mode changes only when the bit
+ * does, so one that an admin has set by hand stays. Paths are closed before anything is written into
+ * them, and opened only once they have their new content.
+ */
+import { orNull } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { FileStat } from '../../core/ports.js';
+import type { Replica } from '../../repo/replica.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { privacyAsFound, recordedPrivacy, type RecordedPrivacy } from '../snapshot/privacy.js';
+import { isPrivateNode } from '../text/renderFile.js';
+import { catchPathFault, statOf } from './onDisk.js';
+import type { WritePlanInput, WriteStep } from './plan.js';
+import type { WriteTargets } from './targets.js';
+
+type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
+
+export function isPrivacyUpToDate({ view }: Replica, { node, type, privacy }: TreeEntry): boolean {
+  return type === 'symlink' || isPrivateNode(view, node) === (privacy?.isPrivate === true);
+}
+
+/** The changes of modes for one batch of worknodes. */
+export class PrivacyUpdate {
+  /** Paths whose mode can't be changed, and why. */
+  readonly faults = new Map<string, string>();
+  /** The worknodes whose mode has changed. */
+  readonly changed = new Set<NodeId>();
+  private readonly closed = new Set<NodeId>();
+
+  constructor(private readonly places: Places) {}
+
+  /** Closes the paths that have become private. Call it before the batch is planned. */
+  async close(targets: WriteTargets): Promise<void> {
+    const { replica, dir, state } = this.places;
+    const put: TreeEntry[] = [];
+    for (const [node, entry] of targets) {
+      if (entry === null || entry.type === 'symlink' || !isPrivateNode(replica.view, node))
+        continue;
+      const known = state.entries.get(state.pathOf(node) ?? '');
+      const { path } = known ?? entry;
+      catchPathFault(this.faults, path, () => {
+        const stat = statOf(dir, path);
+        const isApplied = known?.privacy?.isPrivate === true;
+        // A private file that the user has opened by hand keeps that mode.
+        if (!isApplied || stat?.isPrivate === true) this.closed.add(node);
+        if (isApplied || stat?.kind !== entry.type) return;
+        if (known !== undefined) put.push(this.setPrivate(known, true));
+        else if (entry.type === 'folder') dir.setPrivate(path, true);
+      });
+    }
+    await this.record(put);
+  }
+
+  /** Whether others must not be able to read what is written for a worknode. */
+  writesPrivately(node: NodeId): boolean {
+    return this.closed.has(node);
+  }
+
+  /** What to record after a step, whose file is `written`. A file takes its mode along. */
+  privacyAfter(
+    { entry, from, writes }: WriteStep,
+    written: FileStat | null,
+  ): RecordedPrivacy | undefined {
+    if (from !== null && (writes || from.path === entry.path)) return from.privacy;
+    const stat = written ?? orNull(() => this.places.dir.stat(entry.path));
+    return stat === null ? undefined : privacyAsFound(this.closed.has(entry.node), stat);
+  }
+
+  /**
+   * Gives the written worknodes their modes: opens paths, and closes those that were found on disk.
+   * Returns the worknodes that are done.
+   */
+  async finish(written: readonly NodeId[]): Promise<readonly NodeId[]> {
+    const { replica, dir, state } = this.places;
+    const put: TreeEntry[] = [];
+    const done = written.filter((node) => {
+      const known = state.entries.peek(state.pathOf(node) ?? '');
+      if (known?.node !== node) return true;
+      const isRight = isPrivacyUpToDate(replica, known);
+      if (isRight && known.privacy !== undefined) return true;
+      this.faults.delete(known.path);
+      catchPathFault(this.faults, known.path, () => {
+        const stat = statOf(dir, known.path);
+        if (stat?.kind !== known.type) return;
+        if (isRight) put.push({ ...known, privacy: privacyAsFound(false, stat) });
+        else put.push(this.setPrivate(known, isPrivateNode(replica.view, node)));
+      });
+      return !this.faults.has(known.path);
+    });
+    await this.record(put);
+    return done;
+  }
+
+  private setPrivate(known: TreeEntry, isPrivate: boolean): TreeEntry {
+    const { dir } = this.places;
+    const before = dir.stat(known.path);
+    // The file may belong to another user, who has set the mode by hand.
+    const stat = before?.isPrivate === isPrivate ? before : dir.setPrivate(known.path, isPrivate);
+    if (stat.isPrivate !== before?.isPrivate) this.changed.add(known.node);
+    return { ...known, privacy: recordedPrivacy(isPrivate, stat) };
+  }
+
+  private async record(put: readonly TreeEntry[]): Promise<void> {
+    const { replica, state } = this.places;
+    if (put.length > 0) await replica.flush(null, [state.record({ put, removed: [] }, null)]);
+  }
+}
+
+/**
+ * Notes the modes of files that an earlier version has recorded, or that a repair has found. Until
+ * then, a `chmod` can't be told from a mode that the file always had. Changes no file.
+ */
+export async function noteUnrecordedModes({ replica, dir, state }: Places): Promise<void> {
+  const { entries } = state;
+  const [first] = entries.numbers();
+  if (first === undefined || entries.at(first).privacy !== undefined) return;
+  const noted = [...entries.keys()].flatMap((path) => {
+    const known = entries.peek(path);
+    if (known === undefined || known.privacy !== undefined) return [];
+    const stat = catchPathFault(new Map(), path, () => statOf(dir, path));
+    const privacy =
+      stat === null
+        ? { isPrivate: false, hasOwnMode: true }
+        : privacyAsFound(stat.isPrivate === true && isPrivateNode(replica.view, known.node), stat);
+    return [{ ...known, privacy }];
+  });
+  await replica.flush(null, [state.record({ put: noted, removed: [] }, null)]);
+}
