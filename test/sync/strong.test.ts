@@ -206,6 +206,18 @@ describe('the strong log beside an exchange', () => {
     assert.equal(theirs.held, 0);
   });
 
+  it('fails the session if the disk doesn’t take it', async () => {
+    const [a, b] = pair();
+    a.strong = new Log(5);
+    const theirs = new Log(0);
+    b.strong = theirs;
+    theirs.fault = new WnError('disk_full', 'no room on /home/bob/secret');
+    const { near, far } = await exchange(a, b, 'push');
+    assert.equal(far.error?.code, 'disk_full');
+    assert.match(String(near.error), /its disk is full/);
+    assert.doesNotMatch(String(near.error), /bob/);
+  });
+
   it('waits until there is a history to check it by', async () => {
     const [a, b] = pair();
     a.strong = new Log(5);

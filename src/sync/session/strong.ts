@@ -8,7 +8,7 @@
  * the commits to send, and the receiver stores records only after those commits. So a connection
  * that breaks never leaves an entry without its commits.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, type ErrorCode } from '../../core/errors.js';
 import {
   compareSuccessions,
   type SuccessionComparison,
@@ -24,6 +24,18 @@ import {
 } from './frames.js';
 import type { StrongLogStore } from './store.js';
 import { encodeRecordFrames, StrongRecordAssembler } from './strongRecords.js';
+
+/**
+ * Records that find the ledger busy come again in the next session. After a failure of the disk, the
+ * commits that rest on them would wait unseen, while the sender believes that they were accepted.
+ */
+const ENDS_SESSION: readonly ErrorCode[] = [
+  'invalid',
+  'damage',
+  'failed',
+  'disk_full',
+  'read_only',
+];
 
 const STRONG_EVENTS: ReadonlySet<string> = new Set<StrongEvent['on']>([
   'strongRead',
@@ -205,7 +217,7 @@ export class StrongLogTransfer {
         return [{ do: 'moved', received: 0, chunks: event.count, acknowledged: 0 }];
       case 'strongFailed':
         this.recordBatch(0, 0);
-        if (event.error.code === 'invalid' || event.error.code === 'damage') throw event.error;
+        if (ENDS_SESSION.includes(event.error.code)) throw event.error;
         return [];
     }
   }
