@@ -19,12 +19,17 @@ import {
 import { checkLedger } from '../workspace/ledgerCheck.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import { restoreInvalidConfig } from '../../repo/upkeep/healSmallFiles.js';
+import { hasDamagedOrders, removeOrders } from '../../repo/history/purgeOrders.js';
+import { removeBootId } from '../../repo/index/boot.js';
+import { withWriterLock } from '../../repo/lock.js';
+import { finishPurges } from '../../repo/upkeep/erasePurged.js';
 import { acceptLoss } from '../../repo/upkeep/acceptLoss.js';
 import { damageText, dataLosses } from '../results/damage.js';
 import {
   acceptLossInStorages,
   anchorOf,
   healFromRemotes,
+  pullFromAll,
   removeAbandonedRepair,
   type FailedSource,
 } from './repair.js';
@@ -69,10 +74,9 @@ export async function checkRepository(
   const location = findRepository(given.cwd, given.env);
   const anchor = anchorOf(location);
   const context = anchor ? { ...given, env: { ...given.env, WN_HOME: anchor.home } } : given;
-  const isRestored =
-    repair && (await restoreInvalidConfig(createDiskPorts(context, location).storage));
+  const restored = repair ? await repairBeforeOpening(context, location) : [];
   const checked = await checkAndRepairCopy(context, location, { full, repair, acceptsLoss });
-  const result = isRestored ? { ...checked, mended: ['config', ...checked.mended] } : checked;
+  const result = { ...checked, mended: [...restored, ...checked.mended] };
   if (!acceptsLoss || !result.ok || anchor !== null) return result;
   const there = await acceptLossInStorages(context, await openCurrentRepository(context));
   const lost = [...(result.lost ?? []), ...there.lost];
@@ -81,6 +85,26 @@ export async function checkRepository(
     failed: [...result.failed, ...there.failed],
     ...(lost.length > 0 && { lost }),
   };
+}
+
+/** Repairs the files without which no command can open the repository. Returns their names. */
+async function repairBeforeOpening(
+  context: Context,
+  location: RepositoryLocation,
+): Promise<readonly string[]> {
+  const ports = await unlockedPorts(context, location);
+  const restored = (await restoreInvalidConfig(ports.storage)) ? ['config'] : [];
+  if (!hasDamagedOrders(ports.storage)) return restored;
+  await withWriterLock(ports, context.lockTimeoutMs, async () => {
+    await removeBootId(ports);
+    await removeOrders(ports.storage);
+  });
+  await (await reindexAt(context, location)).close();
+  await withRepositoryAt(context, location, async (repository) => {
+    await finishPurges(repository.replica);
+    await pullFromAll(context, repository);
+  });
+  return [...restored, 'purges'];
 }
 
 async function checkAndRepairCopy(

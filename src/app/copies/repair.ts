@@ -48,7 +48,7 @@ export async function healFromRemotes(
   await checkForDamage(exchange.shared, { bytesMax: 0, dir: isAnchor ? undefined : work.dir });
   if (!lacksData(replica)) return [];
   const failed: FailedSource[] = [];
-  for (const { name, pull } of isAnchor ? await anchorsOf(exchange) : remotesOf(exchange)) {
+  for (const { name, pull } of await sourcesOf(exchange)) {
     const error = await pull();
     if (error?.code === 'interrupted') throw error;
     if (!lacksData(replica)) break;
@@ -56,6 +56,15 @@ export async function healFromRemotes(
     failed.push({ name, message: why.filter((each) => each !== undefined).join('; ') });
   }
   return failed;
+}
+
+/** For a loss that leaves no trace here. A remote that fails is left to the next sync. */
+export async function pullFromAll(context: Context, repository: Repository): Promise<void> {
+  const exchange = new ExchangeContext(context, repository, { searchesAll: true });
+  for (const { pull } of await sourcesOf(exchange)) {
+    const error = await pull();
+    if (error?.code === 'interrupted') throw error;
+  }
 }
 
 /** Heals each storage as far as this copy can, and deletes the damaged files that are left there. */
@@ -80,6 +89,10 @@ function lacksData({ knownDamage, history }: Replica): boolean {
     LEDGER_SUBJECT in knownDamage.state.others ||
     incompleteCommits(history).length > 0
   );
+}
+
+async function sourcesOf(exchange: ExchangeContext): Promise<readonly Source[]> {
+  return anchorOf(exchange.here.location) === null ? remotesOf(exchange) : anchorsOf(exchange);
 }
 
 function remotesOf(exchange: ExchangeContext): readonly Source[] {

@@ -139,9 +139,28 @@ export class PurgeOrders {
   }
 }
 
+export function hasDamagedOrders(storage: Storage): boolean {
+  const read = orNull(() => {
+    const orders = new PurgeOrders(storage);
+    return orders.all.map((order) => orders.details(order));
+  });
+  return read === null;
+}
+
+/**
+ * Needs the writer lock, and a new index afterwards. That brings the orders back from the ledger, and
+ * a sync brings those that the ledger lacks.
+ */
+export async function removeOrders(storage: Storage): Promise<void> {
+  // The list goes last, so that a repair after a kill still finds the damage.
+  for (const file of await storage.list('purges'))
+    if (/^purges\/([0-9a-f]+|logs)$/.test(file)) await storage.remove(file);
+  await storage.remove(ORDERS);
+}
+
 function damaged(file: string): WnError {
   return new WnError('damage', `the record of a purge (${file}) is damaged; nothing was changed`, {
-    hint: 'move the folder .wn/purges away, then run wn reindex and wn sync, which fetches it again',
+    hint: 'to fetch it again: wn fsck --repair',
     details: { file },
   });
 }

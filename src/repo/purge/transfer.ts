@@ -92,8 +92,12 @@ export class OrderIntake {
 function commitsByGroup(history: History): Map<string, CommitRef> {
   const commits = new Map<string, CommitRef>();
   for (const { log, header, groups } of storedCommits(history)) {
-    for (const [at, ref] of header.groups.entries())
-      if (groups[at]) commits.set(groupKey(header.dev, ref), { log, seq: header.seq });
+    for (const [at, ref] of header.groups.entries()) {
+      const [original, bytes] = [groupKey(header.dev, ref), groups[at]];
+      // If damage has destroyed the order of a stand-in, that order must be able to come back.
+      if (bytes && (!ref.isStandIn || history.purges.lists(original, bytes)))
+        commits.set(original, { log, seq: header.seq });
+    }
   }
   return commits;
 }

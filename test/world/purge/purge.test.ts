@@ -1,6 +1,6 @@
 /** `wn purge` across devices, anchors and storages. Each test searches all their bytes. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { firstSeeds } from '../../support/seed.js';
 import { inWorld } from '../load.js';
@@ -231,6 +231,26 @@ describe('wn purge', function () {
       await world.until(() => ben.read('other.md') === 'Still syncing.\n', 60_000);
       for (const command of running) assert.equal((await command.stop()).exit, 0, command.output);
     }));
+
+  for (const file of [/^orders$/, /^[0-9a-f]{32,}$/])
+    it(`repairs a damaged record of a purge with one command (${file.source})`, () =>
+      inWorld(async (world) => {
+        const ann = await startWorkspace(world);
+        await ann.ok('remote', 'add', 'bucket', BUCKET);
+        await ann.ok('purge', 'private', '--yes');
+        await ann.ok('sync');
+        const records = join(ann.folder, '.wn/purges');
+        const name = readdirSync(records).find((each) => file.test(each))!;
+        truncateSync(join(records, name), 20);
+        const { exit, failure } = await ann.run('fsck', '--full');
+        assert.equal(exit, 16);
+        assert.match(failure!.hint!, /wn fsck --repair/);
+        assert.deepEqual((await ann.ok('fsck', '--repair')).mended, ['purges']);
+        await ann.ok('fsck', '--full');
+        await ann.ok('sync');
+        await assertCopiesAgree(ann, await invite(ann, 'ben'));
+        assert.deepEqual(secretsIn(world), []);
+      }));
 
   for (const seed of firstSeeds([136, 1, 2, 3, 4, 5]))
     it(`finishes after a kill (seed ${seed})`, () => runPurgeKill(seed));
