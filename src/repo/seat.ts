@@ -156,6 +156,12 @@ export async function takeFounderSeat(ports: Ports, genesis: Epoch): Promise<Sea
   return seat;
 }
 
+/** True in the folder that took the founder's seat, even if it has lost it. False in its copies. */
+export async function isFoundersFolder({ storage, placeMark }: Ports): Promise<boolean> {
+  const place = await readCopyIdentity(storage);
+  return place?.seated === true && place.mark === placeMark;
+}
+
 /** This copy's identity if it is the founder and hasn't taken its seat yet; otherwise null. */
 async function untakenPlace(
   { storage, placeMark }: Ports,

@@ -1,7 +1,9 @@
 /** The check of `wn doctor` that strong commits and claims can be decided. */
 import { RAFT_ELECTION_TICKS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
+import { showDevice } from '../../core/model/ids.js';
 import { sleep } from '../../core/retry.js';
+import { isFoundersFolder } from '../../repo/seat.js';
 import {
   fetchGroupStatus,
   whyVoteless,
@@ -10,6 +12,7 @@ import {
 } from '../anchors/groupStatus.js';
 import { anchorLagText } from '../anchors/holdings.js';
 import { ConsensusClient } from '../group/client.js';
+import { LOST_VOTE_TEXT } from '../group/membership.js';
 import { FORKED_SUBJECT } from '../findings/historyFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
@@ -80,8 +83,12 @@ async function checkVoters(
   if (answering.length === 0 && !(passedOn instanceof WnError) && passedOn.leader !== null)
     return [ok('the group answers through a remote')];
   const [founder] = voters.filter(({ address }) => address === '');
+  const isOwnDevice = members.length === 1 && founder?.device === showDevice(here.replica.device);
+  if (isOwnDevice && (await isFoundersFolder(here.replica.ports)))
+    return [problem(`${STOPPED}: ${LOST_VOTE_TEXT}`, 'wn anchors recover')];
+  const ifLost = isOwnDevice ? '; only if that copy is lost for good: wn anchors recover' : '';
   const repair = founder
-    ? `add or repair a remote that leads to ${nameOf(founder)}: wn remote add NAME ADDRESS; or let an anchor or a storage decide, by running there: wn anchors add ADDRESS`
+    ? `add or repair a remote that leads to ${nameOf(founder)}: wn remote add NAME ADDRESS; or let an anchor or a storage decide, by running there: wn anchors add ADDRESS${ifLost}`
     : 'more than half of the voters must run and reach each other; to see them: wn anchors status';
   // Many workspaces never need a decision.
   const finding = commit === 0 ? warning : problem;

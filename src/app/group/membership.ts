@@ -14,6 +14,9 @@ import { checkLacksNoEntries } from '../workspace/ledgerDamage.js';
 import { forkedError, isForked } from '../workspace/ledgerForks.js';
 import { workspaceWideCapFilter } from './requests/rights.js';
 
+export const LOST_VOTE_TEXT =
+  'this copy is the only voter, but the record of its vote is damaged or missing';
+
 /**
  * This repository's entry in the group's configuration. Null if the repository isn't a member, or
  * if its folder was copied and so has no seat.

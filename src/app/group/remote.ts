@@ -29,6 +29,7 @@ import { WnError } from '../../core/errors.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
 import { missingCommits } from '../../repo/history/frontier.js';
+import { isFoundersFolder } from '../../repo/seat.js';
 import { endpointOrNull, storageRemotesOf } from '../remotes/endpoint.js';
 import { formerAnchorRemotes } from '../remotes/learnedRemotes.js';
 import type { Context } from '../workspace/context.js';
@@ -44,7 +45,12 @@ import {
   type DialerTiers,
 } from './contacts.js';
 import type { LedgerCopy, RecordSource } from './ledgerCopy.js';
-import { isOnlyGroupMember, lacksMajorityWithout, membersWithoutVoteRight } from './membership.js';
+import {
+  isOnlyGroupMember,
+  LOST_VOTE_TEXT,
+  lacksMajorityWithout,
+  membersWithoutVoteRight,
+} from './membership.js';
 import { arePlainRenewals, commitsToHandIn, refersToChunks } from './requests/basisHere.js';
 import { CLOCK_SKEW_REFUSAL, GROUP_RECOVERED_REFUSAL } from './requests/refusals.js';
 import { checkHoldsCapability, holdsAnyCapability } from './requests/rights.js';
@@ -347,6 +353,7 @@ export class RemoteDecider implements Decider {
     // The group's only voter never asks remotely. If the ledger names this device as that voter,
     // this folder must be a copy of the voter's folder, without its seat.
     if (isRefused || !isOnlyGroupMember(replica, ledger)) return error;
+    if (await isFoundersFolder(replica.ports)) return voteWasLost(error);
     const mayBeSlow = replica.config.remotes
       .map((remote) => endpointOrNull(remote, this.copy.repository.location.root))
       .some((endpoint) => endpoint?.canDecide === true && endpoint.folder === null);
@@ -376,15 +383,22 @@ export function missingOutcomeError(cause?: WnError): WnError {
   });
 }
 
+function voteWasLost(cause: WnError): WnError {
+  return new WnError('no_quorum', LOST_VOTE_TEXT, {
+    hint: 'nothing was changed; to decide here again: wn anchors recover',
+    cause,
+  });
+}
+
 function onlyOriginalDecides(cause: WnError, mayBeSlow: boolean): WnError {
-  const otherwise = mayBeSlow
-    ? 'on a slow link, wait longer: --timeout 60s; to see who answers: wn anchors status'
-    : 'only if it is lost for good: wn anchors recover';
+  const ifSlow = mayBeSlow
+    ? 'on a slow link, wait longer: --timeout 60s; to see who answers: wn anchors status; '
+    : '';
   return new WnError(
     'no_quorum',
     `this is a copy, and only the original can decide: ${cause.message}`,
     {
-      hint: `nothing was changed; add the original as a remote: wn remote add NAME ADDRESS; ${otherwise}`,
+      hint: `nothing was changed; add the original as a remote: wn remote add NAME ADDRESS; ${ifSlow}only if it is lost for good: wn anchors recover`,
       cause,
     },
   );

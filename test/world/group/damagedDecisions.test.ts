@@ -65,6 +65,22 @@ describe('damaged decisions', function () {
       await ann.ok('status', '--check');
     }));
 
+  for (const name of ['flipped', 'gone'])
+    it(`go on after one command, if the only voter’s seat is ${name}`, () =>
+      inWorld(async (world) => {
+        const ann = world.machine('ann');
+        const draw = await countOn(ann);
+        await draw(2);
+        FAULTS[name]!(strongFile(ann, 'seat'), Buffer.alloc(0));
+        const { failure } = await ann.run('set', 't.md', 'n++', '--strong');
+        assert.match(failure!.message, /the record of its vote is damaged or missing/);
+        assert.match(failure!.hint!, /: wn anchors recover$/);
+        assert.match(JSON.stringify(await ann.run('doctor')), /"repair\\?":\\?"wn anchors recover/);
+        await ann.ok('anchors', 'recover');
+        await draw();
+        await ann.ok('doctor');
+      }));
+
   for (const file of ['log', 'raft']) {
     it(`in an anchor’s file ${file} cost no vote`, () =>
       inWorld(async (world) => {
