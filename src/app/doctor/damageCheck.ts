@@ -1,7 +1,6 @@
 /** The check of `wn doctor` for damaged data. Damage in this copy comes from the list of findings. */
 import { readScrubState } from '../../repo/upkeep/scrub.js';
 import type { RemoteProbe } from '../remotes/probe.js';
-import { storageRepairHint } from '../remotes/storageHealing.js';
 import { countWithNoun, timeAgoText } from '../results/counted.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, problem, type Finding } from './finding.js';
@@ -20,7 +19,8 @@ export function checkDamage(
     );
   for (const { name, damagedFiles = 0 } of probes) {
     const what = `${name} has ${countWithNoun(damagedFiles, 'damaged file')}`;
-    if (damagedFiles > 0) findings.push(problem(what, storageRepairHint(name)));
+    if (damagedFiles > 0)
+      findings.push(problem(what, `to heal it, run here or on another device: wn sync ${name}`));
   }
   const state = readScrubState(ports.storage);
   // A small copy is read whole at each sync, which needs no line.

@@ -97,7 +97,14 @@ const NO_HISTORY =
 const STORAGE_GAP_HINT = `if another program carries its files, wait for that; otherwise ${SYNC_ELSEWHERE}`;
 
 /** The gaps that the unread files of a storage leave. */
-export function gapsOfStorage(remote: string, unread: readonly UnreadFile[]): readonly Gap[] {
+export function gapsOfStorage(
+  { author, history }: Replica,
+  remote: string,
+  unread: readonly UnreadFile[],
+): readonly Gap[] {
+  // A device that is only joining can't know what the others have, so it must not give data up.
+  const hasWritten = author.log !== null && history.log(author.log) !== null;
+  const lastResort = hasWritten ? `; if no device has the data: ${ACCEPT_LOSS}` : '';
   const gapOf = (why: UnreadFile['why'], kind: GapKind, text: (first: string) => string): Gap[] => {
     const files = unread.filter((file) => file.why === why);
     const count = countWithNoun(files.length, 'file');
@@ -111,7 +118,7 @@ export function gapsOfStorage(remote: string, unread: readonly UnreadFile[]): re
       'damaged',
       'files',
       (first) =>
-        `can’t be opened: not whole yet, damaged or swapped (${first}); ${STORAGE_GAP_HINT}; if no device has the data: ${ACCEPT_LOSS}`,
+        `can’t be opened: not whole yet, damaged or swapped (${first}); ${STORAGE_GAP_HINT}${lastResort}`,
     ),
     ...gapOf(
       'missing',

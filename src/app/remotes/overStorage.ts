@@ -126,7 +126,7 @@ async function exchangeInTurn(
     );
     // A push needs no file from there. But a missing key may mean that this device was revoked.
     const unread = outcome.unread.filter(({ why }) => mode !== 'push' || why === 'locked');
-    const found = gapsOfStorage(remote.name, unread);
+    const found = gapsOfStorage(exchange.here.replica, remote.name, unread);
     const takesCommits = mode !== 'push' && settings.onlyChunks !== true;
     if (outcome.error === null && (takesCommits || !gaps.has(remote.name)))
       gaps.set(remote.name, found);

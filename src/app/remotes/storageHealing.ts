@@ -28,10 +28,6 @@ export function healingOptions(
   return { isCarried: isFolder, hostChecksFiles, acceptsLoss, ...(reads && { sample }) };
 }
 
-export function storageRepairHint(remote: string): string {
-  return `run wn sync ${remote} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`;
-}
-
 /** Records what was healed, so that the next sync or `wn up` says it once. Warns of the rest. */
 export async function reportHealing(
   { shared, warnings, givenUp }: ExchangeContext,
@@ -42,7 +38,8 @@ export async function reportHealing(
   if (deleted > 0) givenUp.push(`deleted ${countWithNoun(deleted, 'damaged file')} in ${remote}`);
   if (lost > 0) {
     const files = `${countWithNoun(lost, 'file')} there ${lost === 1 ? 'is' : 'are'}`;
-    warnings.push(`${remote}: ${files} damaged or missing; ${storageRepairHint(remote)}`);
+    const repair = `run wn sync ${remote} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`;
+    warnings.push(`${remote}: ${files} damaged or missing; ${repair}`);
   }
   if (healed === 0) return;
   const note = (): Promise<void> => replica.knownDamage.noteHealedStorage(remote, healed);

@@ -64,7 +64,9 @@ describe('a storage with a bad file', function () {
         inWorld(async (world) => {
           const { ann, bucket, ticket, named, joined } = await setUp(world);
           damage(bucket, named(pattern).at(-1)!, fault);
-          assert.notEqual((await world.machine('ben').run('join', ticket, '.')).exit, 0);
+          const { exit, failure } = await world.machine('ben').run('join', ticket, '.');
+          assert.notEqual(exit, 0);
+          assert.doesNotMatch(failure!.message, /accept-loss/);
           if (kind === 'segment' && fault !== 'missing')
             assert.notEqual((await ann.run('doctor')).exit, 0);
           assert.match(await noteOfSync(ann), HEALED);
