@@ -22,7 +22,6 @@ const WORDS: Readonly<Record<string, string>> = {
   revert: 'wn undo COMMIT makes a commit that takes another back',
   st: 'wn status',
   switch: 'wn has no branches: every copy of the workspace is one',
-  tag: 'a commit id, or a time, names a state: wn show PATH --at REV',
   worktree: 'wn clone . ../copy makes another working copy',
 };
 
@@ -36,6 +35,11 @@ const FLAGS: Readonly<Record<string, string>> = {
   'push --force': 'history is never rewritten, so nothing has to be forced: wn push',
   'rm --cached':
     'put the name into .wnignore: the file then stops syncing, and stays on each device',
+  'tag -a': 'each tag has an author, a time and a signature: wn tag NAME -m TEXT',
+  'tag -n': 'on a terminal, wn tag lists the messages, too; for scripts: wn tag --json',
+  'tag -s': 'each tag is signed: wn tag NAME -m TEXT',
+  'tag -v': 'wn checks each signature on arrival; to check the files: wn tag --show NAME',
+  'push --tags': 'tags travel with the commits: wn push',
   'status -s': 'wn status prints one line for a file already',
 };
 

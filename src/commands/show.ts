@@ -5,7 +5,7 @@ import { styleFor } from '../cli/output.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { findStrongCommitById } from '../app/results/revision.js';
+import { findStrongCommitById, tagPlaceNamed } from '../app/results/revision.js';
 import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
@@ -25,8 +25,10 @@ import type { TimelineCommit } from '../app/results/timeline.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import type { BlobRef } from '../repo/blobs/blobs.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { tagDetails, type TagDetails } from '../app/history/tagStates.js';
+import { renderTagDetails } from '../cli/render/tag.js';
 
-type ShowResult = WorknodeResult | ShownCommit;
+type ShowResult = WorknodeResult | ShownCommit | TagDetails;
 
 export default class Show extends WnCommand<typeof Show, ShowResult> {
   static override readonly summary = 'Show a file, a folder or a commit';
@@ -35,7 +37,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     'For a file, wn shows its fields, its text, who changed it last, and why a task isn’t ready. For a folder, it shows ' +
     'the fields of its README.md. For a commit, it shows the changed lines and fields, like wn log -p. ' +
     'An autosave includes the earlier saves of its run, except with --each or --json.\n\n' +
-    'If WHAT is no path, wn takes it for the beginning of an id, or for a revision such as @~1. REV:PATH is short for PATH --at REV.';
+    'If WHAT is no path, wn takes it for a tag, for the beginning of an id, or for a revision such as @~1. REV:PATH is short for PATH --at REV.';
   static override readonly args = {
     what: Args.string({
       description: 'A path, or the id of a commit or a file. Default: the workspace.',
@@ -73,7 +75,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     'wn show @~1 --json',
   ];
   static override readonly result =
-    '{id, path, type, declared, fields, body, by, byName, hlc, time, created, notReady?: [text], abandoned?} or {commit, device, deviceName, seq, hlc, time, msg, ops: [{op, path, …}], level, valid, files?: as in wn diff, stat?: as in wn log, adopted?}';
+    '{id, path, type, declared, fields, body, by, byName, hlc, time, created, notReady?: [text], abandoned?} or {commit, device, deviceName, seq, hlc, time, msg, ops: [{op, path, …}], level, valid, files?: as in wn diff, stat?: as in wn log, adopted?}; for a tag, as in wn tag --show';
   static override readonly paged = true;
 
   protected async execute(): Promise<ShowResult | undefined> {
@@ -90,6 +92,11 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     if (this.flags.raw) return this.writeFile(folded, node);
     if (node !== null && this.flags.receipt) return this.withReceipt(repository, node, schema);
     if (node !== null) return worknodeResult(replica, folded, node, schema);
+    const tag = what === undefined ? null : tagPlaceNamed(replica, what);
+    if (tag !== null) {
+      await repository.flush();
+      return replica.progress.interruptible(() => tagDetails(replica, tag.name));
+    }
     const commit = what === undefined ? null : await this.commitNamed(repository, what);
     if (commit !== null) return this.showCommit(repository, commit);
     const strong = what === undefined ? null : findStrongCommitById(replica, what);
@@ -104,8 +111,9 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
   /** Reads Git's `REV:PATH` as `PATH --at REV`, unless a file or a task has that name. */
   private splitRevisionAndPath(repository: Repository): void {
     const { what = '' } = this.args;
-    const [, at, path] = /^((?:@|HEAD|[0-9a-z]{4,})(?:[~^]\d*)*):(.+)$/.exec(what) ?? [];
+    const [, at, base = '', path] = /^(([^:~^]+)(?:[~^]\d*)*):(.+)$/.exec(what) ?? [];
     if (at === undefined || this.flags.at !== undefined || this.flags.receipt) return;
+    if (!/^(?:@|HEAD|[0-9a-z]{4,})$/.test(base) && !tagPlaceNamed(repository.replica, base)) return;
     if (nodeAtPath(repository, repository.replica, what) ?? taskNamedOrNull(repository, what))
       return;
     this.args = { what: path };
@@ -192,13 +200,14 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
   }
 
   private async commitNamed({ replica }: Repository, word: string): Promise<CommitRef | null> {
-    if (/^(?:@|HEAD$|\w+[~^][\d~^]*$)/.test(word))
+    if (/^(?:@|HEAD$|\w[\w.+/@{}-]*[~^][\d~^]*$)/.test(word))
       return (await revisionArgument(this.context, replica, word)).commit;
     return isIdPrefix(word) ? commitByPrefix(replica.history, word) : null;
   }
 
   protected render(result: ShowResult, out: TextOutput): void {
-    if ('commit' in result)
+    if ('moves' in result) renderTagDetails(result, out);
+    else if ('commit' in result)
       renderCommit(result, { isTty: this.context.stdout.isTty, exact: this.flags.exact }, out);
     else renderWorknode(result, out);
   }

@@ -97,6 +97,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   status: () => import('../commands/status.js'),
   'strong release': () => import('../commands/strong/release.js'),
   sync: () => import('../commands/sync.js'),
+  tag: () => import('../commands/tag.js'),
   unbundle: () => import('../commands/unbundle.js'),
   undo: () => import('../commands/undo.js'),
   up: () => import('../commands/up.js'),

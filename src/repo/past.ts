@@ -36,12 +36,22 @@ export interface Moment {
   readonly time: Hlc;
   /** The strong commit that names the moment. The strong log is included up to its entry. */
   readonly strong: { readonly index: number } | null;
+  /** Only for a tag: the last included entry, whatever `time` says. */
+  readonly strongIndex?: number;
+  /** Only for a tag: commits that counted then and are void now, and the reverse. */
+  readonly verdicts?: { readonly live: readonly CommitRef[]; readonly dead: readonly CommitRef[] };
 }
 
 export interface StateAtMoment extends FoldedState {
   readonly frontier: Frontier;
   /** The last entry of the strong log that is included. */
   readonly strongIndex: number;
+  /** The worknodes of the commits in `Moment.verdicts`. */
+  readonly rejudged?: ReadonlySet<NodeId>;
+}
+
+interface OverlayState extends FoldedState {
+  readonly fold: OverlayFold;
 }
 
 /** Reading a commit costs about as much as reading this many records of worknodes. */
@@ -49,13 +59,35 @@ const RECORDS_PER_COMMIT = 4;
 
 /** The view at a moment. All commits made here must be flushed first. */
 export function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<StateAtMoment> {
-  return replica.progress.interruptible(() =>
-    stateAtFrontier(replica, moment.frontier, strongIndexAt(replica, moment)),
-  );
+  return replica.progress.interruptible(() => stateAtMomentSync(replica, moment));
+}
+
+/** Like `stateAtMoment`, but Ctrl-C has to wait for it. */
+export function stateAtMomentSync(replica: ReplicaState, moment: Moment): StateAtMoment {
+  const { frontier, verdicts } = moment;
+  const strongIndex = strongIndexAt(replica, moment);
+  if (verdicts === undefined) return stateAtFrontier(replica, frontier, strongIndex);
+  const history = historyAt(replica, frontier);
+  const rejudged = setVerdicts(replica, history, verdicts);
+  const fold = new PastFold(replica, history, strongIndex, rejudged);
+  const state = stateOf(replica, fold, (folder, name) => fold.rewindChildren(folder, name));
+  return { ...state, frontier, strongIndex, rejudged };
+}
+
+/** Returns the worknodes that must be folded again. */
+function setVerdicts(
+  replica: ReplicaState,
+  history: PastHistory,
+  { live, dead }: NonNullable<Moment['verdicts']>,
+): ReadonlySet<NodeId> {
+  for (const ref of live) history.setState(ref, 'live');
+  for (const ref of dead) history.setState(ref, 'dead');
+  return new Set([...nodeOpsInCommits(replica, [...live, ...dead])].map(({ node }) => node));
 }
 
 /** The last entry of the strong log that a moment includes. */
 export function strongIndexAt({ strong, tables, history }: ReplicaState, moment: Moment): number {
+  if (moment.strongIndex !== undefined) return moment.strongIndex;
   let index = moment.strong?.index ?? strong.history.indexAtTime(moment.time);
   for (const [log, seq] of index < strong.index ? moment.frontier : []) {
     index = Math.max(index, strongIndexSeenAt(tables, history, { log, seq }));
@@ -87,15 +119,16 @@ export function possiblyDifferingNodes(
     path === '' ? view.root : [a, b].flatMap((state) => state.view.entry(path)?.united ?? []),
   );
   const candidates: NodeId[] = [];
+  const rejudged = [a, b].flatMap((state) => [...(state.rejudged ?? [])]);
   for (const node of nodesEverBelow(tables, tops, (one) => view.typeOf(one) === 'folder')) {
     if (candidates.push(node) <= RECORDS_PER_COMMIT * (commits + upTo - after)) continue;
     const touched = nodesChangedBetween(replica, a.frontier, b.frontier);
-    return new Set([...touched, ...strong.history.nodesBetween(after, upTo)]);
+    return new Set([...touched, ...rejudged, ...strong.history.nodesBetween(after, upTo)]);
   }
   const isChanged = (node: NodeId): boolean =>
     hasOpBetween(replica, node, a.frontier, b.frontier) ||
     (view.record(node).strong !== null && strong.history.touches(node, after, upTo));
-  return new Set(candidates.filter(isChanged));
+  return new Set([...candidates.filter(isChanged), ...rejudged]);
 }
 
 function hasOpBetween(replica: ReplicaState, node: NodeId, a: Frontier, b: Frontier): boolean {
@@ -165,15 +198,24 @@ export function stateWithVerdicts(
   replica: ReplicaState,
   live: readonly CommitRef[],
   dead: readonly CommitRef[],
-): FoldedState {
+): OverlayState {
   const history = historyAt(replica, frontierNow(replica.history));
   const fold = new OverlayFold(replica, history);
-  for (const ref of live) history.setState(ref, 'live');
-  for (const ref of dead) history.setState(ref, 'dead');
-  const nodes = new Set([...nodeOpsInCommits(replica, [...live, ...dead])].map(({ node }) => node));
+  const nodes = setVerdicts(replica, history, { live, dead });
   for (const node of nodes) fold.documents.forgetCheckpoints(node);
   fold.renew(nodes);
   return stateOf(replica, fold);
+}
+
+/** The replica, only for reading, as it would be with a moment's verdicts. */
+export function withVerdictsOf<Of extends ReplicaState>(replica: Of, { verdicts }: Moment): Of {
+  if (verdicts === undefined) return replica;
+  const { fold, view } = stateWithVerdicts(replica, verdicts.live, verdicts.dead);
+  // Readers of versions get texts from the tables, not from this fold.
+  fold.save();
+  const parts = { fold, view, history: fold.past, tables: fold.past.tables };
+  const values = Object.entries(parts).map(([name, value]) => [name, { value }] as const);
+  return Object.create(replica, Object.fromEntries(values)) as Of;
 }
 
 function historyAt({ tables, history }: ReplicaState, frontier: Frontier): PastHistory {
@@ -184,6 +226,6 @@ function stateOf(
   { blobs, ws }: ReplicaState,
   fold: OverlayFold,
   beforeListing?: BeforeListing,
-): FoldedState {
+): OverlayState {
   return { fold, view: new View(fold.past.tables, fold.past, fold, blobs, ws, beforeListing) };
 }

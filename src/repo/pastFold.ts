@@ -96,27 +96,30 @@ export class OverlayFold extends Fold {
 /** Shows a frontier and a part of the strong log. Rewinds each worknode when it is first read. */
 export class PastFold extends OverlayFold {
   /** Null while the constructor folds them. */
-  private readonly movedFolders: ReadonlySet<NodeId> | null = null;
+  private readonly foldedAtStart: ReadonlySet<NodeId> | null = null;
   private readonly rewound = new Set<NodeId>();
   /** Folders whose children are all in place. */
   private readonly listed = new Set<NodeId>();
   /** For each worknode that was read: whether the strong log has changed it since. */
   private readonly hasLaterEntries = new Map<NodeId, boolean>();
 
+  /** `rejudged`: the worknodes of commits whose verdict in `past` differs from today's. */
   constructor(
     replica: ReplicaState,
     past: PastHistory,
     private readonly strongIndex: number,
+    rejudged: ReadonlySet<NodeId> = new Set(),
   ) {
     super(replica, past);
-    const folders = forgetLaterMoves(past);
-    this.renew(folders);
-    this.movedFolders = folders;
+    for (const node of rejudged) this.documents.forgetCheckpoints(node);
+    const nodes = new Set([...forgetLaterMoves(past), ...rejudged]);
+    this.renew(nodes);
+    this.foldedAtStart = nodes;
   }
 
   override node(id: NodeId): NodeRecord {
-    if (this.movedFolders === null) return this.withEarlierStrongState(id);
-    if (!this.rewound.has(id)) this.rewind(id, this.movedFolders.has(id));
+    if (this.foldedAtStart === null) return this.withEarlierStrongState(id);
+    if (!this.rewound.has(id)) this.rewind(id, this.foldedAtStart.has(id));
     if (this.depth === 0 && id !== this.replica.root && dependsOnChildren(super.node(id)))
       this.rewindChildren(id);
     return super.node(id);

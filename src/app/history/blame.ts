@@ -6,7 +6,7 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { STRONG_LOG_ID } from '../../repo/fold/strong.js';
 import { commitsOfChange } from '../../repo/history/change.js';
 import { commitOfStamp } from '../../repo/history/frontier.js';
-import type { Moment } from '../../repo/past.js';
+import { withVerdictsOf, type Moment } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { toJson } from '../../tree/fields/field.js';
@@ -32,7 +32,7 @@ export interface BlameResult {
 
 /** Throws `invalid` unless the file is text. All commits made here must be flushed first. */
 export function blame(replica: Replica, { node, path }: ViewEntry, moment: Moment): BlameResult {
-  const versions = new Versions(replica);
+  const versions = new Versions(withVerdictsOf(replica, moment));
   const state = versions.stateAt(moment);
   const text = textIn(state, node);
   if (text === null) {

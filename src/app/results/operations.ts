@@ -14,6 +14,7 @@ import type { Value } from '../../crdt/value.js';
 import { decodeBlobRef } from '../../repo/blobs/blobs.js';
 import { nodeAffectedByOp } from '../../repo/fold/ops.js';
 import type { Replica } from '../../repo/replica.js';
+import { moveInOp, type StoredMove } from '../../repo/tags/format.js';
 import { toFieldValue, toJson } from '../../tree/fields/field.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
@@ -21,7 +22,7 @@ import { fileHash } from '../../tree/text/renderFile.js';
 
 /** One operation. The other properties depend on `op`. */
 export interface OpResult {
-  readonly op: Op['op'] | 'release';
+  readonly op: Op['op'] | 'release' | 'tag';
   /**
    * The worknode's current or last path. For `create` and `place`, the path that the operation gave
    * it.
@@ -40,6 +41,8 @@ export function opResults(replica: Replica, commit: Commit): readonly OpResult[]
 
 /** `node` is the worknode that the op changes or creates, and `log` the log of its commit. */
 export function opResult({ view }: Replica, op: Op, node: NodeId | null, log: LogId): OpResult {
+  const move = moveInOp(op);
+  if (move !== null) return tagOpResult(move);
   const place = node === null ? {} : { id: showId(node), path: lastKnownPath(view, node) };
   switch (op.op) {
     case 'create':
@@ -67,6 +70,10 @@ export function opResult({ view }: Replica, op: Op, node: NodeId | null, log: Lo
     case 'grant':
       return { op: op.op, ...place };
   }
+}
+
+function tagOpResult({ name, state, proposal }: StoredMove): OpResult {
+  return { op: 'tag', name, state: state && showId(state.id), proposed: proposal !== null };
 }
 
 const ATTRIBUTE_NAMES = new Map<number, string>(
@@ -138,12 +145,19 @@ const TEXTS: Readonly<Record<OpResult['op'], (shown: OpResult) => string>> = {
   revoke: ({ cap }) => `revoked the capability ${String(cap).slice(0, 10)}`,
   seen: ({ index }) => `had seen the strong log up to ${String(index)}`,
   format: ({ version }) => `the workspace needs format ${String(version)}`,
+  tag: tagText,
   unknown: () => 'of a newer wn',
 };
 
 /** Describes the operation in a few words: `status = "doing"`, `text +12 -3`. */
 export function opText(shown: OpResult): string {
   return TEXTS[shown.op](shown);
+}
+
+function tagText({ name, state, proposed }: OpResult): string {
+  const tag = `the tag ${String(name)}`;
+  const what = typeof state === 'string' ? `set ${tag} to ${state.slice(0, 10)}` : `delete ${tag}`;
+  return proposed === true ? `asked the group to ${what}` : what.replace(/^delete/, 'deleted');
 }
 
 function fieldText(shown: OpResult): string {

@@ -1,14 +1,26 @@
 /**
- * Parses REV, a point in history: a commit id or its beginning, `@` (now), `@~3` (three own commits
- * back), a printed stamp, or a time. Each resolves to a frontier. The frontier of a commit holds
- * the commit and everything its author had seen.
+ * Parses REV, a point in history: a tag, `TAG@{1}` (its previous place), the id of a commit or of a
+ * tagged state or its beginning, `@` (now), `@~3` (three own commits back), a printed stamp, or a time.
+ * Each resolves to a frontier. The frontier of a commit holds the commit and everything its author
+ * had seen.
  */
-import { WnError } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import { hlcFromMs, type Hlc } from '../../core/model/hlc.js';
+import { showId } from '../../core/model/ids.js';
 import { frontierAtTime, frontierNow, commitsNewestFirst } from '../../repo/history/frontier.js';
 import type { CommitRef, History } from '../../repo/history/history.js';
-import { commitByPrefix, isIdPrefix } from '../../repo/idPrefix.js';
+import { commitByPrefix, isIdPrefix, requireUnambiguousMatch } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
+import { isTagName } from '../../repo/tags/format.js';
+import {
+  isTagPlace,
+  moveInCommit,
+  placesOfTag,
+  storedMoves,
+  type TagPlace,
+} from '../../repo/tags/moves.js';
+import { momentOfState } from '../../repo/tags/taggedMoment.js';
+import { openTag } from '../../tree/history/taggedFiles.js';
 import type { Moment } from '../../repo/past.js';
 import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from '../../repo/strongHistory.js';
@@ -16,17 +28,20 @@ import { countWithNoun } from './counted.js';
 import { parseLocalTime } from '../../core/text/localTime.js';
 
 export interface Revision extends Moment {
-  /** The named commit, or null for a time. For `@`, this device's newest commit. */
+  /** The named commit, or null for a time or a tag. For `@`, this device's newest commit. */
   readonly commit: CommitRef | null;
   /** The latest time that the revision includes. For a commit, its own time. */
   readonly time: Hlc;
   /** The strong commit, if the text names one. */
   readonly strong: StrongCommit | null;
+  /** The move whose state is meant, if the text names a tag or a tagged state. */
+  readonly tag?: TagPlace;
 }
 
 const OWN = /^@(?:~(\d{1,9}))?$/;
 /** Git's `REV~2`, `REV~` and `REV^`. */
 const ANCESTOR = /^(.{1,200})(?:~(\d{0,9})|\^)$/;
+const TAG_PLACE = /^(.+)@\{(\d{1,9})\}$/;
 const STAMP = /^(\d{1,15})\.(\d{1,5})$/;
 const TIME = /^\d{4}-\d\d-\d\d/;
 /** The form that Git accepts: `2 days ago`. */
@@ -34,7 +49,7 @@ const WORDS_AGO = /^(\d{1,9}) (second|minute|hour|day|week)s? ago$/;
 const COUNTER_MAX = 0xffff;
 const HLC_MAX = 2n ** 64n - 1n;
 const HINT =
-  'write a commit id, @, @~3, a stamp as wn log --json prints it, 2026-11-20T10:00Z, "tuesday 12:00" or "2h ago"';
+  'write a tag, a commit id, @, @~3, a stamp as wn log --json prints it, 2026-11-20T10:00Z, "tuesday 12:00" or "2h ago"';
 
 /**
  * Throws `usage` if the text isn't a REV, `not_found` if this copy lacks it, `invalid` if it is
@@ -50,23 +65,31 @@ export async function resolveRevision(
   if (own !== null) return ownRevision(replica, own[1]);
   if (text === 'HEAD') {
     const now = ownRevision(replica, undefined);
-    return { ...now, commit: commitBack(history, now.frontier, 0) };
+    return { ...now, commit: commitBack(replica, now.frontier, 0) };
   }
   const [, base, steps] = ANCESTOR.exec(text) ?? [];
   if (base === '@') return ownRevision(replica, '1');
   if (base !== undefined) {
     const { frontier, strong } = await resolveRevision(replica, base, nowMs);
-    const ancestor = strong === null ? commitBack(history, frontier, Number(steps || 1)) : null;
+    const ancestor = strong === null ? commitBack(replica, frontier, Number(steps || 1)) : null;
     if (ancestor !== null) return atCommit(history, ancestor);
     throw new WnError('not_found', `no commit here is ${text}`, { hint: 'take an id from wn log' });
   }
   const time = timeOf(text, nowMs);
   if (time !== null) return atTime(history, time);
-  if (!isIdPrefix(text)) throw new WnError('usage', `not a revision: ${text}`, { hint: HINT });
+  // A name such as `beta` could also begin the id of a commit that arrives later.
+  const tag = tagPlaceNamed(replica, text);
+  if (tag !== null) return atTag(replica, tag);
+  if (!isIdPrefix(text)) {
+    const hint = isTagName(text) ? `${HINT}; ${TAGS_HINT}` : HINT;
+    throw new WnError('usage', `not a revision: ${text}`, { hint });
+  }
   const commit = commitByPrefix(history, text);
   if (commit !== null) return atCommit(history, commit);
   const strong = findStrongCommitById(replica, text);
   if (strong !== null) return { ...atTime(history, strong.hlc), strong };
+  const tagged = taggedStateByPrefix(replica, text);
+  if (tagged !== null) return atTag(replica, tagged);
   throw new WnError('not_found', `no commit here begins with ${text}`, {
     hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
   });
@@ -75,6 +98,56 @@ export async function resolveRevision(
 /** Finds a strong commit by the id that `wn log` prints. */
 export function findStrongCommitById({ strong }: Replica, word: string): StrongCommit | null {
   return isIdPrefix(word) ? strong.history.commitByPrefix(word) : null;
+}
+
+const TAGS_HINT = 'wn tag lists the tags, and wn sync fetches those made elsewhere';
+
+export function noSuchTag(name: string): WnError {
+  return new WnError('not_found', `there is no tag ${name}`, { hint: TAGS_HINT });
+}
+
+/** Null if the text names no tag that ever existed. Throws `not_found` for a place without a state. */
+export function tagPlaceNamed(replica: Replica, text: string): TagPlace | null {
+  const [, name = text, steps] = TAG_PLACE.exec(text) ?? [];
+  if (!isTagName(name)) return null;
+  let count = 0;
+  for (const move of placesOfTag(replica, name)) {
+    if (count++ < Number(steps ?? 0)) continue;
+    if (isTagPlace(move)) return move;
+    throw new WnError('not_found', `the tag ${name} was deleted`, {
+      hint: `its place before that is ${name}@{${count}}; see wn tag --show ${name}`,
+    });
+  }
+  if (steps === undefined) return null;
+  if (count === 0) throw noSuchTag(name);
+  throw new WnError('not_found', `the tag ${name} has had only ${countWithNoun(count, 'place')}`, {
+    hint: `see wn tag --show ${name}`,
+  });
+}
+
+function taggedStateByPrefix(replica: Replica, word: string): TagPlace | null {
+  const found = new Map<string, { readonly id: string; readonly move: TagPlace }>();
+  for (const move of storedMoves(replica)) {
+    if (!isTagPlace(move)) continue;
+    const id = showId(move.state.id);
+    if (id.startsWith(word) && !found.has(id)) found.set(id, { id, move });
+  }
+  return requireUnambiguousMatch(word, 'tagged states', [...found.values()])?.move ?? null;
+}
+
+/**
+ * Checking the files against the tag's hash reads them all. So this does it only in the rare case that
+ * verdicts have changed. Callers that write the whole state call `openTag` themselves.
+ */
+function atTag(replica: Replica, tag: TagPlace): Revision {
+  const moment = momentOfState(replica, tag.state, `the tag ${tag.name}`);
+  if (moment.verdicts !== undefined) openTag(replica, tag);
+  return { ...moment, commit: null, strong: null, tag };
+}
+
+/** Whether a text means a time, or would if its numbers were in range. */
+export function isTimeRevision(text: string, nowMs: number): boolean {
+  return orNull(() => timeOf(text, nowMs) === null) !== true;
 }
 
 function atTime(history: History, time: Hlc): Revision {
@@ -103,21 +176,25 @@ function ownRevision(replica: Replica, steps: string | undefined): Revision {
   );
 }
 
-function ownCommit({ history, device }: Replica, steps: number): CommitRef | null {
+function ownCommit(replica: Replica, steps: number): CommitRef | null {
+  const { history, device } = replica;
   const now = frontierNow(history);
   const own = [...now].filter(([log]) => history.log(log)?.dev === device);
-  return commitBack(history, new Map(own), steps);
+  return commitBack(replica, new Map(own), steps);
 }
 
-/** Counts back from the newest commit. A change that was split over several commits counts once. */
+/**
+ * Counts back from the newest commit. A change that was split over several commits counts once, and
+ * the move of a tag doesn't count.
+ */
 function commitBack(
-  history: History,
+  replica: Replica,
   frontier: Moment['frontier'],
   steps: number,
 ): CommitRef | null {
   let left = steps;
-  for (const { log, seq, record } of commitsNewestFirst(history, frontier)) {
-    if (record.part) continue;
+  for (const { log, seq, record } of commitsNewestFirst(replica.history, frontier)) {
+    if (record.part || moveInCommit(replica, { log, seq }) !== null) continue;
     if (left === 0) return { log, seq };
     left -= 1;
   }

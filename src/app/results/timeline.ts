@@ -38,7 +38,7 @@ export interface TimelineOptions {
   /** Only commits that touched this path or something below it. */
   readonly path?: string | undefined;
   /** Only commits after this revision. */
-  readonly since?: Pick<Revision, 'frontier' | 'time'> | undefined;
+  readonly since?: Pick<Revision, 'frontier' | 'time' | 'strongIndex'> | undefined;
   /** Only commits that this revision includes. */
   readonly until?: Moment | undefined;
   readonly within?: CommitRanges | undefined;
@@ -125,12 +125,15 @@ function scopeOf(replica: Replica, options: Omit<TimelineOptions, 'limit'>): Sco
     .filter((index) => index <= replica.strong.index)
     .map((index) => replica.strong.history.commit(index).hlc - 1n)
     .reduce((a, b) => (a < b ? a : b), 2n ** 64n);
+  // An entry after a tag may be dated before it.
+  const sinceTime = since?.strongIndex === undefined ? since?.time : undefined;
+  const firstIndex = (since?.strongIndex ?? 0) + 1;
   return {
     now,
     isBy,
     hasStrong: ({ author, index }) =>
-      isBy(author) && index <= lastIndex && indexes?.has(index) !== false,
-    since: (since ?? until ?? within) && { frontier: start, time: since?.time ?? oldest ?? -1n },
+      isBy(author) && index >= firstIndex && index <= lastIndex && indexes?.has(index) !== false,
+    since: (since ?? until ?? within) && { frontier: start, time: sinceTime ?? oldest ?? -1n },
     foldsRuns,
   };
 }

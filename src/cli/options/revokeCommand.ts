@@ -65,8 +65,9 @@ async function sinceOf(
   rev: string,
   rights: readonly SignedCap[],
 ): Promise<RevocationCutoff> {
-  const { commit, frontier, time } = await resolveRevision(replica, rev, clock.wallMs());
-  return { frontier: commit === null ? await seenBy(replica, time, rights) : frontier, time };
+  const { commit, tag, frontier, time } = await resolveRevision(replica, rev, clock.wallMs());
+  const isTime = commit === null && tag === undefined;
+  return { frontier: isTime ? await seenBy(replica, time, rights) : frontier, time };
 }
 
 /**

@@ -27,6 +27,7 @@ export type HashTag =
   | 'wn/blob/1'
   | 'wn/view/1'
   | 'wn/frontier/1'
+  | 'wn/tagged-files/1'
   | 'wn/file/1'
   | 'wn/ignore/1'
   | 'wn/relay-listener/1'

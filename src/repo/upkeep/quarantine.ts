@@ -12,6 +12,7 @@ import type { CommitRef } from '../history/history.js';
 import type { LogRecord } from '../index/records.js';
 import type { Replica } from '../replica.js';
 import type { ReplicaState } from '../replicaState.js';
+import { moveInCommit } from '../tags/moves.js';
 
 /** One change, which is usually a single commit. */
 export interface RevokedChange {
@@ -24,14 +25,16 @@ export interface RevokedChange {
   readonly hlc: Hlc;
 }
 
-/** Newest first. Leaves out changes that only concern rights. */
+/** Newest first. Leaves out changes that only concern rights or move a tag. */
 export function revokedChanges(replica: ReplicaState): readonly RevokedChange[] {
   const { history, authority } = replica;
   if (authority.revocations.all.length === 0) return [];
   const changes = history.allLogs().flatMap((record) => [...revokedIn(replica, record)]);
   return changes
     .filter((change) =>
-      commitsOfRevokedChange(change).some((ref) => changesWorknodes(history.commit(ref))),
+      commitsOfRevokedChange(change).some(
+        (ref) => changesWorknodes(history.commit(ref)) && moveInCommit(replica, ref) === null,
+      ),
     )
     .sort((a, b) => (a.hlc === b.hlc ? (a.id < b.id ? 1 : -1) : a.hlc < b.hlc ? 1 : -1));
 }

@@ -23,6 +23,7 @@ import {
 import { commitKey, type CommitRef } from '../../repo/history/history.js';
 import { commitByPrefix } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
+import { moveInCommit } from '../../repo/tags/moves.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
 import { isKeepingCommit } from '../commit/keepEdited.js';
 import { inverseOf, type NotUndonePart } from './inverse.js';
@@ -159,8 +160,14 @@ function alreadyUndone({ record }: CommitRefWithRecord): WnError {
   });
 }
 
-function checkedTarget({ history }: Replica, ref: CommitRef): CommitRef {
-  if (history.record(ref)?.state === 'live') return ref;
+function checkedTarget(replica: Replica, ref: CommitRef): CommitRef {
+  const { name } = moveInCommit(replica, ref) ?? {};
+  if (name !== undefined) {
+    throw new WnError('invalid', `that commit moves the tag ${name}, and changes no file`, {
+      hint: `nothing was changed; to see the places to which you can move it back: wn tag --show ${name}`,
+    });
+  }
+  if (replica.history.record(ref)?.state === 'live') return ref;
   throw new WnError('invalid', 'that commit is void, so there is nothing to undo', {
     hint: 'nothing was changed',
   });
@@ -188,6 +195,7 @@ function* ownCommits(replica: Replica): Iterable<OwnCommit> {
       !changesWorknodes(history.commit(commit))
     )
       continue;
+    if (moveInCommit(replica, commit) !== null) continue;
     if (isDeduplication(replica, commit) || isKeepingCommit(replica, commit)) continue;
     const name = shortCommitId(commit.record.id);
     const undoes = undoTargetPrefix(replica, commit);

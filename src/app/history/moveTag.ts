@@ -1,0 +1,204 @@
+/**
+ * Sets, moves and deletes tags. Each move is an ordinary commit, so that rights and revocations
+ * apply to it as usual. A strong move is a proposal in such a commit, which the group then accepts.
+ */
+import { fromHex, toHex } from '../../core/bytes.js';
+import { orNull, WnError } from '../../core/errors.js';
+import { showId, type CapId } from '../../core/model/ids.js';
+import { register } from '../../crdt/register.js';
+import { pathKey } from '../../crdt/registry.js';
+import type { Replica } from '../../repo/replica.js';
+import {
+  DECISION_PATH,
+  placeholderNameOfTag,
+  tagOp,
+  type StoredMove,
+  type TagState,
+} from '../../repo/tags/format.js';
+import {
+  capAllowsTags,
+  findTag,
+  movesOfTag,
+  placeholderOfTag,
+  type TagMove,
+} from '../../repo/tags/moves.js';
+import { momentOfState } from '../../repo/tags/taggedMoment.js';
+import type { WorkCopy } from '../../tree/commit/workCopy.js';
+import { ConsensusClient } from '../group/client.js';
+import { newNonce } from '../group/requests/requests.js';
+import { sendStrongRequest } from '../group/send.js';
+import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
+import { noSuchTag } from '../results/revision.js';
+import { shortStateId, tagMoveResult, type TagMoveResult } from '../results/tag.js';
+import { workCopyAfterClaimCheck } from '../strong/commitLevel.js';
+import type { Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
+
+export interface TagRequest {
+  readonly name: string;
+  /** Null deletes the tag. */
+  readonly state: TagState | null;
+  readonly message: string | null;
+  /** Allows moving a tag that exists. */
+  readonly force: boolean;
+  readonly strong: boolean;
+  /** The id of the state at which the tag must stand. By default, where this copy has it. */
+  readonly expected: string | undefined;
+  readonly token: number | undefined;
+  readonly timeout: number;
+}
+
+export interface MovedTag extends TagMoveResult {
+  readonly name: string;
+  /** The id of the state that the tag named before. Null if it is new. */
+  readonly previous: string | null;
+  /** False if the tag named these files already. */
+  readonly changed: boolean;
+}
+
+/** Throws `denied`, `exists`, `not_found`, and for a strong move `conflict` or `no_quorum`. */
+export async function moveTag(
+  context: Context,
+  repository: Repository,
+  request: TagRequest,
+): Promise<MovedTag> {
+  const { replica } = repository;
+  const { name, expected } = request;
+  const [seen] = movesOfTag(replica, name);
+  const isStrong = request.strong || seen?.entry != null;
+  if (expected !== undefined && !isStrong) {
+    throw new WnError('usage', '--expect works only with --strong', {
+      hint: 'add --strong, so that the group compares and moves in one step',
+    });
+  }
+  const cap = capForTags(replica, isStrong);
+  const work = await workCopyAfterClaimCheck(context, repository, request);
+  const group = isStrong ? new ConsensusClient(context, repository) : null;
+  await group?.refresh(request.timeout);
+  await group?.updateFiles();
+  const [before] = movesOfTag(replica, name);
+  const after = lastDecision(replica, name);
+  if (expected === undefined ? before?.hlc !== seen?.hlc : before?.state?.id !== expected)
+    throw movedMeanwhile(replica, name);
+  const previous = before?.state ? showId(before.state.id) : null;
+  if (before !== undefined && isThereAlready(replica, before, { ...request, strong: isStrong }))
+    return { name, ...tagMoveResult(replica, before), previous, changed: false };
+  requireAllowed(before, request);
+  const proposal = group && { nonce: toHex(newNonce(replica)), after };
+  await commitMove(work, { name, cap, state: request.state, proposal }, request.message, before);
+  if (group !== null && proposal !== null) await decide(group, request, proposal);
+  await repository.flush();
+  const isOwn = (move: TagMove): boolean =>
+    move.author === replica.device && move.proposal?.nonce === proposal?.nonce;
+  for (const move of movesOfTag(replica, name))
+    if (isOwn(move)) return { name, ...tagMoveResult(replica, move), previous, changed: true };
+  throw movedMeanwhile(replica, name);
+}
+
+/** Throws `denied`. */
+export function capForTags({ author, root }: Replica, isStrong: boolean): CapId {
+  const held = author.held.find(({ cap }) => capAllowsTags(cap));
+  if (held !== undefined && (!isStrong || author.may(['write', 'strong'], [root]))) return held.id;
+  const right = held === undefined ? 'execute' : 'strong';
+  throw new WnError('denied', `this device lacks the right ${right} in the whole workspace`, {
+    hint: 'nothing was changed; servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute',
+  });
+}
+
+/**
+ * A move to the same files still counts if it gives the tag to the group. With `force`, it also does
+ * if it has a message, settles rivals, or replaces a state that can't be computed as it is.
+ */
+function isThereAlready(replica: Replica, before: TagMove, request: TagRequest): boolean {
+  if (before.state === null || before.state.id !== request.state?.id) return false;
+  if (request.strong && before.entry === null) return false;
+  if (!request.force) return true;
+  const { name, state } = before;
+  const moment = orNull(() => momentOfState(replica, state, name));
+  const isIntact = moment !== null && moment.verdicts === undefined;
+  return isIntact && request.message === null && findTag(replica, name)?.rivals.length === 0;
+}
+
+function requireAllowed(before: TagMove | undefined, request: TagRequest): void {
+  const { name, state, force, expected } = request;
+  if (state === null && !before?.state) throw noSuchTag(name);
+  if (state === null || !before?.state || before.state.id === state.id) return;
+  if (force || expected !== undefined) return;
+  throw new WnError('exists', `the tag ${name} exists already, and names other files`, {
+    hint: 'nothing was changed; to move it, add --force',
+  });
+}
+
+async function commitMove(
+  work: WorkCopy,
+  move: StoredMove,
+  message: string | null,
+  before: TagMove | undefined,
+): Promise<void> {
+  const { replica } = work;
+  await work.change(message, (draft) => {
+    // Another process may have moved the tag, or received a move, before this one got the lock.
+    const [now] = movesOfTag(replica, move.name);
+    const isSame = now?.state?.id === before?.state?.id && now?.entry === before?.entry;
+    if (!isSame) throw movedMeanwhile(replica, move.name);
+    draft.add(tagOp(replica.root, move));
+  });
+  await work.flushGroup();
+}
+
+/** The entry that last wrote the tag's placeholder; 0 if none has. */
+function lastDecision(replica: Replica, name: string): number {
+  const { strong } = replica.view.record(placeholderOfTag(replica, name));
+  return strong?.fields.get(pathKey(DECISION_PATH))?.index ?? 0;
+}
+
+async function decide(
+  group: ConsensusClient,
+  { name, timeout }: TagRequest,
+  { nonce, after }: NonNullable<StoredMove['proposal']>,
+): Promise<void> {
+  const { replica } = group.repository;
+  const field = { node: placeholderOfTag(replica, name), path: DECISION_PATH };
+  try {
+    await sendStrongRequest(
+      group,
+      {
+        actions: [{ action: 'set', ...field, type: register.number, value: fromHex(nonce) }],
+        expects: [
+          after === 0
+            ? { expect: 'unowned', ...field }
+            : { expect: 'index', ...field, index: after },
+        ],
+        placeholders: [{ parent: replica.root, name: placeholderNameOfTag(name) }],
+        about: `the tag ${name}`,
+      },
+      timeout,
+    );
+  } catch (error) {
+    if (!(error instanceof WnError)) throw error;
+    if (error.code === 'conflict' && lastDecision(replica, name) !== after)
+      throw movedMeanwhile(replica, name);
+    if (error.code !== 'unknown_outcome') throw error;
+    // Running `wn tag -f NAME NAME@{1}` again could take the rollback back.
+    const hint = `the group may have moved the tag or not; to find out: wn tag --show ${name} --strong`;
+    throw new WnError(error.code, error.message, { hint, details: error.details, cause: error });
+  }
+  await group.updateFiles();
+}
+
+function movedMeanwhile(replica: Replica, name: string): WnError {
+  const [now] = movesOfTag(replica, name);
+  if (now === undefined) {
+    return new WnError('conflict', `there is no tag ${name}`, {
+      hint: 'nothing was changed; to make the tag, leave out --expect',
+      details: { state: null },
+    });
+  }
+  const state = now.state && showId(now.state.id);
+  const { device, deviceName } = deviceIdAndName(replica, now.author);
+  const what = state === null ? `deleted ${name}` : `moved ${name} to ${shortStateId(state)}`;
+  return new WnError('conflict', `${deviceNameOrShortKey(device, deviceName)} has ${what}`, {
+    hint: `nothing was changed; look at it, then decide again: wn tag --show ${name}`,
+    details: { state },
+  });
+}

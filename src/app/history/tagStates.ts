@@ -1,0 +1,116 @@
+/** Chooses the state that a new tag names, and describes the state of an existing one. */
+import { WnError } from '../../core/errors.js';
+import { currentStateOf, stateAtMomentSync } from '../../repo/past.js';
+import type { Replica } from '../../repo/replica.js';
+import { isTagName, TAG_NAME_CHARS_MAX, type TagState } from '../../repo/tags/format.js';
+import { findTag, placesOfTag, type Tag } from '../../repo/tags/moves.js';
+import { describeMoment } from '../../repo/tags/taggedMoment.js';
+import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import { hashOfFiles, missingBlobs, openTag } from '../../tree/history/taggedFiles.js';
+import { countWithNoun } from '../results/counted.js';
+import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js';
+import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** Throws `usage`. A name must not mean something else on a copy that lacks the tag. */
+export function checkTagName(name: string, nowMs: number): void {
+  if (isTagName(name) && !isTimeRevision(name, nowMs)) return;
+  throw new WnError('usage', `not a name for a tag: ${name}`, { hint: hintForName(name) });
+}
+
+function hintForName(name: string): string {
+  if (isTagName(name) || name === 'HEAD') return 'that word is a revision already; choose another';
+  if (/^\d/.test(name) && isTagName(`v${name}`))
+    return `a name that begins with a digit could be taken for a time; write v${name}`;
+  return `begin with a letter, and use up to ${TAG_NAME_CHARS_MAX} of a-z, A-Z, 0-9 and . _ - + /, as in v1.2 or site/live`;
+}
+
+/**
+ * The state of the files on disk, which the user may have tested. Throws `conflict` if they aren't
+ * the committed ones, or have open conflicts.
+ */
+export function shownState({ own, replica }: Repository, name: string): Promise<TagState> {
+  const refuse = (message: string, next: string): never => {
+    throw new WnError('conflict', message, {
+      hint: `nothing was tagged; ${next}, or tag the committed files as they are with wn tag ${name} @`,
+    });
+  };
+  // Under the lock, so that nothing arrives between the checks and the description.
+  return own.transact(async (treeState, written) => {
+    const { changes } = await own.status(undefined, treeState);
+    if (changes.length > 0)
+      refuse(`${listed(changes.map(({ path }) => path))} uncommitted changes`, 'run wn commit');
+    const behind = [
+      ...written.waiting,
+      ...written.incomplete,
+      ...written.withheld,
+      ...written.unwritten.map(({ path }) => path),
+    ];
+    if (behind.length > 0)
+      refuse(`${listed(behind)} changes that aren’t on this disk`, 'see wn status');
+    const conflicts = countConflicts(replica);
+    if (conflicts > 0)
+      refuse(`the files have ${countWithNoun(conflicts, 'open conflict')}`, 'see wn conflicts');
+    await replica.flush(null);
+    const now = currentStateOf(replica);
+    const moment = { ...now, time: 0n, strong: null };
+    return replica.progress.interruptible(() => ({
+      id: hashOfFiles(now),
+      ...describeMoment(replica, moment),
+    }));
+  });
+}
+
+function listed([first, ...others]: readonly string[]): string {
+  return others.length === 0 ? `${first} has` : `${first} and ${others.length} more have`;
+}
+
+/** All commits made here must be flushed first. */
+export function stateOfRevision(replica: Replica, revision: Revision): Promise<TagState> {
+  return replica.progress.interruptible(() => {
+    const { tag } = revision;
+    if (tag !== undefined) return (openTag(replica, tag), tag.state);
+    const id = hashOfFiles(stateAtMomentSync(replica, revision));
+    return { id, ...describeMoment(replica, revision) };
+  });
+}
+
+export interface TagDetails extends TagResult {
+  /** Null if this copy can't compute the files. `problem` then says why. */
+  readonly files: number | null;
+  readonly problem?: string;
+  /** The number of large files whose content isn't here. */
+  readonly missing: number;
+  /** The number of the state's commits that a revocation has voided since. The tag keeps them. */
+  readonly revoked: number;
+  /** True if a purge has removed files from the state. */
+  readonly purged: boolean;
+  /** Newest first. Item n is `NAME@{n}`. */
+  readonly moves: readonly TagMoveResult[];
+}
+
+/** Also describes a deleted tag. Throws `not_found` if the tag never existed. */
+export function tagDetails(replica: Replica, name: string): TagDetails {
+  const moves = Array.from(placesOfTag(replica, name), (move) => tagMoveResult(replica, move));
+  if (moves[0] === undefined) throw noSuchTag(name);
+  const tag = findTag(replica, name);
+  if (tag === null) return { name, ...moves[0], rivals: [], ...NO_FILES, moves };
+  return { ...tagResult(replica, tag), ...filesOf(replica, tag), moves };
+}
+
+const NO_FILES = { files: null, missing: 0, revoked: 0, purged: false };
+
+function filesOf(replica: Replica, tag: Tag): Omit<TagDetails, keyof TagResult | 'moves'> {
+  try {
+    const { moment, state, id } = openTag(replica, tag);
+    return {
+      files: [...state.view.walk()].filter(({ type }) => type !== 'folder').length,
+      missing: missingBlobs(state).length,
+      revoked: moment.verdicts?.live.length ?? 0,
+      purged: id !== tag.state.id,
+    };
+  } catch (error) {
+    if (!(error instanceof WnError) || !['not_found', 'invalid'].includes(error.code)) throw error;
+    return { ...NO_FILES, problem: error.message };
+  }
+}

@@ -1,0 +1,58 @@
+/** Tags and their moves, for `--json` and for people. */
+import { showId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Tag, TagMove } from '../../repo/tags/moves.js';
+import { deviceNameOrShortKey, type DeviceIdAndName } from './authorship.js';
+import { commitSummary } from './commit.js';
+
+export interface TagMoveResult extends DeviceIdAndName {
+  /** The id of the tagged files. Null if the move deleted the tag. */
+  readonly state: string | null;
+  /** The commit that made the move. */
+  readonly commit: string;
+  readonly time: string;
+  readonly msg: string | null;
+  readonly level: 'local' | 'strong';
+  /** The entry of the strong log that accepted the move. */
+  readonly index?: number;
+}
+
+export interface TagResult extends TagMoveResult {
+  readonly name: string;
+  /** Concurrent moves that lost. */
+  readonly rivals: readonly TagMoveResult[];
+}
+
+export function tagMoveResult(replica: Replica, { state, ref, entry }: TagMove): TagMoveResult {
+  const { commit, device, deviceName, time, msg } = commitSummary(replica, ref);
+  return {
+    state: state && showId(state.id),
+    commit,
+    device,
+    deviceName,
+    time,
+    msg,
+    ...(entry === null ? { level: 'local' } : { level: 'strong', index: entry }),
+  };
+}
+
+export function tagResult(replica: Replica, tag: Tag): TagResult {
+  const rivals = tag.rivals.map((move) => tagMoveResult(replica, move));
+  return { name: tag.name, ...tagMoveResult(replica, tag), rivals };
+}
+
+/** The beginning of a state's id, which works as a revision. */
+export function shortStateId(printedId: string): string {
+  return printedId.slice(0, 10);
+}
+
+/** Says which concurrent move lost, and how to settle it. Null if none did. */
+export function rivalsText({ name, state, rivals }: TagResult): string | null {
+  if (rivals.length === 0) return null;
+  const lost = rivals.map((rival) => {
+    const what = rival.state === null ? 'deleted it' : `moved it to ${shortStateId(rival.state)}`;
+    return `${deviceNameOrShortKey(rival.device, rival.deviceName)} ${what}`;
+  });
+  const kept = shortStateId(state ?? '');
+  return `the tag ${name} is at ${kept}, but ${lost.join(' and ')} at the same time; to keep it there: wn tag --force ${name} ${kept}`;
+}

@@ -1,0 +1,93 @@
+/**
+ * How a move of a tag is stored (`docs/design/tags.md`). It is a field op on the root whose argument
+ * is no valid write. So every version of wn passes it on, and folds it to nothing.
+ *
+ *   [4, root, [12], 0, [name, capability, state or null, proposal or null]]
+ */
+import {
+  bytes,
+  hex,
+  id,
+  list,
+  nullable,
+  record,
+  text,
+  uint,
+  type Decoded,
+} from '../../core/encoding/codec.js';
+import { orNull } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
+import { register } from '../../crdt/register.js';
+
+/** The salt finds the commit again after the repair of a fork or a clock has changed its id. */
+const HEAD = record('head', { log: id('log', 16), seq: uint('seq'), salt: bytes('salt') });
+export type TaggedHead = Decoded<typeof HEAD>;
+
+const VOID_RANGE = record('range', { log: id('log', 16), first: uint('seq'), last: uint('seq') });
+export type VoidRange = Decoded<typeof VOID_RANGE>;
+
+const STATE = record('state', {
+  /** The hash of all paths, modes and contents. */
+  id: hex('state'),
+  /** The state has these commits and their past. */
+  heads: list('heads', HEAD),
+  /** The last included entry of the strong log that changed a file. */
+  entry: nullable(record('entry', { index: uint('index'), request: hex('request') })),
+  /** The included commits that were void for the author. All others count, whatever comes later. */
+  voided: list('void commits', VOID_RANGE),
+  /** The number of purge orders that the author had. */
+  purges: uint('purges'),
+});
+export type TagState = Decoded<typeof STATE>;
+
+const MOVE = record('move of a tag', {
+  name: text('name'),
+  /** The author's capability with `execute`. The commit itself may cite another one. */
+  cap: id('capability'),
+  /** Null deletes the tag. */
+  state: nullable(STATE),
+  /** Present if the move counts only once the consensus group has accepted it. */
+  proposal: nullable(
+    record('proposal', {
+      nonce: hex('nonce', 16),
+      /** The entry that last decided the tag; 0 if none has. */
+      after: uint('index'),
+    }),
+  ),
+});
+export type StoredMove = Decoded<typeof MOVE>;
+
+/** The first part of the op's path. No worknode ever has this attribute. */
+const TAG_ATTRIBUTE = 12;
+
+export function tagOp(root: NodeId, move: StoredMove): Op {
+  const arg = MOVE.encode(move);
+  return { op: 'field', node: root, path: [TAG_ATTRIBUTE], type: register.number, arg };
+}
+
+/** Null for any other op, and for a malformed one. */
+export function moveInOp(op: Op | null): StoredMove | null {
+  if (op?.op !== 'field' || op.path[0] !== TAG_ATTRIBUTE) return null;
+  const move = orNull(() => MOVE.decode(op.arg));
+  return move !== null && isTagName(move.name) ? move : null;
+}
+
+/** The group decides a tag by writing a proposal's nonce to this path of the tag's placeholder. */
+export const DECISION_PATH: FieldPath = [ATTRIBUTE.name];
+
+/** No file can have this name, so its placeholder in the root is free. */
+export function placeholderNameOfTag(name: string): string {
+  return `//tag/${name}`;
+}
+
+export const TAG_NAME_CHARS_MAX = 100;
+
+/** Each such name is also valid in Git, and needs no quotes in a shell. */
+export function isTagName(name: string): boolean {
+  return (
+    name.length <= TAG_NAME_CHARS_MAX &&
+    /^[A-Za-z][\w+-]*(?:[./][\w+-]+)*$/.test(name) &&
+    !/\.lock(?:\/|$)|^HEAD$/.test(name)
+  );
+}

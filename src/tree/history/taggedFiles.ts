@@ -1,0 +1,84 @@
+/** The files that a tag names, and the hash by which each copy checks that it has the same ones. */
+import { fromHex } from '../../core/bytes.js';
+import { encodeCanonical, type Canonical } from '../../core/encoding/canonical.js';
+import { WnError } from '../../core/errors.js';
+import { hasher } from '../../core/model/crypto.js';
+import { ATTRIBUTE, NODE_TYPES } from '../../core/model/op.js';
+import type { BlobRef } from '../../repo/blobs/blobs.js';
+import { includes } from '../../repo/history/frontier.js';
+import { oldestOpRefOfNode } from '../../repo/index/touches.js';
+import {
+  stateAtMomentSync,
+  type FoldedState,
+  type Moment,
+  type StateAtMoment,
+} from '../../repo/past.js';
+import type { ReplicaState } from '../../repo/replicaState.js';
+import type { TagState } from '../../repo/tags/format.js';
+import { momentOfState } from '../../repo/tags/taggedMoment.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { isPrivateNode, renderNode } from '../text/renderFile.js';
+
+export interface OpenedTag {
+  readonly moment: Moment;
+  readonly state: StateAtMoment;
+  /** The hash of the files. It differs from the tag's only if a purge has removed some. */
+  readonly id: string;
+}
+
+/**
+ * Computes a tag's files, and checks them against its hash. Reads every text. Throws `not_found`
+ * while commits are missing, and `invalid` if the files differ. All commits made here must be flushed.
+ */
+export function openTag(
+  replica: ReplicaState,
+  tag: { readonly name: string; readonly state: TagState },
+): OpenedTag {
+  const moment = momentOfState(replica, tag.state, `the tag ${tag.name}`);
+  const state = stateAtMomentSync(replica, moment);
+  const id = hashOfFiles(state);
+  if (id === tag.state.id || hasLostPurgedFiles(replica, tag.state, state))
+    return { moment, state, id };
+  throw new WnError('invalid', `this copy computes other files for ${tag.name} than were tagged`, {
+    hint: 'nothing was changed; update wn on this device, then run: wn reindex',
+  });
+}
+
+/** Equal for equal paths, modes and contents, whatever their history. Needs no chunks. */
+export function hashOfFiles(state: FoldedState): string {
+  const all = hasher('wn/tagged-files/1');
+  for (const entry of state.view.walk()) all.update(encodeCanonical(partsOf(state, entry)));
+  return all.hex();
+}
+
+function partsOf(state: FoldedState, { node, path, type }: ViewEntry): Canonical {
+  const { view } = state;
+  const content = view.content(node);
+  const shown = content.kind === 'blob' ? content.ref : renderNode(state, node, path);
+  const hash = shown !== null && 'hash' in shown ? fromHex(shown.hash) : null;
+  const isExecutable = type === 'file' && view.attribute(node, ATTRIBUTE.executable) === true;
+  const mode = (isExecutable ? 1 : 0) + (isPrivateNode(view, node) ? 2 : 0);
+  return [path, NODE_TYPES.indexOf(type), mode, hash];
+}
+
+/** The large contents of a state that aren't all here. */
+export function missingBlobs({ view }: FoldedState): readonly BlobRef[] {
+  return [...view.walk()]
+    .flatMap(({ node }) => view.blobOf(node) ?? [])
+    .filter((ref) => !view.holdsBlob(ref));
+}
+
+/** Whether a purge after the tag has erased a worknode that existed by then. */
+export function hasLostPurgedFiles(
+  { purges, tables, history, strong }: ReplicaState,
+  tagged: TagState,
+  { frontier }: Pick<Moment, 'frontier'>,
+): boolean {
+  const nodes = purges.all.slice(tagged.purges).flatMap(({ targets }) => targets.nodes);
+  return nodes.some((node) => {
+    const first = oldestOpRefOfNode(tables, node);
+    if (first && includes(frontier, { log: history.logOfNumber(first.log), seq: first.seq }))
+      return true;
+    return strong.history.touches(node, 0, tagged.entry?.index ?? 0);
+  });
+}
