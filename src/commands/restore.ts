@@ -17,7 +17,8 @@ import { revisionArgument } from '../cli/options/revisionArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
-import { stateAtMoment } from '../repo/past.js';
+import { stateAtMoment, type Moment } from '../repo/past.js';
+import { openTag } from '../tree/history/taggedFiles.js';
 import type { PastAndPresent } from '../tree/history/restorePrivacy.js';
 import type { CommitOutcome } from '../tree/commit/workCopy.js';
 import {
@@ -36,7 +37,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'first commits your uncommitted edits, so nothing is lost. To take the restore back, run wn ' +
     'undo.\n\n' +
     'A deleted file or folder needs no revision. To find its name, run wn list --deleted.\n\n' +
-    'In a folder, files that were made later stay. If a file that wn commit leaves out is in the ' +
+    'In a folder, files that were made later stay, unless you add --exact. If a file that wn commit leaves out is in the ' +
     'way, wn restores nothing.\n\n' +
     'If an old version of a large file isn’t in this copy, wn pulls from the remotes until it has it.\n\n' +
     'When a pull merges something into your uncommitted edits, wn keeps your version for 7 days. ' +
@@ -49,6 +50,10 @@ export default class Restore extends CommitCommand<typeof Restore> {
   };
   static override readonly flags = {
     at: Flags.string({ helpValue: 'REV', description: 'The revision to go back to.' }),
+    exact: Flags.boolean({
+      dependsOn: ['at'],
+      description: 'Also delete the files that were made later. Ignored files stay.',
+    }),
     saved: Flags.boolean({
       exclusive: ['at'],
       description: 'Bring back your version from before the last pull that merged into it.',
@@ -68,6 +73,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
   static override readonly examples = [
     'wn restore chapter-3.md --at "2h ago"',
     'wn restore drafts/ --at 2026-11-20 --to ../old',
+    'wn restore . --at v1.2 --exact',
     'wn restore notes.md --saved',
   ];
   static override readonly result = '{commit, hlc, ops, level, refused}';
@@ -79,7 +85,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
   }
 
   private async restore(repository: Repository): Promise<CommitOutcome> {
-    const { at, saved, discard, to, strong, message = null } = this.flags;
+    const { at, saved, discard, to, strong, exact, message = null } = this.flags;
     const { replica } = repository;
     const path = repository.path(this.args.path);
     await repository.flush();
@@ -87,7 +93,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const deletion = at === undefined && !saved ? this.deletionAt(repository, path) : undefined;
     const moment =
       deletion === undefined
-        ? await revisionArgument(this.context, replica, at ?? '@')
+        ? await this.revision(repository, at ?? '@')
         : momentBeforeDeletion(replica, deletion);
     // If the file's folder was renamed since, the file never had this path.
     const hasMoved =
@@ -109,8 +115,15 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = await committerOf(this.context, repository, this.flags);
     if (hasMoved && !strong) return reviveFile(work, deletion.node, message);
-    const request = { path, message, strong };
+    const request = { path, message, strong, exact };
     return saved ? restoreReplacedVersion(work, request, by) : restoreAt(work, request, moment, by);
+  }
+
+  /** For a tag, also checks that this copy computes the files that were tagged. */
+  private async revision({ replica }: Repository, text: string): Promise<Moment> {
+    const { tag, ...moment } = await revisionArgument(this.context, replica, text);
+    if (tag !== undefined) await replica.progress.interruptible(() => openTag(replica, tag));
+    return moment;
   }
 
   /** Undefined if the committed version is meant. Throws if the user has to choose a version. */

@@ -45,6 +45,7 @@ import {
   parentPath,
   type SkippedPath,
 } from '../paths/names.js';
+import { findLaterFiles, removeLaterFiles, undeletedLaterFiles } from './laterFiles.js';
 import {
   isRestoredPrivately,
   restoreFolders,
@@ -63,15 +64,17 @@ export interface RestoreRequest {
   readonly message: string | null;
   /** Whether the consensus group makes the commit. */
   readonly strong: boolean;
+  /** Removes what is at the path now and wasn't then. */
+  readonly exact?: boolean;
 }
 
 /**
- * Restores a path to its state at `moment`. Files created since then stay. Throws `not_found` if
+ * Restores a path to its state at `moment`. Files created since then stay, unless `exact`. Throws `not_found` if
  * nothing was at the path, and `exists` if something on disk is in the way.
  */
 export async function restoreAt(
   work: WorkCopy,
-  { path, message, strong }: RestoreRequest,
+  { path, message, strong, exact = false }: RestoreRequest,
   moment: Moment,
   by: Committer,
 ): Promise<CommitOutcome> {
@@ -81,12 +84,14 @@ export async function restoreAt(
     entriesToRestore(replica, before, path),
   );
   const all = entries.filter((entry) => !isOldSideFile(work, entry));
+  if (exact) requireWholeState(before, all);
   for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
   // Before an uncommitted `chmod` is committed, since the restore takes that back.
   const closed = new Set(
     all.filter((entry) => isRestoredPrivately({ past: before, present: replica }, entry)),
   );
+  if (!exact) for (const entry of all) checkKind(dir, entry);
   const unkept = await keepUncommitted(work, before, all, under);
   const past = await stateAtMoment(replica, moment);
   const spared = new Map<ViewEntry, SkippedPath>();
@@ -104,7 +109,9 @@ export async function restoreAt(
   // The strong log can't revive worknodes, so an ordinary commit does that first.
   const revived = strong ? await reviveFirst(work, wanted, message) : null;
   const missing: SkippedPath[] = [];
+  const stayed: SkippedPath[] = [];
   await transactKeepingPrivate(work, async (state) => {
+    if (exact) stayed.push(...clearLaterFiles(work, state, past, path, wanted));
     for (const entry of wanted)
       missing.push(...(await writeOut(work, state, past, entry, closed.has(entry))));
   });
@@ -114,7 +121,40 @@ export async function restoreAt(
   const committed = await commitRestored(by, replica, written, options);
   const isNothing = committed.commit === null && committed.strong === undefined;
   const done = isNothing && revived !== null ? revived : committed;
-  return { ...done, refused: [...missing, ...spared.values(), ...committed.refused] };
+  const refused = [...missing, ...spared.values(), ...stayed, ...committed.refused];
+  if (exact) refused.push(...undeletedLaterFiles(work, past, path, refused));
+  return { ...done, refused };
+}
+
+/** An exact restore that left out some files would commit a state that never existed. */
+function requireWholeState(past: FoldedState, entries: readonly ViewEntry[]): void {
+  if (entries.length === 0) {
+    throw new WnError('not_found', 'the workspace had no files then', {
+      hint: 'nothing was changed; choose another time or a commit from: wn log',
+    });
+  }
+  for (const { node, path } of entries) {
+    const blob = past.view.blobOf(node);
+    if (blob === null || past.view.holdsBlob(blob)) continue;
+    throw new WnError('not_found', `not all of ${path} is here as it was then`, {
+      hint: 'nothing was changed; fetch it first: wn sync',
+    });
+  }
+}
+
+/** Returns the later files that stay. Throws `exists`, and removes none, if one of those is in the way. */
+function clearLaterFiles(
+  work: WorkCopy,
+  state: TreeState,
+  past: FoldedState,
+  top: string,
+  wanted: readonly ViewEntry[],
+): readonly SkippedPath[] {
+  const { dir } = work;
+  const { removable, kept } = findLaterFiles(work, state, past, top);
+  for (const entry of wanted)
+    if (!removable.has(blockingPath(dir, entry.path, entry.type) ?? '')) checkKind(dir, entry);
+  return [...kept, ...removeLaterFiles(dir, state, removable)];
 }
 
 /**
@@ -229,6 +269,7 @@ export async function restoreReplacedVersion(
     });
   }
   const under = { under: [path] };
+  checkKind(dir, entry);
   refuseLoss(await keepUncommitted(work, replica, [entry], under));
   const isPrivate = statOf(dir, path) === null && isPrivateNode(replica.view, node);
   await transactKeepingPrivate(work, async (state) =>
@@ -294,7 +335,7 @@ function entriesAt({ view }: FoldedState, path: string): readonly ViewEntry[] {
 
 /**
  * Commits uncommitted changes as `wn commit` does, so without large or secret new files. Returns
- * the files whose content would be lost by the restore. Throws `exists` before it changes anything.
+ * the files whose content would be lost by the restore.
  */
 async function keepUncommitted(
   work: WorkCopy,
@@ -302,7 +343,6 @@ async function keepUncommitted(
   wanted: readonly ViewEntry[],
   under: { readonly under?: readonly string[] },
 ): Promise<readonly UncommittableFile[]> {
-  for (const entry of wanted) checkKind(work.dir, entry);
   // Recreates a missing folder first. Incoming changes aren't written while it is missing, and
   // would later collide with the restored file.
   restoreFolders(work.dir, { past, present: work.replica }, parentPath(wanted[0]?.path ?? ''));
@@ -383,7 +423,7 @@ async function checkReadable(
 }
 
 function isThere(dir: WorkDir, path: string, shown: RenderedNode | null): boolean {
-  const now = dir.stat(path);
+  const now = statOf(dir, path);
   if (shown === null || now?.kind !== shown.type) return false;
   if (shown.type === 'folder') return true;
   if (shown.type === 'symlink') return dir.readLink(path) === shown.target;
