@@ -1,6 +1,7 @@
 /** Writes a workspace's files with their history to a new Git repository. */
 import { chmodSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { orNull } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { FOLDER_MODE } from '../../node/disk/durable.js';
@@ -13,7 +14,10 @@ import {
   type StateAtMoment,
 } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
+import { listTags, moveInCommit, type Tag } from '../../repo/tags/moves.js';
 import type { ViewEntry } from '../../repo/view.js';
+import { openTag } from '../../tree/history/taggedFiles.js';
+import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import { isPrivateNode, renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import { deviceNameOrShortKey, authorOfLog, deviceIdAndName } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
@@ -35,6 +39,15 @@ export interface GitExportResult extends WithOldVersionsLeftOut {
   readonly folder: string;
   /** Commits that changed files. */
   readonly commits: number;
+  /** Absent if there are none. */
+  readonly tags?: readonly string[];
+  /** Tags whose files this copy can't compute, or whose name Git can't have beside another one. */
+  readonly tagsLeftOut?: readonly string[];
+}
+
+interface ExportedTag {
+  readonly tag: Tag;
+  readonly time: Hlc;
 }
 
 /** A commit of the workspace, with the time, author and message for its Git commit. */
@@ -60,10 +73,29 @@ export async function exportGit(
   // Git has no private files, so only the folder can keep others from reading them.
   const closeFolder = (): void => void ignoringSystemErrors(() => chmodSync(folder, FOLDER_MODE));
   if ([...replica.view.walk()].some(({ node }) => isPrivateNode(replica.view, node))) closeFolder();
-  const input = commitsFor(replica, counted, closeFolder);
+  const all = listTags(replica);
+  const tags = await replica.progress.interruptible(() => exportableTags(replica, all));
+  const input = commitsFor(replica, tags, counted, closeFolder);
   await runGit({ env, args: ['-C', folder, 'fast-import', '--quiet'], input });
   if (counted.commits > 0) await runGit({ env, args: ['-C', folder, 'checkout', '-q', BRANCH] });
-  return { folder, ...counted, ...(await withOldVersionsLeftOut(replica)) };
+  const names = new Set(tags.map(({ tag }) => tag.name));
+  const tagsLeftOut = all.map((tag) => tag.name).filter((each) => !names.has(each));
+  return {
+    folder,
+    ...counted,
+    ...(names.size > 0 && { tags: [...names].sort() }),
+    ...(tagsLeftOut.length > 0 && { tagsLeftOut }),
+    ...(await withOldVersionsLeftOut(replica)),
+  };
+}
+
+/** Sorted by the time of their states. Git stores tags as files, so `a` rules out `a/b`. */
+function exportableTags(replica: Replica, tags: readonly Tag[]): readonly ExportedTag[] {
+  const names = new Set(tags.map(({ name }) => name));
+  return tags
+    .filter(({ name }) => !isBelowAnyFolder(name, names))
+    .flatMap((tag) => orNull(() => ({ tag, time: openTag(replica, tag).moment.time })) ?? [])
+    .sort((a, b) => Number(a.time - b.time));
 }
 
 const BRANCH = 'main';
@@ -73,15 +105,19 @@ const BRANCH = 'main';
  */
 async function* commitsFor(
   replica: Replica,
+  tags: readonly ExportedTag[],
   counted: { commits: number },
   onPrivate: () => void,
 ): AsyncGenerator<string | Uint8Array> {
   const steps = squashToLimit(listSteps(replica));
   const files = new Map<string, ExportedFile>();
   let before: StateAtMoment | null = null;
+  const waiting = tags.toReversed();
   for (const [index, step] of steps.entries()) {
     await replica.progress.step('exporting', index, steps.length);
     const { time, strong } = step;
+    while ((waiting.at(-1)?.time ?? time) < time)
+      yield* commandsForTag(replica, waiting.pop()!.tag, files, counted.commits > 0, onPrivate);
     const now = await stateAtMoment(replica, {
       frontier: frontierAtTime(replica.history, time),
       time,
@@ -97,6 +133,45 @@ async function* commitsFor(
     for (const change of changes) yield* change;
     yield '\n';
   }
+  for (const { tag } of waiting)
+    yield* commandsForTag(replica, tag, files, counted.commits > 0, onPrivate);
+}
+
+/**
+ * Tags the branch's newest commit if that has the tag's files. Otherwise, as when older work arrived
+ * after the tag was set, makes a commit for them beside the branch.
+ */
+function* commandsForTag(
+  replica: Replica,
+  tag: Tag,
+  files: ReadonlyMap<string, ExportedFile>,
+  hasBranch: boolean,
+  onPrivate: () => void,
+): Generator<string | Uint8Array> {
+  const { device, deviceName } = deviceIdAndName(replica, tag.author);
+  const author = nameForGit(deviceNameOrShortKey(device, deviceName));
+  const signature = `${author} <> ${Math.floor(hlcMs(tag.hlc) / 1_000)} +0000\n`;
+  const changes = changesBetween(
+    replica,
+    null,
+    openTag(replica, tag).state,
+    new Map(files),
+    onPrivate,
+  );
+  const isOnBranch = hasBranch && changes.length === 0;
+  if (!isOnBranch) {
+    yield `commit refs/tags/${tag.name}\nmark :1\ncommitter ${signature}`;
+    yield* data(Buffer.from(`The files of ${tag.name}`));
+    if (hasBranch) yield `from refs/heads/${BRANCH}\n`;
+    for (const change of changes) yield* change;
+    yield '\n';
+  }
+  yield `tag ${tag.name}\nfrom ${isOnBranch ? `refs/heads/${BRANCH}` : ':1'}\ntagger ${signature}`;
+  yield* data(Buffer.from(messageOf(replica, tag.ref) ?? ''));
+}
+
+function nameForGit(name: string): string {
+  return name.replace(/[<>\n]/g, ' ');
 }
 
 /**
@@ -130,12 +205,12 @@ function listSteps(replica: Replica): readonly ExportStep[] {
     }
     const record = replica.history.record(listed);
     // The next commit of the log continues the same change.
-    if (record === null || record.part) return [];
+    if (record === null || record.part || moveInCommit(replica, listed) !== null) return [];
     const { device, deviceName } = authorOfLog(replica, listed.log);
     const author = deviceNameOrShortKey(device, deviceName);
     return [{ time: record.hlc, strong: null, author, message: messageOf(replica, listed) ?? '' }];
   });
-  return steps.reverse().map((step) => ({ ...step, author: step.author.replace(/[<>\n]/g, ' ') }));
+  return steps.reverse().map((step) => ({ ...step, author: nameForGit(step.author) }));
 }
 
 /** A file at a path: the worknode, and what Git would see of it. */

@@ -43,7 +43,6 @@ export function shownState({ own, replica }: Repository, name: string): Promise<
     const behind = [
       ...written.waiting,
       ...written.incomplete,
-      ...written.withheld,
       ...written.unwritten.map(({ path }) => path),
     ];
     if (behind.length > 0)

@@ -12,14 +12,14 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   static override readonly description =
     'Each commit that changed files becomes a Git commit, with its time, its message and the name of ' +
     'its device. They stand in one line, the oldest first. The last one has your files as of the ' +
-    "last commit here. In a history of more than 500 commits, several in a row make one. Nothing changes here.\n\nGit's repository is separate from then on. This needs " +
+    "last commit here. In a history of more than 500 commits, several in a row make one. Tags become Git tags. Nothing changes here.\n\nGit's repository is separate from then on. This needs " +
     'the program git.';
   static override readonly args = {
     folder: Args.string({ required: true, description: 'A new or empty folder.' }),
   };
   static override readonly examples = ['wn export git ~/code/notes'];
   static override readonly reports = true;
-  static override readonly result = '{folder, commits, oldVersionsLeftOut?}';
+  static override readonly result = '{folder, commits, tags?, tagsLeftOut?, oldVersionsLeftOut?}';
 
   protected async execute(): Promise<GitExportResult | ResultWithExitCode<GitExportResult>> {
     checkIsFolder(this.args.folder);
@@ -31,6 +31,10 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
       const message = `the export lacks ${omitted}; for a whole one, export from a copy that has all folders`;
       return new ResultWithExitCode(result, EXIT.partly, message);
     }
+    if (result.tagsLeftOut !== undefined) {
+      const message = `the export lacks the tags ${result.tagsLeftOut.join(', ')}; Git can’t have both a and a/b, and for other reasons see: wn tag --show NAME`;
+      return new ResultWithExitCode(result, EXIT.partly, message);
+    }
     if (result.oldVersionsLeftOut === undefined) return result;
     return new ResultWithExitCode(
       result,
@@ -40,7 +44,8 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   }
 
   protected render(result: GitExportResult, out: TextOutput): void {
-    out.line`${result.folder}: ${countWithNoun(result.commits, 'commit')}`;
+    const tags = result.tags === undefined ? '' : `, ${countWithNoun(result.tags.length, 'tag')}`;
+    out.line`${result.folder}: ${countWithNoun(result.commits, 'commit')}${tags}`;
     renderOldVersionsLeftOut(result, out);
   }
 }
