@@ -4,6 +4,8 @@ import { resolve } from 'node:path';
 import { Args, Flags, WnError, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
+import { losersBeyondDiscard } from '../app/strong/loserChoices.js';
+import { orNull } from '../core/errors.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import {
   blobsToRestore,
@@ -89,7 +91,10 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const { replica } = repository;
     const path = repository.path(this.args.path);
     await repository.flush();
-    if (discard) return withoutCommit(await discardEdits(repository.own, path));
+    if (discard) {
+      const left = losersBeyondDiscard(replica, path, orNull(() => repository.path('.')) ?? '');
+      return withoutCommit([...(await discardEdits(repository.own, path)), ...left]);
+    }
     const deletion = at === undefined && !saved ? this.deletionAt(repository, path) : undefined;
     const moment =
       deletion === undefined

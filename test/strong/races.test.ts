@@ -117,3 +117,25 @@ describe('a race of strong commits under wn up', function () {
       }));
   }
 });
+
+describe('the loser of a race for a new file', () => {
+  it('can still take theirs after a sync has committed the file', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = [world.machine('desk'), world.machine('ben')];
+      ann.write('plan.md', 'Plan.\n');
+      await shareFolder(world, 'anchor', [ben]);
+      for (const machine of [ann, ben]) machine.write('new.md', card(machine.name));
+      await ann.ok('commit', '--strong');
+      const follow = (hint = '') =>
+        ben.run(.../to take theirs: wn ([^;\n]*)/.exec(hint)![1]!.replaceAll("'", '').split(' '));
+      const { failure } = await ben.run('commit', '--strong');
+      await ben.ok('sync', '--commit');
+      const first = await follow(failure?.hint);
+      assert.equal(first.exit, 3);
+      assert.equal((await follow(first.text)).exit, 0);
+      for (const machine of [ben, ann]) await machine.ok('sync');
+      assert.deepEqual(filesOn(ben), filesOn(ann));
+      assert.deepEqual(Object.keys(filesOn(ben)).sort(), ['new.md', 'plan.md']);
+      assert.deepEqual((await ben.ok('conflicts')).items, []);
+    }));
+});

@@ -136,8 +136,12 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
       );
       const [winner, loser] = ends.sort((a, b) => a.exit - b.exit);
       assert.deepEqual([winner!.exit, loser!.exit], [0, 14], JSON.stringify({ race, ends }));
-      const [, takeTheirs] = /to take theirs: ([^;]*)/.exec(JSON.parse(loser!.stdout).error.hint)!;
-      await operator.type(loser!.name, takeTheirs!);
+      const takeTheirs = (hint: string): string => /to take theirs: ([^;\n]*)/.exec(hint)![1]!;
+      const first = takeTheirs(JSON.parse(loser!.stdout).error.hint);
+      const { exit, stdout, stderr } = await hosts.get(loser!.name)!.attempt(`cd notes; ${first}`);
+      assert.ok([0, 3].includes(exit), `${first}: ${stdout}${stderr}`);
+      // Cron has committed the loser's file in between.
+      if (exit === 3) await operator.type(loser!.name, takeTheirs(stdout));
       await untilDevicesShow(file, textOf(winner!.name));
     }
   });
@@ -172,6 +176,8 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     // The guide's strong commit has set the counter back to 0 after the README's job.
     assert.deepEqual(builds, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
     const copies = [fileAt('lap', 'notes'), fileAt('server', 'notes'), jobs.at(-1)!.folder];
-    for (const copy of copies) await hosts.get('desk')!.run(`diff -r -x .wn notes '${copy}'`);
+    // The page of conflicts never syncs. It also asks about saves that follow an arrival as fast as here.
+    const diff = 'diff -r -x .wn -x WN-CONFLICTS.md notes';
+    for (const copy of copies) await hosts.get('desk')!.run(`${diff} '${copy}'`);
   });
 });

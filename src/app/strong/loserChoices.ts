@@ -4,10 +4,11 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { marksPlaceholderId, namePlaceholderId } from '../../core/model/strong.js';
 import type { Replica } from '../../repo/replica.js';
-import { LostRaceError, type LostFile } from '../../tree/commit/lostRace.js';
+import { LostRaceError, lostRaceChoices, type LostFile } from '../../tree/commit/lostRace.js';
 import type { TakenSaves } from './savedEdits.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { joinPath } from '../../tree/paths/names.js';
+import { joinPath, type SkippedPath } from '../../tree/paths/names.js';
+import { savedFilesBelow } from './openSaves.js';
 import { expectationHolds } from './expectations.js';
 import type { GuardedWrites } from './sendWrites.js';
 
@@ -38,6 +39,25 @@ export function withChoices(
     guarded.actions.flatMap((action) => lostFileOf(replica, action, hasLost))[0];
   if (lost === undefined) return error;
   return new LostRaceError(replica, lost, error.message, { details: error.details, cause: error });
+}
+
+/**
+ * A sync may commit the loser's new file before the loser has typed `wn restore --discard`. It then has
+ * another name, and is no uncommitted edit any more. Call this before the saves are closed.
+ */
+export function losersBeyondDiscard(
+  replica: Replica,
+  path: string,
+  folder: string,
+): readonly SkippedPath[] {
+  const { view } = replica;
+  return savedFilesBelow(replica, path).flatMap((file) => {
+    const [winner, shownAt] = [view.entry(file.path), view.pathOf(file.node)];
+    if (winner === null || shownAt === null || winner.node === file.node) return [];
+    if (view.record(winner.node).strong === null) return [];
+    const why = `a sync has committed your version as ${shownAt}`;
+    return [{ path: file.path, why: `${why}; ${lostRaceChoices(replica, file, folder)}` }];
+  });
 }
 
 function nameHolderOf({ view }: Replica, node: NodeId): NodeId {

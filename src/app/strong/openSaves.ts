@@ -82,8 +82,13 @@ export function chooseSaves(
 
 /** Whether a path has an open save. If an autosave has deleted the file, nothing else knows the path. */
 export function hasOpenSave(replica: Replica, path: string): boolean {
+  return savedFilesBelow(replica, path).length > 0;
+}
+
+/** The files at or below a path that have open saves. */
+export function savedFilesBelow(replica: Replica, path: string): readonly SavedFile[] {
   const record = readSaveRecord(replica);
-  return record !== null && savedFiles(replica, record, [path], 0).length > 0;
+  return record === null ? [] : savedFiles(replica, record, [path], 0);
 }
 
 function withSaves(files: readonly SavedFile[], test: (save: Save) => boolean): SavedFile[] {
