@@ -51,6 +51,7 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'Program that reaches ssh:// remotes, split into words as in a shell. On Windows, backslashes are kept.',
   ],
   ['WN_DHT', 'HOST:PORT of a wn relay --dht, which wn then uses instead of the public DHT.'],
+  ['WN_SKIP_CHECK', 'With 1, a commit skips the check of the setting hooks.check.'],
   ['WN_TOKEN', 'Fencing token of a claim, instead of --token.'],
   [
     'WN_CLAIM',

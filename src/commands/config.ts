@@ -13,6 +13,7 @@ import {
   type SettingValue,
 } from '../repo/config/setting.js';
 import type { Config as RepositoryConfig } from '../repo/config/configFiles.js';
+import { distrustMarkOf } from '../repo/trustedCommands.js';
 import { updateOmittedFiles } from '../app/copies/omitFolders.js';
 import { isSizeLimit, sizeLimitOf } from '../tree/scan/largeFiles.js';
 
@@ -39,7 +40,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly purpose = 'care';
   static override readonly description =
     'Without KEY, wn lists all settings. They belong to this copy, and wn never sends them to ' +
-    'others. Only core.sshCommand can run a program.\n\n' +
+    'others. Only core.sshCommand, hooks.check and hooks.arrived can run a program.\n\n' +
     'discovery.internet, discovery.relay and up.bytesPerSecondMax belong to the device instead, ' +
     'and you can set them outside a workspace.';
   static override readonly args = {
@@ -53,6 +54,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     'wn config',
     'wn config commit.newFileBytesMax 20MB',
     'wn config receive.without videos,photos/raw',
+    "wn config hooks.arrived 'nginx -s reload'",
     'wn config receive.materialise false',
     'wn config receive.materialise --unset',
   ];
@@ -121,10 +123,11 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     const { replica } = repository;
     await replica.transact(() =>
       replica.configure((config): RepositoryConfig => {
-        const { [name]: _before, ...others } = config.settings;
+        const { [name]: _before, [distrustMarkOf(name)]: _mark, ...others } = config.settings;
         return { ...config, settings: value === null ? others : { ...others, [name]: value } };
       }),
     );
+    if (name === 'hooks.arrived' && value === null) await repository.arrivals.forget();
     if (name === 'receive.without')
       for (const text of await updateOmittedFiles(repository)) await this.notice(text);
   }

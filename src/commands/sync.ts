@@ -50,10 +50,10 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?}], applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], ' +
+    '{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, files?: {unwritten: [{path, why}], total, failure}}], applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], ' +
     'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], overridden?: [{path, kind, wanted, by, byName, hint}], ' +
     `healed?: {commits, chunks, others}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ` +
-    'with --follow a line each time: {remote, error, sent, received, applied, conflicts, unwritten?, unsynced?, overridden?}';
+    'with --follow a line each time: {remote, error, sent, received, applied, conflicts, files?, unwritten?, unsynced?, overridden?}';
 
   protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult> | void> {
     const options = syncOptionsFromFlags(this.context, 'sync', this.args.remote, this.flags);

@@ -31,7 +31,8 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
     exec: Flags.string({
       helpValue: 'CMD',
       description:
-        'Run this shell command for each change, with WN_PATH and WN_CHANGE. If it fails, wn says so; ' +
+        'Run this shell command for each change once its file is written, with WN_PATH and ' +
+        'WN_CHANGE. If it fails, wn says so; ' +
         'with --once, it exits with 1. Put the variables in double quotes: "$WN_PATH", or on ' +
         'Windows "%WN_PATH%".',
     }),
@@ -54,6 +55,7 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
       free,
       since: from?.frontier,
       timeoutMs: timeout,
+      needsFiles: exec !== undefined,
     };
     const warn = (text: string): Promise<void> => this.notice(text);
     await watchWorkspace(this.context, repository, { ...options, warn }, async (seen) => {

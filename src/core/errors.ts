@@ -53,6 +53,7 @@ export const EXIT_BY_ERROR_CODE = {
   read_only: EXIT.failed,
   too_large: EXIT.failed,
   mass_change: EXIT.failed,
+  check_failed: EXIT.failed,
   unsafe_mode: EXIT.failed,
   clock: EXIT.failed,
 } as const satisfies Record<string, ExitCode>;

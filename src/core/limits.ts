@@ -183,6 +183,8 @@ export const SYNC_REJECTED_MAX = 256;
 export const SYNC_REFUSED_NAMED_MAX = 32;
 /** Frames of unknown types, from newer programs, that one session ignores. */
 export const SYNC_UNKNOWN_FRAMES_MAX = 1_024;
+/** The files that a side names when it reports that it couldn't write them. */
+export const SYNC_UNWRITTEN_NAMED_MAX = 20;
 export const SYNC_REASON_CHARS_MAX = 500;
 export const SYNC_FORKS_REPORTED_MAX = 100;
 export const SYNC_ADMISSION_MS = 10_000;

@@ -99,6 +99,13 @@ export interface SyncAnswer {
     readonly ok: boolean;
     readonly sent: number;
     readonly received: number;
+    /** Present if the remote has the commits, but couldn't write files or run its hook. */
+    readonly files?: {
+      /** The first 20 of `total`. */
+      readonly unwritten: readonly { readonly path: string; readonly why: string }[];
+      readonly total: number;
+      readonly failure: string | null;
+    };
     readonly error?: { readonly code: string; readonly message: string; readonly hint?: string };
   }[];
   /** How many files were written. */

@@ -1,13 +1,23 @@
 /**
- * Settings that run a command: `core.sshCommand`, and a remote's serve program. A repository may
+ * Settings that run a command: `core.sshCommand`, hooks, and a remote's serve program. A repository may
  * come from elsewhere, such as an archive or a USB drive, and must not run commands then. So these
  * settings count only in the location where the user made them, and only for the repository's owner
  * (compare Git's CVE-2022-24765).
  */
 import type { Config } from './config/configFiles.js';
+import { HOOK_NAMES, type HookName } from './config/setting.js';
 import type { CopyLocation } from './seat.js';
 
-const SETTING = 'core.sshCommand';
+const COMMANDS = ['core.sshCommand', 'hooks.arrived', 'hooks.check'];
+
+/** Stays in the settings in place of a removed hook, because its user relies on the hook. */
+export function distrustMarkOf(setting: string): string {
+  return `${setting}.distrusted`;
+}
+
+export function isHookDistrusted({ settings }: Config, name: HookName): boolean {
+  return settings[distrustMarkOf(`hooks.${name}`)] === true;
+}
 
 /**
  * Removes the configured commands, unless they were set in this very folder and the current user
@@ -18,7 +28,10 @@ export function withoutUntrustedCommands(config: Config, place: CopyLocation): C
   const { commandsMark } = config;
   const isTrusted = commandsMark !== undefined && place.isOthers !== true;
   if (isTrusted && commandsMark === place.placeMark) return config;
-  const { [SETTING]: _command, ...settings } = config.settings;
+  const settings = { ...config.settings };
+  for (const name of HOOK_NAMES)
+    if (settings[`hooks.${name}`] !== undefined) settings[distrustMarkOf(`hooks.${name}`)] = true;
+  for (const name of COMMANDS) delete settings[name];
   const remotes = config.remotes.map(({ servePath: _program, ...remote }) => remote);
   return { ...config, settings, remotes };
 }
@@ -31,7 +44,7 @@ export function applyTrustedConfigChange(
 ): Config {
   const changed = change(withoutUntrustedCommands(config, place));
   const names =
-    changed.settings[SETTING] !== undefined ||
+    COMMANDS.some((name) => changed.settings[name] !== undefined) ||
     changed.remotes.some((remote) => remote.servePath !== undefined);
   const { commandsMark: _mark, ...plain } = changed;
   return names ? { ...plain, commandsMark: place.placeMark } : plain;

@@ -3,7 +3,7 @@
  * bytes. Reading never waits for writing, so two sides with much to send can't block each other.
  * The session's credit limits the queues.
  */
-import { assert, WnError } from '../core/errors.js';
+import { assert, orNull, WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
 import {
   SYNC_ADMISSION_MS,
@@ -12,8 +12,11 @@ import {
   SYNC_UNKNOWN_FRAMES_MAX,
 } from '../core/limits.js';
 import type { Clock, Rng, SecureChannel } from '../core/ports.js';
+import { waitAtMost } from '../core/retry.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './session/effects.js';
+import { troubleIn, type FileTrouble } from './session/fileNotices.js';
 import {
+  decodeMessage,
   NONCE_BYTES,
   peekMessageType,
   SYNC_VERSIONS,
@@ -58,6 +61,13 @@ export interface SyncOptions {
   readonly sharesUploads?: boolean;
   /** Describes this side to the peer. Left out if this process runs both sides. */
   readonly about?: () => AboutMessage;
+  /** What this side couldn't write. */
+  readonly ownFiles?: () => FileTrouble | null;
+  /**
+   * Makes a session that has sent something last until the peer has written its files, and has said
+   * how that went. Called when that wait begins.
+   */
+  readonly awaitsFiles?: () => void;
   /** Set if the session may continue after the exchange. */
   readonly live?: FollowHooks;
   readonly signal?: AbortSignal;
@@ -85,6 +95,8 @@ export interface FollowHooks {
    * still up to date.
    */
   readonly moved?: (received: number, acknowledged: number, chunks: number) => void;
+  /** Called when the peer reports other trouble with its files than before, or none. */
+  readonly peerFiles?: (trouble: FileTrouble | null) => void;
 }
 
 /**
@@ -128,6 +140,9 @@ class Drive {
   private broken = false;
   private outcome: SyncOutcome | null = null;
   private closed = false;
+  private reading: Promise<void> = Promise.resolve();
+  /** True once the session is over, but the peer may still report on its files. */
+  private isAwaitingFiles = false;
   private readonly flow: ChunkFlow;
   private readonly downloads: ChunkShare | undefined;
   private readonly uploads: ChunkShare | undefined;
@@ -176,6 +191,7 @@ class Drive {
       wantsBlobs: options.wantsBlobs ?? true,
       withoutStrongLog: options.withoutStrongLog ?? false,
       about: options.about,
+      ownFiles: options.ownFiles,
       mayFollow: options.live !== undefined,
     });
     this.session.out.framesPerCallMax = 1;
@@ -188,7 +204,7 @@ class Drive {
     this.options.spare?.addEventListener('abort', this.onSpare);
     if (this.options.signal?.aborted === true) this.onAbort();
     this.feed({ on: 'open' });
-    void this.read();
+    this.reading = this.read();
   }
 
   private feed(event: SyncEvent): void {
@@ -275,8 +291,12 @@ class Drive {
       case 'moved':
         this.options.live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
         return;
+      case 'peerFiles':
+        this.options.live?.peerFiles?.(effect.trouble);
+        return;
       case 'end':
         this.outcome = effect.outcome;
+        this.isAwaitingFiles = this.options.awaitsFiles !== undefined && mayHaveNews(this.outcome);
         this.stopWatching();
         // Sends the last frames, but not for long: the peer may have stopped reading.
         this.cancelTimer = this.ports.clock.after(SYNC_CLOSE_MS, () => this.close());
@@ -298,15 +318,22 @@ class Drive {
     let why: string | null = null;
     try {
       for await (const frame of this.channel.frames()) {
-        if (this.outcome !== null) break;
+        if (this.outcome !== null && !this.isAwaitingFiles) break;
         this.count(frame);
-        if (this.session.admitted) this.take(frame);
+        if (this.outcome !== null) this.takeLate(frame, this.outcome);
+        else if (this.session.admitted) this.take(frame);
         else this.feed({ on: 'frame', frame });
       }
     } catch (error) {
       why = reason(error);
     }
     this.feed({ on: 'closed', why });
+  }
+
+  private takeLate(frame: Uint8Array, outcome: SyncOutcome): void {
+    const message = peekMessageType(frame) === 'files' ? orNull(() => decodeMessage(frame)) : null;
+    if (message?.type === 'files')
+      this.outcome = { ...outcome, peerFiles: troubleIn(message) ?? undefined };
   }
 
   private take(arrived: Uint8Array): void {
@@ -479,9 +506,26 @@ class Drive {
     if (this.closed) return;
     this.closed = true;
     this.cancelTimer();
+    const ms = this.ports.clock.monotonicMs() - this.startedMs;
+    if (!this.isAwaitingFiles) return this.finish(ms);
+    this.untilPeerCloses().then(() => this.finish(ms), this.reject);
+  }
+
+  /** The peer closes the channel once its files are written, and its hook has run. */
+  private async untilPeerCloses(): Promise<void> {
+    const { awaitsFiles, idleMs = SYNC_IDLE_MS, signal } = this.options;
+    awaitsFiles?.();
+    let stop = (): void => undefined;
+    const aborted = new Promise<void>((resolve) => (stop = resolve));
+    signal?.addEventListener('abort', stop);
+    if (signal?.aborted !== true)
+      await waitAtMost(this.ports.clock, idleMs, Promise.race([this.reading, aborted]));
+    signal?.removeEventListener('abort', stop);
+  }
+
+  private finish(ms: number): void {
     const { outcome, bytes, frames, forks, downloads, uploads } = this;
     assert(outcome !== null, 'the channel was closed before the session had an outcome');
-    const ms = this.ports.clock.monotonicMs() - this.startedMs;
     this.hangUp(() =>
       this.resolve({
         ...outcome,
@@ -516,6 +560,11 @@ class Drive {
     };
     this.channel.close().then(done, done);
   }
+}
+
+/** Whether the peer writes files after this session, or tries again what has failed before. */
+function mayHaveNews({ error, sent, blobsSent, peerFiles }: SyncOutcome): boolean {
+  return error === null && (sent + blobsSent > 0 || peerFiles !== undefined);
 }
 
 function reason(error: unknown): string {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { GuardedCommand } from '../../src/app/claims/guardedCommand.js';
+import { GuardedCommand } from '../../src/app/workspace/guardedCommand.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { eventually } from '../support/anchor.js';

@@ -88,6 +88,12 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   fc.constant({ type: 'forked' as const, shared: 3 }),
   fc.constant({ type: 'branch' as const, after: 3, last: true, bytes: Uint8Array.of(1) }),
   fc.constant({ type: 'compared' as const }),
+  fc.constant({
+    type: 'files' as const,
+    unwritten: [{ path: 'a.conf', why: 'it is in use' }],
+    total: 2,
+    failure: null,
+  }),
   fc.record({
     type: fc.constant('about' as const),
     program: fc.constant('1.20.3-rc.1'),
@@ -204,6 +210,7 @@ const NUMBER = {
   forked: 139,
   branch: 140,
   compared: 141,
+  files: 142,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

@@ -22,7 +22,7 @@ import {
   uncommittedWorkText,
 } from './handIn.js';
 import { claimVariables } from './token.js';
-import { GuardedCommand } from './guardedCommand.js';
+import { GuardedCommand } from '../workspace/guardedCommand.js';
 import { watchMachineSleep } from './machineSleep.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 

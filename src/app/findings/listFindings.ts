@@ -6,20 +6,25 @@
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
+import { readTroubleElsewhere, type TroubleElsewhere } from '../remotes/fileTrouble.js';
 import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
+import { REFUSED } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
 import { backgroundFindings, problemFinding } from './backgroundFindings.js';
 import { backgroundStatus, type BackgroundStatus } from './backgroundStatus.js';
 import { fileFindings, readFilesStatus, type FilesStatus } from './fileFindings.js';
 import { finding, type CopyFinding } from './finding.js';
 import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
-import { remoteFindings } from './remoteFindings.js';
+import { hookFindings } from './hookFindings.js';
+import { elsewhereFindings, remoteFindings } from './remoteFindings.js';
 
 /** All that is known of a copy without a scan of its folder. */
 export interface StoredStatus extends HistoryStatus, BackgroundStatus {
   readonly conflicts: number;
   readonly remotes: readonly RemoteStatus[];
+  /** What other copies couldn't write. Absent if none has reported anything. */
+  readonly elsewhere?: readonly TroubleElsewhere[];
 }
 
 export interface FindingOptions {
@@ -46,10 +51,12 @@ export async function liveFindings(live: LiveWorkspace): Promise<readonly CopyFi
 
 export async function readStoredStatus(repository: Repository): Promise<StoredStatus> {
   const { replica } = repository;
+  const elsewhere = await readTroubleElsewhere(replica);
   return {
     ...(await readHistoryStatus(replica)),
     conflicts: countConflicts(replica),
     remotes: await remoteStatuses(replica),
+    ...(elsewhere.length > 0 && { elsewhere }),
     ...(await backgroundStatus(repository)),
   };
 }
@@ -63,7 +70,10 @@ export function findingsIn(
 ): readonly CopyFinding[] {
   const { replica } = repository;
   const { conflicts, remotes } = stored;
-  const recorded = [...problems, ...stored.problems]
+  const all = [...problems, ...stored.problems];
+  const isRefusing = files === null ? all.some(isRefusalOfCheck) : !files.clean;
+  const recorded = all
+    .filter((problem) => !isRefusalOfCheck(problem))
     .filter(({ kind }) => files === null || (kind !== 'held_back' && kind !== 'left_out'))
     .map(problemFinding);
   // A live workspace has its own record of a commit that failed.
@@ -71,6 +81,8 @@ export function findingsIn(
   const ofFiles = files === null ? [] : fileFindings(repository, files);
   return [
     ...ofFiles.filter(({ kind }) => !(isRecorded && kind === 'commit_failed')),
+    ...hookFindings(repository, isRefusing),
+    ...elsewhereFindings(stored.elsewhere ?? []),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
@@ -79,6 +91,11 @@ export function findingsIn(
     ),
     ...backgroundFindings(stored, remotes.length > 0),
   ];
+}
+
+/** The hook has its own record of that, which is also right once the user has committed. */
+function isRefusalOfCheck({ kind, message }: Pick<LiveProblem, 'kind' | 'message'>): boolean {
+  return kind === 'commit' && message.startsWith(REFUSED);
 }
 
 function conflictsFinding(count: number): CopyFinding {

@@ -2,6 +2,11 @@
 import type { Config } from '../../repo/config/configFiles.js';
 import { coveringRemote } from '../remotes/failover.js';
 import {
+  FILE_TROUBLE_REPAIR,
+  fileTroubleLines,
+  type TroubleElsewhere,
+} from '../remotes/fileTrouble.js';
+import {
   distanceText,
   isMissingKeyTolerated,
   MISSING_KEY_HINT,
@@ -33,6 +38,19 @@ export function remoteFindings(
       .filter(({ kind }) => kind !== 'unsynced')
       .map((each): CopyFinding => ({ ...each, level: 'warning', holdsWork: false }));
   });
+}
+
+/**
+ * Only a remote's trouble is a problem of this copy. Another device may never call again, and so
+ * never say that its trouble is over.
+ */
+export function elsewhereFindings(all: readonly TroubleElsewhere[]): readonly CopyFinding[] {
+  return all.flatMap(({ name: subject, isRemote, ...trouble }) =>
+    fileTroubleLines(subject, trouble).map((message) => ({
+      ...finding('unwritten_elsewhere', { subject, message, repair: FILE_TROUBLE_REPAIR }),
+      ...(!isRemote && { level: 'warning' as const, holdsWork: false }),
+    })),
+  );
 }
 
 /** `wn status` has a line with the state of each remote, so most findings need none of their own. */

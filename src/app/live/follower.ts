@@ -12,6 +12,8 @@ import type { AdvertisedLogHead } from '../../repo/history/transfer.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/largeFiles.js';
 import { runSync } from '../../sync/driver.js';
 import { CheckpointStore, lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import type { FileTrouble } from '../../sync/session/fileNotices.js';
+import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
@@ -71,6 +73,8 @@ export interface FollowReport {
    * are none.
    */
   readonly unwritten?: readonly SkippedPath[];
+  /** What the remote couldn't write. Present each time that this changes, unless it is nothing. */
+  readonly files?: FileTrouble;
   /** Committed files that no longer sync, because `.wnignore` names them. */
   readonly unsynced?: readonly string[];
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */
@@ -110,6 +114,8 @@ export class RemoteFollower {
   private unreported = { sent: 0, received: 0 };
   /** This copy's commits up to this seq were checked for changes of claimed files. */
   private checkedSeq: number;
+  private unreportedFiles: FileTrouble | null = null;
+  private savingPeerFiles = Promise.resolve();
   private unreportedRefusal: string | null = null;
   /** The last time when both sides had the same commits. Null once `saveState` has stored it. */
   private inSyncMs: number | null = null;
@@ -264,6 +270,7 @@ export class RemoteFollower {
         {
           mode: 'follow',
           about: () => aboutThisSide(clock),
+          ownFiles: () => ownFileTrouble(here),
           likely: lastDeviceAtRemote(storage, remote.name),
           signal: this.attempt.signal,
           live: {
@@ -278,8 +285,10 @@ export class RemoteFollower {
               this.inSyncMs = clock.wallMs();
               this.countChanges(received, sent, blobsReceived);
               session = this.sessionWith(outcome.peer);
+              this.notePeerFiles(session, outcome.peerFiles ?? null);
               live.sessions.update(session);
             },
+            peerFiles: (trouble) => this.notePeerFiles(session, trouble),
             moved: (received, sent, chunks) => {
               this.inSyncMs = clock.wallMs();
               if (received + sent + chunks > 0) this.countChanges(received, sent, chunks);
@@ -397,6 +406,17 @@ export class RemoteFollower {
     this.reporter.schedule();
   }
 
+  private notePeerFiles(session: FollowSession | null, trouble: FileTrouble | null): void {
+    if (session === null) return;
+    const { live, remote } = this;
+    const peer = { device: session.device, remote: remote.name };
+    this.savingPeerFiles = this.savingPeerFiles
+      .then(() => savePeerFileTrouble(live.repository.replica, peer, trouble))
+      .catch((error: unknown) => live.fail(error));
+    this.unreportedFiles = trouble;
+    if (trouble !== null) this.reporter.schedule();
+  }
+
   private countChanges(received: number, sent: number, chunks: number): void {
     this.unreported.sent += sent;
     this.unreported.received += received;
@@ -407,6 +427,9 @@ export class RemoteFollower {
   private async writeAndReport(): Promise<void> {
     const counts = { remote: this.remote.name, ...this.unreported };
     this.unreported = { sent: 0, received: 0 };
+    const files = this.unreportedFiles;
+    this.unreportedFiles = null;
+    await this.savingPeerFiles;
     this.problems.clear('connection');
     const written = await this.updateFiles().catch(rethrowIfBug);
     // Otherwise the files would stay out of date until the next change arrives.
@@ -414,7 +437,7 @@ export class RemoteFollower {
     await this.report(
       written instanceof WnError
         ? { ...counts, applied: 0, conflicts: 0, error: written.message }
-        : { ...counts, ...written, error: null },
+        : { ...counts, ...written, ...(files && { files }), error: null },
     );
     const error = this.unreportedRefusal;
     this.unreportedRefusal = null;

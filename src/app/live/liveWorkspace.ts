@@ -21,6 +21,7 @@ import { FileUpdater, type UpdateFiles } from '../workspace/fileUpdater.js';
 import type { Repository } from '../workspace/repository.js';
 import { currentReplicaPosition, type ReplicaPosition } from './changes.js';
 import { FollowSessions } from './followSessions.js';
+import { LiveArrivals } from './liveArrivals.js';
 import { LiveProblems } from './problems.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 
@@ -71,6 +72,7 @@ export interface ChangesOptions {
 export class LiveWorkspace {
   readonly shared: SharedReplica;
   readonly files: FileUpdater;
+  readonly arrivals: LiveArrivals;
   readonly problems: LiveProblems;
   readonly sessions = new FollowSessions();
   private readonly closing = new AbortController();
@@ -101,9 +103,11 @@ export class LiveWorkspace {
       this.files.retryIfInUse(result ?? null);
       // Writing files can make commits, as when two new notes have the same name.
       if (newestOwnSeq(repository.replica) !== before) this.shared.announce();
+      this.arrivals.announceTrouble();
       return result;
     };
     this.files = new FileUpdater(this.shared, clock, update, (error) => this.retryFiles(error));
+    this.arrivals = new LiveArrivals(this, (work) => this.addTask(work));
     this.poller = this.addTask(async () => {
       if (this.subscribers === 0) return undefined;
       await this.poll();
@@ -238,6 +242,7 @@ export class LiveWorkspace {
     this.closing.abort();
     await Promise.all([...this.tasks].map((task) => task.stop()));
     this.unwatchIndex();
+    this.arrivals.close();
     await this.files.close();
     if (this.failure !== null) throw this.failure.error;
   }

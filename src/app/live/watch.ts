@@ -21,6 +21,7 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { fileEventsSince, currentReplicaPosition, type ReplicaPosition } from './changes.js';
+import { FileGate } from './fileGate.js';
 import { pollGroupDecisions, sharedConsensusClient } from './liveGroup.js';
 import { withLiveWorkspace, type LiveWorkspace } from './liveWorkspace.js';
 import { paceRulesOf, pollPauseMs } from '../remotes/pace.js';
@@ -51,6 +52,8 @@ export interface WatchOptions {
   /** Reports the commits after this frontier. Default: only commits that arrive from now on. */
   readonly since?: Frontier | undefined;
   readonly timeoutMs?: number | undefined;
+  /** Keeps a change back for as long as its file can't be written. */
+  readonly needsFiles?: boolean;
   /** Gets a line when fetching tasks from a remote begins to fail. */
   readonly warn?: Warn;
 }
@@ -62,7 +65,14 @@ export interface WatchOptions {
 export async function watchWorkspace(
   context: Context,
   repository: Repository,
-  { words, free, since, timeoutMs, warn = () => Promise.resolve() }: WatchOptions,
+  {
+    words,
+    free,
+    since,
+    timeoutMs,
+    needsFiles = false,
+    warn = () => Promise.resolve(),
+  }: WatchOptions,
   report: (event: WatchEvent) => Promise<boolean>,
 ): Promise<void> {
   const { clock } = context;
@@ -80,11 +90,16 @@ export async function watchWorkspace(
     await refreshing.drain();
     const selector = new EventSelector(live, words, free);
     const problems = new ProblemDeduplicator();
+    const gate = new FileGate<WatchEvent>(live, needsFiles, warn);
     let fetchMs = isForTasks ? 0 : Infinity;
     let decided = start.strong;
     let changedMs = clock.monotonicMs();
     const maxWaitMs = (): number =>
-      Math.min(endMs - clock.monotonicMs(), selector.path() === null ? QUERY_REPEAT_MS : Infinity);
+      Math.min(
+        endMs - clock.monotonicMs(),
+        selector.path() === null ? QUERY_REPEAT_MS : Infinity,
+        gate.retryMs,
+      );
     const select = (before: ReplicaPosition): Promise<readonly WatchEvent[]> =>
       selector.since(before);
     for await (const events of live.changes(select, { signal, since: start, maxWaitMs })) {
@@ -97,7 +112,7 @@ export async function watchWorkspace(
         await live.files.drain();
       }
       if (events.length > 0) changedMs = clock.monotonicMs();
-      for (const event of events) if (!(await report(event))) return;
+      for (const event of await gate.pass(events)) if (!(await report(event))) return;
       // Fetches once more before the time-out, so that the command doesn't time out while a remote
       // has a matching task.
       if (clock.monotonicMs() >= fetchMs || (isOver && fetchMs < Infinity)) {

@@ -93,7 +93,7 @@ export async function purge(
   await sendOrders(group, orders, last, timeoutMs).catch(explainLostRace);
   await own.updateFiles();
   if (kept.length > 0)
-    await own.commit({ message: 'keep after a purge', under: kept, force: true });
+    await own.commit({ message: 'keep after a purge', under: kept, force: true, skipsCheck: true });
   await purgeLateContent(group, timeoutMs).catch(rethrowIfBug);
   const failures = await exchange(context, repository, 'sync');
   await refreshConflictsFile(repository);

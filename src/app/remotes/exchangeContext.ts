@@ -5,6 +5,7 @@ import type { DialOptions } from '../../node/net/tcp.js';
 import type { AdvertisedLogHead, RejectedRun } from '../../repo/history/transfer.js';
 import type { CheckpointStore } from '../../sync/checkpointStore.js';
 import type { ReplicaStore } from '../../sync/replicaStore.js';
+import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { SlotOptions, SlotOutcome } from '../../sync/storage/slots.js';
 import type { NewStartingPoint } from '../../sync/storage/startingPoints.js';
@@ -145,6 +146,8 @@ export interface RemoteOutcome {
   readonly strongIndex?: number;
   /** True if the device was offline and its mailbox has all that it is known to lack. */
   readonly mailbox: boolean;
+  /** What the remote couldn't write. */
+  readonly files?: FileTrouble | undefined;
   /** Commits that this copy refused, and those that the remote refused. */
   readonly rejected: readonly RejectedRun[];
   readonly rejectedByPeer: readonly RejectedRun[];

@@ -23,6 +23,7 @@ import {
   type RemoteOutcome,
 } from './exchangeContext.js';
 import { judgeFailure } from './failover.js';
+import { savePeerFileTrouble } from './fileTrouble.js';
 import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox.js';
 import { explainDenial, isRefusedByRemote } from './refusals.js';
 import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from './remotes.js';
@@ -148,7 +149,14 @@ async function trySession(
     const warning = forkOrRollbackWarning(report);
     if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
     const strongIndex = report.peerStrongIndex ?? 0;
-    const counts = { sent, received, bytes, ms: Math.round(ms), strongIndex };
+    const counts = {
+      sent,
+      received,
+      bytes,
+      ms: Math.round(ms),
+      strongIndex,
+      files: report.peerFiles,
+    };
     const outcome = { name, ...counts, error, holds, mailbox: false, rejected, rejectedByPeer };
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;
     return sumRemoteOutcomes(outcome, await trySession(exchange, endpoint, mode, round + 1));
@@ -194,6 +202,13 @@ export async function runSession(
   await Promise.all([
     report.ok && saveRemoteState(ports, remote.name, have),
     report.ok && mode !== 'pull' && updateSeedingState(exchange.here.replica, remote.name, report),
+    report.ok &&
+      report.peer !== null &&
+      savePeerFileTrouble(
+        exchange.here.replica,
+        { device: report.peer, remote: remote.name },
+        report.peerFiles ?? null,
+      ),
     checksRights && isRefusedByRemote(report.error) && saveRefusedByRemote(ports, remote.name),
     report.ok && mailbox !== null && saveRelayPeerVector(ports.storage, mailbox.device, have),
   ]);

@@ -23,6 +23,7 @@ import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { decidingRemoteOf, storageAddressOf } from './decidingStorage.js';
 import { ExchangeContext } from './exchangeContext.js';
+import { ownFileTrouble } from './fileTrouble.js';
 import { REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 import { incompleteAsRejected } from '../../repo/history/incomplete.js';
 import { exchangeOverStorage } from './overStorage.js';
@@ -64,6 +65,7 @@ export async function exchangeOverFolder(
         await dropRestampedCommits(there.own);
         if (there.replica.strong.hasUnconfirmed) await fetchDecisionsFor(context, there);
         await updateFilesAfterReceive(there);
+        await there.arrivals.settle();
       });
     }
     await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
@@ -71,7 +73,8 @@ export async function exchangeOverFolder(
     if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS)
       warnings.push(clockSkewWarning(remote.name, aheadMs));
     const withheld = mode === 'push' ? [] : incompleteAsRejected(there.replica.history);
-    return { ...report, rejected: [...withheld, ...report.rejected] };
+    const peerFiles = ownFileTrouble(there) ?? undefined;
+    return { ...report, rejected: [...withheld, ...report.rejected], peerFiles };
   } finally {
     await there.close();
   }

@@ -10,6 +10,7 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { isPeerFailure } from '../../sync/session/refusal.js';
 import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
+import { ownFileTrouble } from './fileTrouble.js';
 import { gapOfLag } from './gaps.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 
@@ -47,6 +48,8 @@ export async function exchangeOverStream(
             sharesUploads,
             wantsBlobs: urgency !== 'renewal',
             about: () => aboutThisSide(clock),
+            ownFiles: () => ownFileTrouble(here),
+            awaitsFiles: () => exchange.settings.earlyUpdater?.schedule(),
             likely: lastDeviceAtRemote(storage, remote.name),
             ...(hello !== undefined && { hello }),
             // The user may be typing a passphrase, or a jump host may be slow.
@@ -64,7 +67,6 @@ export async function exchangeOverStream(
   await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) {
-    exchange.settings.earlyUpdater?.schedule();
     await (idleMs === undefined ? connection.gone() : waitAtMost(clock, idleMs, connection.gone()));
   }
   const isUnexplained = report.error?.code === 'unreachable' && !isPeerFailure(report.error);

@@ -8,7 +8,7 @@
 import type { Decider } from '../../consensus/driver/decider.js';
 import { overrideChannel } from '../../core/channels.js';
 import { WnError } from '../../core/errors.js';
-import { showDevice, type WorkspaceId } from '../../core/model/ids.js';
+import { showDevice, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
 import { runSync, type FollowHooks, type SyncReport } from '../../sync/driver.js';
@@ -21,6 +21,9 @@ import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import type { WorkerCall } from './jobService.js';
+import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
+import { fileNotice, type FileTrouble } from '../../sync/session/fileNotices.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import { sessionProblem } from '../remotes/advice.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
@@ -259,7 +262,13 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       shared.announce();
       live?.files.schedule();
     };
+    let saving = Promise.resolve();
+    const savePeerFiles = (device: DeviceId | null, trouble: FileTrouble | null): void => {
+      if (live !== undefined && device !== null)
+        saving = saving.then(() => savePeerFileTrouble(shared.replica, { device }, trouble));
+    };
     const following: FollowHooks = {
+      peerFiles: (trouble) => savePeerFiles(followed?.device ?? null, trouble),
       listen: (listener) =>
         live === undefined ? shared.listen(listener) : live.subscribe(listener),
       settled: (outcome, holds) => {
@@ -275,6 +284,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         onProgress(received, sent, blobsReceived);
         checkpoints.save().catch(host.onError);
         if (live) savePeerProgram(storage, outcome).catch(host.onError);
+        savePeerFiles(device, outcome.peerFiles ?? null);
         void host.afterExchange?.(workspace);
       },
       moved: (received, sent, chunks) => {
@@ -297,6 +307,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
             mode,
             signal,
             about: () => aboutThisSide(clock, host.isDiskFull?.()),
+            ...(live && { ownFiles: () => ownFileTrouble(live.repository) }),
             isStalled: host.isStalled,
             live: following,
             likely: mode === 'follow' ? channel.peer : null,
@@ -307,17 +318,39 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     // The report has totals. Subtracts what `onProgress` has already counted during the session.
     const received = Math.max(0, report.received - counted.received);
     onProgress(received, Math.max(0, report.sent - counted.sent), report.blobsReceived);
-    // Even if this session brought nothing, another caller's request may have scheduled a file
-    // update. `drain` finishes that update.
-    const hasReceived = report.received + report.blobsReceived > 0;
+    if (report.ok && followed === null) savePeerFiles(report.peer, report.peerFiles ?? null);
     await Promise.all([
       checkpoints.save(),
       live && savePeerProgram(storage, report),
-      hasReceived ? live?.files.flush() : live?.files.drain(),
+      live && finishFiles(live, channel, report, followed === null),
+      saving,
     ]);
     await host.afterExchange?.(workspace);
     return report;
   }
+}
+
+/** Writes the files, runs the hook, and tells a caller that waits for this how it went. */
+async function finishFiles(
+  live: LiveWorkspace,
+  channel: SecureChannel,
+  { ok, peer, received, blobsReceived }: SyncReport,
+  isCallerWaiting: boolean,
+): Promise<void> {
+  const before = peer === null ? null : ownFileTrouble(live.repository);
+  // Even if this session brought nothing, another caller's request may have scheduled a file
+  // update. `drain` finishes that update.
+  const isDue = received + blobsReceived > 0 || before !== null;
+  const error = await (isDue ? live.files.flush() : live.files.drain()).catch(rethrowIfBug);
+  const hasFailed = error instanceof WnError;
+  if (peer !== null && !hasFailed) await live.arrivals.drain();
+  // The error's message may have details of this machine.
+  const after = hasFailed
+    ? { unwritten: [], total: 0, failure: `updating the files has failed (${error.code})` }
+    : ownFileTrouble(live.repository);
+  if (ok && isCallerWaiting && (before ?? after) !== null)
+    await channel.send(fileNotice(after)).catch(rethrowIfBug);
+  if (hasFailed) throw error;
 }
 
 /** Returns a function that checks the caller's right again, since it can end during a connection. */

@@ -265,7 +265,7 @@ async function commitAfter(
   fill: (draft: OpSink) => void,
 ): Promise<void> {
   try {
-    await work.change(message, fill);
+    await work.change(message, fill, { skipsCheck: true });
   } catch (error) {
     // The group has already accepted the strong commit, so a refusal here must not fail the
     // command. This commit can fail while the log waits for its time, or because this device's

@@ -22,6 +22,7 @@ export async function withHandIn<Result>(
     const { handIn } = shared;
     shared.handIn = undefined;
     if (handIn !== undefined) failure = await handIn().then(() => null, toWnError);
+    await shared.session?.afterAction?.();
   }
   return failure === null ? result : onFailure(failure, result);
 }

@@ -12,6 +12,8 @@ import { type SkippedPath } from '../../tree/paths/names.js';
 import type { SynchroniseOptions } from './types.js';
 import { isHealable } from './healStep.js';
 
+const HOLDS_BACK: ReadonlySet<WnError['code']> = new Set(['mass_change', 'check_failed']);
+
 export interface SyncCommit {
   /** The commit's printed id. Null if none was made. */
   readonly commit: string | null;
@@ -20,7 +22,7 @@ export interface SyncCommit {
   readonly unsynced: readonly string[];
   /** The reason why the first commit must wait. Null if it was made or not wanted. */
   readonly waits: string | null;
-  /** Set if the first commit would have changed too much for a run that nobody watches. */
+  /** Set if the first commit would have changed too much for a run that nobody watches, or if the check has refused it. */
   readonly heldBack: WnError | null;
   /** Set if damage has prevented the first commit. */
   readonly damage: WnError | null;
@@ -43,7 +45,7 @@ export async function commitBeforeExchange(
   let damage: WnError | null = null;
   const committing = options.commit && commitAll(context, repository, options.commit);
   const committed = await committing?.catch((error: unknown) => {
-    if (error instanceof WnError && error.code === 'mass_change') heldBack = error;
+    if (error instanceof WnError && HOLDS_BACK.has(error.code)) heldBack = error;
     else if (isHealable(repository, error)) damage = error;
     else waits = waitingFor(error);
     return null;

@@ -1,7 +1,9 @@
 /** The second step of a sync: exchanges with the remotes, twice if the first round made commits here. */
+import type { WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import type { Context } from '../workspace/context.js';
 import {
   exchangeWithRemotes,
@@ -25,6 +27,8 @@ export interface SyncExchange extends ChosenRemotes {
   readonly exchanged: ExchangeResult;
   /** Includes what was committed between the rounds. */
   readonly committed: SyncCommit;
+  /** Why the state wasn't published, or `hooks.arrived` failed. */
+  readonly arrivalFailure: WnError | null;
   readonly received: Awaited<ReturnType<typeof noteLastSync>>;
 }
 
@@ -72,6 +76,7 @@ export async function exchangeInRounds(
     exchanged: await withDamageReport(context, repository, { ...last, notes }),
     committed: regained ?? committed,
     received,
+    arrivalFailure: await repository.arrivals.settle().catch(rethrowIfBug),
   };
 }
 

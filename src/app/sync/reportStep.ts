@@ -97,9 +97,9 @@ export function heldBackError(
   ending: SyncResult | ResultWithExitCode<SyncResult> | WnError,
 ): WnError {
   if (ending instanceof WnError) return withNotes(heldBack, [`the sync failed: ${ending.message}`]);
-  const { message, details, hint } = heldBack;
+  const { code, message, details, hint } = heldBack;
   const result = ending instanceof ResultWithExitCode ? ending.result : ending;
-  return new WnError('mass_change', message, { ...(hint && { hint }), details, result });
+  return new WnError(code, message, { ...(hint && { hint }), details, result });
 }
 
 /** Gives the result its exit code, or throws if no remote could be used. */
@@ -107,7 +107,7 @@ async function judgeResult(
   repository: Repository,
   result: SyncResult,
   options: SynchroniseOptions,
-  { remotes, committed: { waits }, exchanged: { ends } }: SyncExchange,
+  { remotes, committed: { waits }, exchanged: { ends }, arrivalFailure }: SyncExchange,
   notes: readonly string[],
   gaps: readonly Gap[],
 ): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
@@ -118,10 +118,13 @@ async function judgeResult(
     refusedCommitsText(result.refusedCommits) ??
     gapsText(gaps) ??
     (await takeSeedingProblem(repository.replica, sentTo));
-  const partly =
+  const undone =
     refusal ??
     skippedPathsMessage(refused, result.unwritten) ??
     (waits && 'the commit waits; the rest is done');
+  const ofHook =
+    arrivalFailure === null ? [] : [arrivalFailure.message, arrivalFailure.hint ?? []].flat();
+  const partly = [undone ?? [], ofHook].flat().join('; ') || null;
   const [only] = ends;
   if (only?.error && isTotalFailure(remotes, failed, results)) {
     // The error must include local results, such as paths that weren't committed.
@@ -129,7 +132,7 @@ async function judgeResult(
       partly !== null || overridden.length + claimed.length > 0 || result.keptBack !== undefined;
     throw withNotes(
       only.error,
-      refusal === null ? notes : [refusal, ...notes],
+      [refusal ?? [], notes, ofHook].flat(),
       hasLocalResults || ends.length > 1 ? result : undefined,
     );
   }
@@ -137,7 +140,12 @@ async function judgeResult(
     const denials = ends.flatMap(({ name, error, coveredBy }) =>
       coveredBy ? [] : gapsOfRefusal(name, error),
     );
-    const summary = [refusal ?? [], describeFailures(failed, results), gapsText(denials) ?? []];
+    const summary = [
+      refusal ?? [],
+      describeFailures(failed, results),
+      gapsText(denials) ?? [],
+      ofHook,
+    ];
     return new ResultWithExitCode(result, EXIT.partly, summary.flat().join('; '));
   }
   if (exitCodeOfGaps(gaps) === EXIT.denied)
@@ -194,11 +202,12 @@ function unsyncedOfBoth(
 
 async function resultOf(
   repository: Repository,
-  { name, sent, received, bytes, ms, error, mailbox, coveredBy }: RemoteOutcome,
+  { name, sent, received, bytes, ms, error, mailbox, coveredBy, files }: RemoteOutcome,
   tolerateMs: number,
 ): Promise<RemoteResult> {
   const counts = { sent, received, bytes, ms };
-  if (error === null) return { name, ok: true, ...counts, ...(mailbox && { mailbox }) };
+  if (error === null)
+    return { name, ok: true, ...counts, ...(mailbox && { mailbox }), ...(files && { files }) };
   const { code, message, hint } = error;
   const failure = { code, message, ...(hint !== undefined && { hint }) };
   if (coveredBy !== undefined) return { name, ok: false, ...counts, error: failure, coveredBy };

@@ -1,4 +1,5 @@
 /** What a sync is asked to do, and what it reports. */
+import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import { type OverriddenChangeResult } from '../results/overridden.js';
@@ -54,6 +55,8 @@ export interface RemoteResult extends Pick<
    * known.
    */
   readonly mailbox?: true;
+  /** Present if the remote has the commits, but couldn't write files or run its hook. */
+  readonly files?: FileTrouble;
   readonly error?: { readonly code: string; readonly message: string; readonly hint?: string };
   /**
    * Present if the failure is tolerated because the last successful exchange was recent.

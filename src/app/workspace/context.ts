@@ -34,6 +34,8 @@ export interface RepositorySession {
   sync(): Promise<void>;
   /** Makes everything recorded so far durable, updates the files on disk and releases the lock. */
   flush(): Promise<void>;
+  /** Runs the hook for files that have arrived during an action. */
+  afterAction?(): Promise<void>;
   /** Flushes and closes. */
   close(): Promise<void>;
 }

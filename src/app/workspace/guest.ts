@@ -28,6 +28,8 @@ import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context } from './context.js';
 import { SPARE_CONFIG_PATH } from '../../repo/config/spareConfig.js';
+import { Arrivals } from './arrivals.js';
+import { workCopyHooks } from './workCopyHooks.js';
 import type { RepositoryLocation } from './location.js';
 import { deviceKeyIn, createDiskPorts, Repository } from './repository.js';
 
@@ -103,6 +105,9 @@ export async function openGuest(
   const dir = openWorkDir(location.root, { savedRoot: location.data });
   const Copy = settingOf(host.config, 'receive.materialise') ? WorkCopy : FilelessCopy;
   const work = new Copy(replica, dir, signer, context.lockTimeoutMs);
+  // The hooks are the host's, whose live workspace runs the hook for what the guest has noted.
+  const copy = { location, replica: host };
+  work.hooks = workCopyHooks(context, copy, replica, new Arrivals(context, copy, work));
   await commitDeviceIntroduction(replica, signer, context.lockTimeoutMs);
   return new Repository(location, replica, work, context, signer, hostDecider);
 }

@@ -21,7 +21,13 @@ const EXAMPLES_MAX = 10;
 const FILE_HOLDS_MAX = 50;
 
 /** Errors that end by themselves, or whose cause `wn status` finds without a note. */
-const PASSING: ReadonlySet<WnError['code']> = new Set(['interrupted', 'busy', 'clock', 'denied']);
+const PASSING: ReadonlySet<WnError['code']> = new Set([
+  'interrupted',
+  'busy',
+  'clock',
+  'denied',
+  'check_failed',
+]);
 
 export interface ChangeHold {
   readonly guard: HeldChange['cause'];

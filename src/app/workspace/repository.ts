@@ -46,6 +46,8 @@ import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
 import { withoutChangesByGit } from './changesByGit.js';
+import { Arrivals } from './arrivals.js';
+import { workCopyHooks } from './workCopyHooks.js';
 import { ledgerStoreOf } from './ledger.js';
 import { readStrongChangesAfter } from './ledgerChanges.js';
 import { forkStoreOf, recordsForSync, takeFromSync } from './ledgerSync.js';
@@ -69,6 +71,7 @@ const PATHS_CACHED_MAX = 1_000;
 export class Repository implements RepositorySession {
   /** A cache, because the lines of a batch repeat their arguments. */
   private readonly paths = new Map<string, string>();
+  readonly arrivals: Arrivals;
 
   constructor(
     readonly location: RepositoryLocation,
@@ -82,7 +85,9 @@ export class Repository implements RepositorySession {
     readonly signer: () => Promise<Signer>,
     /** Set for a guest, whose requests to the group are submitted by the device that hosts it. */
     readonly hostDecider: Decider | null = null,
-  ) {}
+  ) {
+    this.arrivals = new Arrivals(context, this, own);
+  }
 
   get indexState(): 'whole' | 'damaged' | 'replaced' {
     const { isDamaged, wasReplaced } = this.replica.tables;
@@ -201,9 +206,14 @@ export class Repository implements RepositorySession {
     await this.work.flushGroup();
   }
 
+  afterAction(): Promise<void> {
+    return this.arrivals.settleIfNoted();
+  }
+
   async close(): Promise<void> {
     try {
       await this.flush();
+      await this.afterAction();
     } finally {
       await this.replica.close();
     }
@@ -327,6 +337,7 @@ export function repositoryFromReplica(
     return withoutChangesByGit({ location, work, state }, found, moves);
   };
   const repository = new Repository(location, replica, work, context, signer);
+  work.hooks = workCopyHooks(context, repository, replica, repository.arrivals);
   work.onPurge = (files) => afterPurge(context, repository, files);
   return repository;
 }

@@ -3,6 +3,8 @@ import { timeAgoText, countWithNoun } from '../../app/results/counted.js';
 import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
+import { FILE_TROUBLE_REPAIR, fileTroubleLines } from '../../app/remotes/fileTrouble.js';
+import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
 import {
   renderClaimedFiles,
@@ -46,6 +48,7 @@ export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput
     else
       out.line`${style.yellow(name)}: ${why}; last synced ${timeAgoText(toleratedMs)}, so this is no failure`;
   }
+  for (const { name, files } of result.remotes) renderFileTrouble(name, files, out);
   if (decisions !== '') out.line`received ${decisions}`;
   if (result.changed !== undefined) renderReceivedFiles(result.changed, out);
   for (const path of result.merged) out.line`${path} merged with what you are editing`;
@@ -64,6 +67,12 @@ export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput
   const { ready = [], blocked = [] } = result.uncommitted ?? {};
   renderUncommitted(ready, 'to send them: wn sync -m MESSAGE', out);
   renderUncommitted(blocked, 'to see what holds them back: wn status', out);
+}
+
+function renderFileTrouble(name: string, trouble: FileTrouble | undefined, out: TextOutput): void {
+  if (trouble === undefined) return;
+  for (const line of fileTroubleLines(name, trouble)) out.line`${out.style.yellow('!')} ${line}`;
+  out.line`  ${FILE_TROUBLE_REPAIR}`;
 }
 
 /** Empty if no decision has arrived. */
@@ -100,6 +109,7 @@ export function renderFollowReport(what: FollowReport, out: TextOutput): void {
     // The count has only commits, and decisions may have arrived.
     const arrived = style.isTerminal && received === 0 ? '' : `, ${received} received`;
     out.line`${style.green(remote)}: ${sent} sent${arrived}; ${files}`;
+    renderFileTrouble(remote, what.files, out);
     renderUnwrittenPaths(what.unwritten, out);
     renderUnsyncedPaths(what.unsynced, out);
     renderOverriddenChanges(what.overridden, out);

@@ -126,12 +126,16 @@ export async function answerJob(
     });
   }
   // Writes even an unchanged value, because an answer counts only if it is newer than the question.
-  await work.change(null, (draft) => {
-    const fields = { answer, [ANSWERED_QUESTION_FIELD]: question };
-    for (const [key, value] of Object.entries(fields)) {
-      const seen = shownFieldAt(replica.view.record(node).fields, [key])?.value;
-      draft.add(registerWriteOp(replica, node, [key], value, seen));
-    }
-  });
+  await work.change(
+    null,
+    (draft) => {
+      const fields = { answer, [ANSWERED_QUESTION_FIELD]: question };
+      for (const [key, value] of Object.entries(fields)) {
+        const seen = shownFieldAt(replica.view.record(node).fields, [key])?.value;
+        draft.add(registerWriteOp(replica, node, [key], value, seen));
+      }
+    },
+    { skipsCheck: true },
+  );
   return { job: job.name, path, question, answer };
 }

@@ -56,13 +56,17 @@ export async function storeOutput(
   const { view } = replica;
   const path = outputPath(job.name, job.attempt);
   let node = outputNode ?? view.entry(path)?.node;
-  await work.change(null, (draft) => {
-    const folder = view.record(jobNode).placed?.parent ?? jobsFolder ?? replica.root;
-    node ??= draft.create(folder, path.slice(JOBS_FOLDER.length + 1), 'file');
-    const heads = view.record(node).document?.heads ?? [];
-    for (const op of textOps(replica, node, heads, diffToTextRuns(view.text(node), text)))
-      draft.add(op);
-  });
+  await work.change(
+    null,
+    (draft) => {
+      const folder = view.record(jobNode).placed?.parent ?? jobsFolder ?? replica.root;
+      node ??= draft.create(folder, path.slice(JOBS_FOLDER.length + 1), 'file');
+      const heads = view.record(node).document?.heads ?? [];
+      for (const op of textOps(replica, node, heads, diffToTextRuns(view.text(node), text)))
+        draft.add(op);
+    },
+    { skipsCheck: true },
+  );
   assert(node !== undefined, `storing the output of ${job.name} made no file at ${path}`);
   return node;
 }

@@ -212,10 +212,14 @@ export async function submitJobsInOneCommit(
     );
   // If a job is submitting these, its fencing token makes the commit fail once it lost its claim.
   const work = await workCopyAfterClaimCheck(context, repository, { token: undefined });
-  await work.change(null, (draft) => {
-    let folder = replica.view.entry(JOBS_FOLDER)?.node;
-    for (const submission of stored) folder = addJobFile(replica, draft, folder, submission);
-  });
+  await work.change(
+    null,
+    (draft) => {
+      let folder = replica.view.entry(JOBS_FOLDER)?.node;
+      for (const submission of stored) folder = addJobFile(replica, draft, folder, submission);
+    },
+    { skipsCheck: true },
+  );
 }
 
 /** Notes the job whose command submits this one, so that its cancellation reaches this one too. */

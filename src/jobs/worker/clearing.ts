@@ -98,9 +98,14 @@ async function deleteFiles(
 ): Promise<void> {
   if (paths.length === 0) return;
   await live.commit(async () =>
-    repository.own.change('Clear ended jobs away', (draft) => {
-      for (const path of paths) for (const op of deleteOps(repository.replica, path)) draft.add(op);
-    }),
+    repository.own.change(
+      'Clear ended jobs away',
+      (draft) => {
+        for (const path of paths)
+          for (const op of deleteOps(repository.replica, path)) draft.add(op);
+      },
+      { skipsCheck: true },
+    ),
   );
 }
 

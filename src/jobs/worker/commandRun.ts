@@ -2,7 +2,7 @@
 import { WnError } from '../../core/errors.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { changesForCommandEnd, type Job, type StopReason } from '../model/job.js';
-import { GuardedCommand } from '../../app/claims/guardedCommand.js';
+import { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { JobEnvAndOutput, JobRunner } from './attempt.js';
 import type { WorkerContext } from './workerContext.js';
 

@@ -18,7 +18,7 @@ import { bodyText } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { prepareScriptQuery } from '../client/query.js';
 import { listItemResult } from '../../app/results/listing.js';
-import { GuardedCommand } from '../../app/claims/guardedCommand.js';
+import { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import { toWnError } from '../../app/workspace/failure.js';
 import type { WorkerContext } from './workerContext.js';
 import { runHttpStep } from './httpStep.js';
@@ -237,7 +237,7 @@ async function writeFile(
     throw error;
   }
   const { refused } = await scope.worker.live.commit(() =>
-    own.commit({ message: null, under: [name] }),
+    own.commit({ message: null, under: [name], skipsCheck: true }),
   );
   const [first] = refused;
   if (first !== undefined) throw new WnError('invalid', `${first.path}: ${first.why}`);

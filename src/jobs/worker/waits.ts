@@ -232,9 +232,13 @@ export async function clearAnswer(worker: WorkerContext, node: NodeId): Promise<
     .filter(({ value }) => value !== undefined);
   if (fields.length === 0) return;
   await worker.live.commit(async () => {
-    await own.change(null, (draft) => {
-      for (const { path, value } of fields)
-        draft.add(registerWriteOp(replica, node, path, undefined, value));
-    });
+    await own.change(
+      null,
+      (draft) => {
+        for (const { path, value } of fields)
+          draft.add(registerWriteOp(replica, node, path, undefined, value));
+      },
+      { skipsCheck: true },
+    );
   });
 }

@@ -79,6 +79,13 @@ function upTo(max: number, what: string): readonly [string, (text: string) => nu
   ];
 }
 
+const HOOK_SECONDS_MAX = 86_400;
+
+const timeLimit = [
+  `a whole number of seconds from 1 to ${HOOK_SECONDS_MAX}`,
+  (given: string) => upTo(HOOK_SECONDS_MAX, '')[1](given) || null,
+] as const;
+
 function oneOf<Value extends string>(
   ...values: readonly Value[]
 ): readonly [string, (text: string) => Value | null] {
@@ -122,6 +129,21 @@ export const SETTINGS = {
     'Relay for devices that wn up can’t reach directly. For all workspaces.',
     ['an address such as wn+relay://HOST:PORT', text[1]],
   ),
+  'hooks.arrived': spec(
+    '',
+    'Shell command that runs after files have arrived. It reads their paths, ended by NUL.',
+    text,
+  ),
+  'hooks.check': spec(
+    '',
+    'Shell command that refuses a commit, or a state to be published, by failing.',
+    text,
+  ),
+  'hooks.timeout': spec(
+    60,
+    'Seconds after which wn stops a hook, which then has failed.',
+    timeLimit,
+  ),
   'notify.desktop': spec(
     true,
     'Show conflicts and lasting problems of background syncs on the desktop.',
@@ -160,6 +182,9 @@ export const SETTINGS = {
 } satisfies Readonly<Record<string, SettingSpec<SettingValue>>>;
 
 export type SettingName = keyof typeof SETTINGS;
+
+export const HOOK_NAMES = ['arrived', 'check'] as const;
+export type HookName = (typeof HOOK_NAMES)[number];
 
 /** True for a setting that the device's home holds instead of the repository. */
 export function isDeviceSetting(name: SettingName): boolean {

@@ -16,6 +16,7 @@ import type {
   StrongBranch,
 } from './store.js';
 import type { PeerDamage } from './damageNotices.js';
+import type { FileTrouble } from './fileNotices.js';
 
 /** Events of the strong log's part of a session (`strong.ts`). */
 export type StrongEvent =
@@ -93,6 +94,8 @@ export type SyncEffect =
       readonly chunks: number;
       readonly acknowledged: number;
     }
+  /** The peer's trouble with its files has changed since `settled`. */
+  | { readonly do: 'peerFiles'; readonly trouble: FileTrouble | null }
   /** Always the last effect: send the remaining frames, then close. */
   | { readonly do: 'end'; readonly outcome: SyncOutcome };
 
@@ -135,6 +138,8 @@ export interface SyncOutcome {
   readonly wentBack: boolean;
   /** What the peer has last said about damage in its copy. */
   readonly peerDamage?: PeerDamage;
+  /** What the peer has last said that it couldn't write. */
+  readonly peerFiles?: FileTrouble | undefined;
   /** The peer's commits as far as known; null if it hasn't sent its vector. */
   readonly peerHave: readonly AdvertisedLogHead[] | null;
   /** The last entry of the peer's strong log, if it has said. */

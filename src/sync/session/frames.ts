@@ -30,6 +30,7 @@
  * 139 FORKED  last shared entry | null
  * 140 BRANCH  after, last?, bytes   like RECORDS
  * 141 COMPARED                      the peer's branches are stored
+ * 142 FILES   [[path, reason]…], total, failure | null    what the sender couldn't write
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -75,6 +76,7 @@ import {
   SYNC_RUN_BYTES_MAX,
   SYNC_RUN_COMMITS_MAX,
   SYNC_PROTOCOL_VERSIONS_MAX,
+  SYNC_UNWRITTEN_NAMED_MAX,
   SYNC_WANTS_PER_PAGE,
   TRAIL_HASH_BYTES,
 } from '../../core/limits.js';
@@ -298,6 +300,8 @@ const PROGRAM_VERSION: Codec<string> = validated(
   'a malformed version of the program',
 );
 
+const UNWRITTEN = record('unwritten file', { path: REASON, why: REASON });
+
 const ADVISORIES = {
   ...STRONG_LOG_MESSAGES,
   /** Names the commits that the sender of this message refused. */
@@ -309,6 +313,12 @@ const ADVISORIES = {
   awaited: MESSAGES.want,
   damage: { isKnown: YES_NO, isSuspected: YES_NO },
   ...BRANCH_MESSAGES,
+  /** `total` also counts the files that aren't named. */
+  files: {
+    unwritten: list('unwritten files', UNWRITTEN, SYNC_UNWRITTEN_NAMED_MAX),
+    total: uint('files'),
+    failure: nullable(REASON),
+  },
 };
 
 const MESSAGE = union('message', 'type', MESSAGES);

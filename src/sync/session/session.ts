@@ -68,6 +68,7 @@ import { forkedRanges } from '../../repo/history/transfer.js';
 import type { ChunkShare } from './chunkReservations.js';
 import { ChunkQueue } from './chunkQueue.js';
 import { DamageNotices } from './damageNotices.js';
+import { FileNotices, type FileTrouble } from './fileNotices.js';
 
 export interface SessionConfig extends HandshakeConfig {
   /** If false, chunks are fetched only when needed. */
@@ -79,6 +80,7 @@ export interface SessionConfig extends HandshakeConfig {
   readonly uploads?: ChunkShare | undefined;
   /** Describes this side to an admitted peer. */
   readonly about?: (() => AboutMessage) | undefined;
+  readonly ownFiles?: (() => FileTrouble | null) | undefined;
 }
 
 /** State that exists once the peer is admitted. */
@@ -112,10 +114,12 @@ export class SyncSession {
   private ended = false;
   private readonly repairStage: string | undefined;
   private readonly damage: DamageNotices;
+  private readonly files: FileNotices;
 
   constructor(private readonly config: SessionConfig) {
     this.repairStage = config.store.forks?.stage;
     this.damage = new DamageNotices(config.store);
+    this.files = new FileNotices(config.ownFiles);
     this.opening = new Handshake(config);
     const isWithoutLog = config.withoutStrongLog === true || config.store.takesOnlyChunks === true;
     this.strong = new StrongLogTransfer(isWithoutLog ? undefined : config.store.strong);
@@ -186,7 +190,7 @@ export class SyncSession {
         );
       case 'news':
         this.live?.news();
-        return this.advance();
+        return [...(this.following ? this.files.due() : []), ...this.advance()];
       case 'quiet':
         return this.live === null ? [] : [this.live.stored()];
       case 'tick':
@@ -231,6 +235,10 @@ export class SyncSession {
       return this.greet(message, frame);
     }
     if (message?.type === 'damage') return this.damage.take(message);
+    if (message?.type === 'files') {
+      const answer = this.files.take(message, this.halves.peer.hello.mode === 'follow');
+      return this.following ? [...answer, { do: 'peerFiles', trouble: this.files.ofPeer }] : answer;
+    }
     if (message !== null && isStrongLogMessage(message)) {
       this.strong.take(message);
       return this.advance();
@@ -280,7 +288,7 @@ export class SyncSession {
     };
     // A probe reads only up to ABOUT.
     const abouts = about === undefined ? [] : [encodeMessage(about())];
-    return [...sends(flight), ...this.damage.due(), ...sends(abouts)];
+    return [...sends(flight), ...this.damage.due(), ...sends(abouts), ...this.files.due()];
   }
 
   private onMessage(
@@ -566,6 +574,7 @@ export class SyncSession {
       // Forked logs are sent as missing, which doesn't mean that the peer lost commits.
       wentBack: forks === 0 && compared?.wentBack === true && this.damage.ofPeer === null,
       ...(this.damage.ofPeer !== null && { peerDamage: this.damage.ofPeer }),
+      ...(this.files.ofPeer !== null && { peerFiles: this.files.ofPeer }),
       peerHave: compared === null ? null : this.peerHave(compared, error),
       peerStrongIndex: this.strong.peerHolds,
     };

@@ -65,6 +65,8 @@ async function releaseFiles(
     setAside: having('aside').map(({ aside }) => aside),
     ignored: having('ignored').length,
   });
+  const leaving = files.filter(({ fate }) => fate !== 'ignored' && fate !== 'left');
+  await input.beforeChange?.(leaving.map(({ path }) => path));
   for (const { path, aside } of having('aside')) dir.remove(path, { saveAs: aside });
   for (const { path } of [...having('removed'), ...having('lost')]) dir.remove(path);
   const folders = releasedFolders(input, (node) => orderOf.has(node));

@@ -3,28 +3,31 @@
  * changes a worknode. A single lock covers scan and commit, or materialise; it is never held across
  * the network.
  */
-import type { Commit } from '../../core/model/commit.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { orNull, WnError } from '../../core/errors.js';
-import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
-import type { Value } from '../../crdt/value.js';
 import type { Draft, OpSink } from '../../repo/draft.js';
 import { finishPurges } from '../../repo/upkeep/erasePurged.js';
 import { catchIndexDamage } from '../../repo/openIndex.js';
 import type { Replica } from '../../repo/replica.js';
-import type { BoundFile } from './boundFiles.js';
-import { claimedInDraft, type ClaimedFile } from './claimedFiles.js';
+import { claimedInDraft } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
+import type { CommitOptions, CommitOutcome } from './commitTypes.js';
 import { refuseWhileDeciding } from './decidingLock.js';
 import { findOvertakenEdits } from './overtakenEdits.js';
-import { closeSaves, noteSave, type SaveKind } from './saveRecord.js';
+import { closeSaves, noteSave } from './saveRecord.js';
 import { commitDespiteIndexDamage, type BeforeWrite } from './indexDamage.js';
+import {
+  arrivalListener,
+  checkScan,
+  untilCheckedAsRead,
+  type WorkCopyHooks,
+} from './hookPoints.js';
 import { keepEditedFiles } from './keepEdited.js';
 import { unmergedByGitTest } from '../scan/mergeAttributes.js';
-import { withoutMassChange, type HeldChange, type Supervision } from '../scan/massChange.js';
+import { withoutMassChange } from '../scan/massChange.js';
 import { decodeSettingsFile } from '../../core/text/textForm.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import {
@@ -39,6 +42,7 @@ import {
   materialise,
   NOTHING_MATERIALISED,
   withoutEarlierFailures,
+  type MaterialiseInput,
   type MaterialiseResult,
 } from '../write/materialise.js';
 import type { DetectedMoves } from '../scan/moves.js';
@@ -53,8 +57,7 @@ import { unmarkUnchangedFiles } from '../write/batches.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
 import { checkAfterNewIndex, noteLastRecord } from './repairTreeState.js';
 import { TreeStateCache } from './treeStateCache.js';
-import { reviveInDraft, type RestoredFiles } from './revival.js';
-import type { FieldOfNode } from './strongDraft.js';
+import { reviveInDraft } from './revival.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
@@ -70,64 +73,9 @@ import { noteStaleSaves } from '../text/staleSaveNotes.js';
 import { keptBackIn } from '../private/keptBack.js';
 import { writePrivateRecord } from '../private/record.js';
 import { findChanges } from './findChanges.js';
-import type { ChangeSelection } from '../scan/selection.js';
 import { followMovedCommits } from './movedBases.js';
 
-export interface CommitOptions extends ChangeSelection, Supervision {
-  readonly message: string | null;
-  /** Set if the user hasn't chosen an ordinary commit, so a strong one may still take the changes. */
-  readonly save?: SaveKind;
-  readonly restored?: RestoredFiles;
-  /** Missing files whose deletion stays uncommitted, unless others have changed one since. */
-  readonly undeleted?: ReadonlySet<string>;
-  /** Fields whose edits stay uncommitted, while the rest of their file is committed. */
-  readonly fieldsLeftOut?: readonly FieldOfNode[];
-  /** If this device may change nothing, leaves out all changes instead of throwing `denied`. */
-  readonly leavesAll?: boolean;
-  /** Called for each refused path. If it throws, nothing is committed. */
-  readonly onRefused?: (refused: SkippedPath) => void;
-  /** Called with the changed files that stay out because `.wnignore` names them. */
-  readonly onUnsynced?: (paths: readonly string[]) => void;
-}
-
-/** The part of a commit that the consensus group decided. */
-export interface StrongCommitInfo {
-  /** The index of the entry in the strong log. */
-  readonly index: number;
-  readonly term: number;
-  /** The request's id, and its time. */
-  readonly request: string;
-  readonly hlc: Hlc;
-  /** The proof, as `wn verify` takes it. Null if it would be too long. */
-  readonly receipt: string | null;
-  /** The new values of the fields that the change counted or added to. */
-  readonly values?: ReadonlyMap<string, Value>;
-  /** The written files that other devices have claimed. */
-  readonly claimed: readonly ClaimedFile[];
-  readonly bound: readonly BoundFile[];
-  /** Files whose autosaves were too old to be taken without being named. */
-  readonly undecided?: readonly string[];
-}
-
-export interface CommitOutcome {
-  /** Null if there was nothing to do, or if the group decided everything. */
-  readonly commit: Commit | null;
-  readonly strong?: StrongCommitInfo;
-  readonly ops: number;
-  readonly refused: readonly SkippedPath[];
-  readonly heldBack?: HeldChange | undefined;
-  /**
-   * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.
-   */
-  readonly late?: readonly string[];
-  /** Committed files whose fields can't be read or aren't allowed. */
-  readonly invalid?: readonly FileWithInvalidFields[];
-  /** The committed files that other devices have claimed. */
-  readonly claimed?: readonly ClaimedFile[];
-  /** The number of earlier commits that were made again because the clock had been ahead. */
-  readonly remade?: number;
-  readonly materialised: MaterialiseResult | null;
-}
+export type { CommitOptions, CommitOutcome, StrongCommitInfo } from './commitTypes.js';
 
 type Fill = (draft: Draft) => void;
 
@@ -151,6 +99,7 @@ export class WorkCopy {
   commitsEachSave = false;
   /** Runs under the lock, before purged files leave the folder. */
   onPurge: (files: PurgedFiles) => Promise<void> = () => Promise.resolve();
+  hooks: WorkCopyHooks | null = null;
   private readonly states = new TreeStateCache(this);
   private parsed: { readonly text: string; readonly schema: Schema } | null = null;
   /** The error by which earlier lines of a batch failed to be stored; `syncGroup` throws it. */
@@ -254,7 +203,7 @@ export class WorkCopy {
     await this.replica.flush(null, [state.record({ put, removed: [] }, null)]);
   }
 
-  private materialiseInput(state: TreeState): Parameters<typeof materialise>[0] {
+  private materialiseInput(state: TreeState, beforeOwn?: MaterialiseResult): MaterialiseInput {
     const { replica, dir } = this;
     return {
       replica,
@@ -262,6 +211,7 @@ export class WorkCopy {
       state,
       schema: this.schemaOrNone(),
       commitsEachSave: this.commitsEachSave,
+      beforeChange: arrivalListener(this.hooks, beforeOwn),
       nowMs: () => this.now(),
     };
   }
@@ -272,10 +222,14 @@ export class WorkCopy {
     return schema.withWholeFiles(unmergedByGitTest(this.dir));
   }
 
-  protected async materialise(state: TreeState): Promise<MaterialiseResult> {
+  /** For `beforeOwn`, see `arrivalListener`. */
+  protected async materialise(
+    state: TreeState,
+    beforeOwn?: MaterialiseResult,
+  ): Promise<MaterialiseResult> {
     // Until its order is read, a purge looks like a delete, also of the files that it is to keep.
     if (this.replica.strong.unreadOrders.length > 0) return NOTHING_MATERIALISED;
-    const input = this.materialiseInput(state);
+    const input = this.materialiseInput(state, beforeOwn);
     await applyOmissions(this.replica);
     await unmarkUnchangedFiles(input);
     await keepEditedFiles(this.replica, this.signer);
@@ -353,7 +307,9 @@ export class WorkCopy {
 
   /** Commits changes on disk; durable when resolved. */
   commit(options: CommitOptions): Promise<CommitOutcome> {
-    return commitDespiteIndexDamage(this, (beforeWrite) => this.commitOnce(options, beforeWrite));
+    return untilCheckedAsRead(() =>
+      commitDespiteIndexDamage(this, (beforeWrite) => this.commitOnce(options, beforeWrite)),
+    );
   }
 
   private async commitOnce(
@@ -461,6 +417,7 @@ export class WorkCopy {
       taken.found,
       taken.moves,
     );
+    if (draft.size > 0 && !options.skipsCheck) await checkScan(this, taken.found, recorded.refused);
     return { ...recorded, heldBack: taken.heldBack };
   }
 
@@ -485,39 +442,49 @@ export class WorkCopy {
   }
 
   /** Commits a change that doesn't come from a scan, and updates the files. */
-  change(message: string | null, fill: Fill): CommitOutcome | Promise<CommitOutcome> {
-    if (!this.grouped)
-      return commitDespiteIndexDamage(this, (note) => this.changeAlone(message, fill, note));
+  change(
+    message: string | null,
+    fill: Fill,
+    { skipsCheck = false }: Pick<CommitOptions, 'skipsCheck'> = {},
+  ): CommitOutcome | Promise<CommitOutcome> {
+    const checks = !skipsCheck && this.hooks?.checks === true;
+    // A group can't drop one refused change, or tell its own changes from arrivals.
+    if (!this.grouped || checks || this.hooks?.notesArrivals === true)
+      return commitDespiteIndexDamage(this, (note) =>
+        this.changeAlone(message, fill, checks, note),
+      );
     // Skips the awaits for state that is loaded already. A batch makes thousands of changes a
     // second.
-    if (this.replica.inGroup) return this.commitFilled(message, fill);
-    return this.beginGroup().then(() => this.commitFilled(message, fill));
+    const commit = () => this.commitFilled(this.replica.author.draftInLog(message), fill);
+    return this.replica.inGroup ? commit() : this.beginGroup().then(commit);
   }
 
   private async changeAlone(
     message: string | null,
     fill: Fill,
+    checks: boolean,
     beforeWrite: BeforeWrite,
   ): Promise<CommitOutcome> {
     await restampFutureCommits(this);
     return this.transact(async (state, before) => {
       await this.replica.author.ownLog();
       // If Ctrl-C stops this, `transact` drops what it has changed in memory.
+      const draft = this.replica.author.draftInLog(message);
       const committed = await this.replica.progress.interruptible(() =>
-        this.commitFilled(message, fill),
+        this.commitFilled(draft, fill),
       );
       if (committed.commit === null) return committed;
+      if (checks && draft.targets.size > 0) await this.hooks?.checkView(state);
       beforeWrite(committed);
       await this.replica.flush(await this.signer());
       return {
         ...committed,
-        materialised: withoutEarlierFailures(before, await this.materialise(state)),
+        materialised: withoutEarlierFailures(before, await this.materialise(state, before)),
       };
     });
   }
 
-  private commitFilled(message: string | null, fill: Fill): CommitOutcome {
-    const draft = this.replica.author.draftInLog(message);
+  private commitFilled(draft: Draft, fill: Fill): CommitOutcome {
     fill(draft);
     const { last, ops } = draft.isEmpty ? NO_COMMIT : this.replica.author.commit(draft);
     const claimed = claimedInDraft(this.replica, draft);

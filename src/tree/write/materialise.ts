@@ -37,6 +37,7 @@ import {
 import { hidesWaitingFiles, moveLocalFiles, planLocalFileMoves } from './localFiles.js';
 import { mayChangeRules } from '../private/incoming.js';
 import { keepingPrivate } from '../private/review.js';
+import { saveUnwrittenRecord } from './unwrittenRecord.js';
 import { isUpToDate } from './upToDate.js';
 import { namedAfterWriting } from './withheld.js';
 import { removeFiles, removeFolder } from './removal.js';
@@ -148,6 +149,12 @@ const ATTEMPTS = 3;
  * when the promise resolves.
  */
 export async function materialise(input: MaterialiseInput): Promise<MaterialiseResult> {
+  const result = await materialiseInAttempts(input);
+  await saveUnwrittenRecord(input.replica.ports.storage, result.unwritten, result.waiting);
+  return result;
+}
+
+async function materialiseInAttempts(input: MaterialiseInput): Promise<MaterialiseResult> {
   let [written, removed] = [0, 0];
   const merged = new Set<string>();
   const unsynced = new Set<string>();
@@ -311,6 +318,7 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   const writes = steps.filter((step) => step.writes);
   if (writes.length > 0) {
     const replaced = writes.flatMap(({ from }) => from ?? []);
+    await pass.beforeChange?.(filePathsOf([...writes.map(({ entry }) => entry), ...replaced]));
     const noted = await noteReplacedVersions(replica.ports.storage, replaced, nowMs());
     await replica.flush(null, [...noted, state.intentRecord(writes.map(intentOf), [])]);
   }
@@ -341,6 +349,10 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
       .map((step) => step.entry.path),
   );
   return done;
+}
+
+function filePathsOf(entries: readonly TreeEntry[]): readonly string[] {
+  return entries.flatMap(({ type, path }) => (type === 'folder' ? [] : path));
 }
 
 function intentOf({ entry, shown, mine }: WriteStep): FileWriteIntent {
@@ -554,6 +566,7 @@ async function clear(pass: Pass, entries: readonly TreeEntry[]): Promise<void> {
   const removed = pass.released.filter((path) => state.leftovers.has(path));
   if (gone.length + removed.length === 0) return;
   const paths = gone.map(({ path }) => path);
+  await pass.beforeChange?.(filePathsOf(gone));
   await replica.flush(null, [state.intentRecord([], paths)]);
   const files = gone.filter(({ type }) => type !== 'folder');
   const folders = gone.filter(({ type }) => type === 'folder');

@@ -46,6 +46,8 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 export interface WritePlanInput {
   /** See `WorkCopy.commitsEachSave`. */
   readonly commitsEachSave?: boolean;
+  /** Awaited before files and links at these paths are written or removed. */
+  readonly beforeChange?: ((paths: readonly string[]) => Promise<void>) | undefined;
   readonly nowMs: () => number;
   readonly replica: Replica;
   readonly dir: WorkDir;

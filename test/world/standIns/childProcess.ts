@@ -1,5 +1,5 @@
 /**
- * The programs that a claim or a job can run in the simulated world:
+ * The programs that a claim, a job or a hook can run in the simulated world:
  *
  *     sleep SECONDS [WORD…]    ends after that much virtual time; the words only label the run
  *     echo WORD…, true, false
@@ -9,18 +9,23 @@ import { currentProcess, type ChildRecord } from '../process.js';
 
 export * from 'node:child_process';
 
+class Pipe extends EventEmitter {
+  unref(): void {}
+}
+
 class Child extends EventEmitter {
   pid: number | undefined;
   exitCode: number | null = null;
   signalCode: string | null = null;
-  readonly stdout = new EventEmitter();
-  readonly stderr = new EventEmitter();
+  readonly stdout = new Pipe();
+  readonly stderr = new Pipe();
 
   kill(): void {}
   unref(): void {}
 }
 
-export function spawn(program: string, args: readonly string[]): Child {
+export function spawn(line: string, words: readonly string[] | { shell: true }): Child {
+  const [program = '', ...args] = 'shell' in words ? line.split(' ') : [line, ...words];
   const child = new Child();
   const parent = currentProcess();
   // The shell that kills a command when `wn` dies. Here the parent's end does that.

@@ -1,22 +1,29 @@
 /**
- * Runs a command that must not outlive its claim. Stops it with a signal, then kills it with all
+ * Runs a command that must not outlive its claim, or its time as a hook. Stops it with a signal, then kills it with all
  * processes that it started. To reach those processes, the command runs in its own process group.
  * At a terminal it stays in wn's process group, because it needs Ctrl-C and input; then only the
  * command itself gets signals. Windows has no signals, so there the command and its processes are
- * ended at once. `keeper.ts` decides when the command must end.
+ * ended at once. The caller decides when the command must end.
  */
-import type { ChildProcess } from 'node:child_process';
+import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import { WnError, type ExitCode } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
-import type { Context } from '../workspace/context.js';
-import { spawn } from '../../node/system/childProcess.js';
+import type { Context } from './context.js';
+import { spawn, spawnShell } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
 
 const POLL_MS = 50;
 /** The time for the last output to arrive after the command has ended. */
 const LAST_OUTPUT_MS = 1_000;
+
+/** A line for the system's shell, with its standard input. */
+export interface ShellCommand {
+  readonly line: string;
+  readonly input: Uint8Array;
+}
 
 export class GuardedCommand {
   private readonly hasProcessGroup: boolean;
@@ -30,10 +37,10 @@ export class GuardedCommand {
 
   constructor(
     private readonly context: Context,
-    private readonly command: readonly string[],
+    private readonly command: readonly string[] | ShellCommand,
     /** Additional environment variables. */
     extraEnv: Readonly<Record<string, string>>,
-    /** If given, the command has no input and this receives its output. */
+    /** If given, the command doesn't get wn's input, and this receives its output. */
     private readonly onOutput?: (output: Buffer) => void,
   ) {
     this.hasProcessGroup =
@@ -45,8 +52,8 @@ export class GuardedCommand {
         const end = (): void => resolve(exitOf(code, signal));
         if (onOutput === undefined) return end();
         // A process that the command left behind may keep the output open for ever.
-        this.child?.once('close', end);
-        this.context.clock.after(LAST_OUTPUT_MS, end);
+        const cancel = this.context.clock.after(LAST_OUTPUT_MS, end);
+        this.child?.once('close', () => (cancel(), end()));
       });
       if (this.child.pid !== undefined) this.watchdog = this.startWatchdog(this.child.pid);
     });
@@ -68,11 +75,14 @@ export class GuardedCommand {
     } catch (cause) {
       if (cause instanceof WnError) throw cause;
       const hint = 'nothing was run; name a program that exists and that you may run';
-      throw new WnError('failed', `${this.command[0]} can’t be run`, { hint, cause });
+      const name = 'line' in this.command ? this.command.line : this.command[0];
+      throw new WnError('failed', `${name} can’t be run`, { hint, cause });
     } finally {
       this.isOver = true;
       for (const cancel of this.cancels) cancel();
       this.watchdog?.kill('SIGKILL');
+      // A server that the command has started must not keep this process alive by its output.
+      for (const from of [this.child?.stdout, this.child?.stderr]) (from as Socket | null)?.unref();
     }
   }
 
@@ -98,9 +108,8 @@ export class GuardedCommand {
 
   private start(extraEnv: Readonly<Record<string, string>>): ChildProcess {
     const { cwd, env, json, inBatch } = this.context;
-    const [program = '', ...args] = this.command;
-    const { onOutput } = this;
-    const child = spawn(program, args, {
+    const { command, onOutput } = this;
+    const options: SpawnOptions = {
       cwd,
       env: { ...env, ...extraEnv },
       // A batch's standard input holds its next lines. With --json, standard output is reserved for
@@ -108,9 +117,15 @@ export class GuardedCommand {
       stdio:
         onOutput === undefined
           ? [inBatch ? 'ignore' : 'inherit', json ? 2 : 'inherit', 'inherit']
-          : ['ignore', 'pipe', 'pipe'],
+          : ['line' in command ? 'pipe' : 'ignore', 'pipe', 'pipe'],
       detached: this.hasProcessGroup,
-    });
+    };
+    const child =
+      'line' in command
+        ? spawnShell(command.line, extraEnv, options)
+        : spawn(command[0] ?? '', command.slice(1), options);
+    // The command needn't read its input.
+    if ('line' in command) child.stdin?.on('error', () => undefined).end(command.input);
     if (onOutput !== undefined)
       for (const from of [child.stdout, child.stderr]) from?.on('data', onOutput);
     return child;

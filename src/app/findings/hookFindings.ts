@@ -1,0 +1,32 @@
+/** What the hooks of this copy refuse, or haven't done yet. */
+import { HOOK_NAMES } from '../../repo/config/setting.js';
+import { isHookDistrusted } from '../../repo/trustedCommands.js';
+import { COMMIT_UNCHECKED, readRefusal } from '../workspace/checkHook.js';
+import type { Repository } from '../workspace/repository.js';
+import { finding, type CopyFinding } from './finding.js';
+
+/** `isRefusing` is false if the changes that the check has refused are gone. */
+export function hookFindings(repository: Repository, isRefusing: boolean): readonly CopyFinding[] {
+  const { replica, arrivals } = repository;
+  const found = HOOK_NAMES.filter((name) => isHookDistrusted(replica.config, name)).map((name) => {
+    const subject = `hooks.${name}`;
+    const message = `${subject} is off, because it was set before this copy was copied or restored`;
+    const repair = `set it again: wn config ${subject} COMMAND; or drop it: wn config ${subject} --unset`;
+    return finding('hook_off', { subject, message, repair });
+  });
+  const refusal = isRefusing ? readRefusal(repository) : null;
+  if (refusal !== null) {
+    const repair = `correct the files, then run: wn commit; to drop an edit: wn restore PATH --discard; to skip the check: ${COMMIT_UNCHECKED} wn commit`;
+    found.push(finding('check_refused', { message: refusal, repair }));
+  }
+  const { failure } = arrivals;
+  if (failure !== null) {
+    const repair = 'remove the cause, then run the hook again: wn sync';
+    found.push(finding('hook_failed', { message: failure, repair }));
+  } else if (arrivals.isDue) {
+    const message = 'hooks.arrived hasn’t finished for the last arrival';
+    const repair = 'once all files are written, wn sync runs it';
+    found.push(finding('hook_due', { message, repair }));
+  }
+  return found;
+}

@@ -1,0 +1,91 @@
+/**
+ * Settles the arrivals of a live workspace in the background, tries again after a failure, and has
+ * the open sessions report what fails.
+ */
+import type { BackgroundTask, BackgroundWork } from '../../core/backgroundTask.js';
+import type { SharedReplica } from '../../sync/shared.js';
+import { ownFileTrouble } from '../remotes/fileTrouble.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { FileUpdater } from '../workspace/fileUpdater.js';
+import { printFailure, type Arrivals } from '../workspace/arrivals.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** Commits that follow each other this closely share one run of the hook. */
+const GATHER_MS = 100;
+const RETRY_MS = { first: 5_000, longest: 300_000 };
+
+interface LiveParts {
+  readonly context: Context;
+  readonly repository: Repository;
+  readonly shared: SharedReplica;
+  readonly files: FileUpdater;
+}
+
+export class LiveArrivals {
+  private readonly arrivals: Arrivals;
+  private readonly task: BackgroundTask;
+  private readonly stopListening: () => void;
+  private pauseMs = RETRY_MS.first;
+  private retryAtMs = -Infinity;
+  private lastFailure: string | undefined;
+  private lastTrouble = 'null';
+
+  constructor(
+    private readonly live: LiveParts,
+    addTask: (work: BackgroundWork) => BackgroundTask,
+  ) {
+    this.arrivals = live.repository.arrivals;
+    this.task = addTask(() => this.run());
+    this.stopListening = live.shared.listen(() => this.schedule());
+    this.arrivals.onNoted = () => this.schedule();
+    // An earlier process may have been killed before its hook had succeeded.
+    this.schedule();
+  }
+
+  /** Does now what is due, and waits for it. */
+  async drain(): Promise<void> {
+    this.schedule();
+    await this.task.drain();
+  }
+
+  /** Call this after an update of the files. Sessions look for changed trouble only when notified. */
+  announceTrouble(): void {
+    const trouble = JSON.stringify(ownFileTrouble(this.live.repository));
+    if (trouble !== this.lastTrouble) this.live.shared.announce();
+    this.lastTrouble = trouble;
+  }
+
+  /** The repository settles what is noted from now on, at the latest when it closes. */
+  close(): void {
+    this.stopListening();
+    this.arrivals.onNoted = null;
+  }
+
+  private schedule(): void {
+    if (this.arrivals.isWanted) this.task.schedule(GATHER_MS);
+  }
+
+  private async run(): Promise<number | undefined> {
+    const { arrivals } = this;
+    const { context, shared, files } = this.live;
+    const retries = context.clock.monotonicMs() >= this.retryAtMs;
+    await files.drain();
+    const failure = await arrivals
+      .settle({ exclusive: (work) => shared.write(work), retries })
+      .catch(rethrowIfBug);
+    this.announceTrouble();
+    if (failure !== null && failure.message !== this.lastFailure)
+      await printFailure(context, failure);
+    if (failure === null && !arrivals.isDue) {
+      [this.pauseMs, this.retryAtMs, this.lastFailure] = [RETRY_MS.first, -Infinity, undefined];
+      return undefined;
+    }
+    this.lastFailure = failure?.message ?? this.lastFailure;
+    if (retries) {
+      this.retryAtMs = context.clock.monotonicMs() + this.pauseMs;
+      this.pauseMs = Math.min(RETRY_MS.longest, 2 * this.pauseMs);
+    }
+    return Math.max(GATHER_MS, this.retryAtMs - context.clock.monotonicMs());
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * What keeps received commits from taking effect in a copy: files that aren't written, or a hook
+ * that fails. Each side of a session reports its own trouble, and stores that of the other side.
+ */
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { settingOf } from '../../repo/config/setting.js';
+import type { Replica } from '../../repo/replica.js';
+import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
+import type { FileTrouble } from '../../sync/session/fileNotices.js';
+import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
+import { deviceNameOrShortKey } from '../results/authorship.js';
+import { countWithNoun } from '../results/counted.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+
+const FOLDER = 'remotes/trouble';
+
+export const FILE_TROUBLE_REPAIR = 'wn status in that copy shows the repair; then sync again';
+
+/** Leaves out the output of a hook, which may have secrets of this machine. */
+export function ownFileTrouble({ replica, arrivals }: Repository): FileTrouble | null {
+  if (!settingOf(replica.config, 'receive.materialise')) return null;
+  const record = readUnwrittenRecord(replica.ports.storage);
+  const failure = arrivals.failure === null ? null : 'hooks.arrived has failed';
+  return record === null && failure === null
+    ? null
+    : { unwritten: [], total: 0, failure, ...record };
+}
+
+export interface TroubledPeer {
+  readonly device: DeviceId;
+  /** Absent if the device has called this copy, or if only `wn up` knows the way to it. */
+  readonly remote?: string;
+}
+
+interface PeerFileTrouble extends TroubledPeer {
+  readonly trouble: FileTrouble;
+}
+
+export interface TroubleElsewhere extends FileTrouble {
+  /** Of the remote, or else of the device. */
+  readonly name: string;
+  readonly isRemote: boolean;
+}
+
+/** What other copies have last reported. Leaves out removed remotes and former members. */
+export async function readTroubleElsewhere(replica: Replica): Promise<readonly TroubleElsewhere[]> {
+  const { authority, ports } = replica;
+  const records = [...(await readRecords(replica)).values()];
+  return records
+    .filter(({ device, remote }) =>
+      remote === undefined
+        ? authority.capsInForce(device, ports.clock.wallMs()).length > 0
+        : isConfigured(replica, remote),
+    )
+    .map(({ device, remote, trouble }) => {
+      const name =
+        remote ?? deviceNameOrShortKey(showDevice(device), authority.deviceOf(device).name);
+      return { name, isRemote: remote !== undefined, ...trouble };
+    });
+}
+
+/** Stores what a copy has reported; null if it has no trouble. A full disk is no error here. */
+export async function savePeerFileTrouble(
+  replica: Replica,
+  peer: TroubledPeer,
+  trouble: FileTrouble | null,
+): Promise<void> {
+  const { storage } = replica.ports;
+  const { device } = peer;
+  const given = peer.remote !== undefined && isConfigured(replica, peer.remote);
+  let remote = given ? peer.remote : undefined;
+  // Several copies may belong to this device, so only a remote's name tells them apart.
+  const isOwn = device === replica.device;
+  if (isOwn && !given) return;
+  const save = async (): Promise<void> => {
+    for (const [path, old] of await readRecords(replica)) {
+      const isNamed = given && old.remote !== undefined;
+      if (isNamed ? old.remote !== remote : isOwn || old.device !== device) continue;
+      remote ??= old.remote;
+      if (trouble === null || old.remote !== remote) await storage.remove(path);
+    }
+    const path = `${FOLDER}/${remote ?? `@${device}`}`;
+    if (trouble !== null) await writeJsonCache(storage, path, { device, remote, trouble });
+  };
+  await save().catch(rethrowIfBug);
+}
+
+/** One sentence for each thing that is wrong at the copy of this name. */
+export function fileTroubleLines(name: string, trouble: FileTrouble): readonly string[] {
+  const { unwritten, total, failure } = trouble;
+  const more = total - unwritten.length;
+  return [
+    ...unwritten.map(({ path, why }) => `${name} couldn’t write ${path}: ${why}`),
+    ...(more > 0 ? [`${name} couldn’t write ${countWithNoun(more, 'other file')}`] : []),
+    ...(failure === null ? [] : [`at ${name}, ${failure}`]),
+  ];
+}
+
+function isConfigured({ config }: Replica, remote: string): boolean {
+  return config.remotes.some(({ name }) => name === remote);
+}
+
+async function readRecords({ ports }: Replica): Promise<ReadonlyMap<string, PeerFileTrouble>> {
+  const records = new Map<string, PeerFileTrouble>();
+  for (const path of await ports.storage.list(FOLDER)) {
+    const record = await readJsonCache<PeerFileTrouble>(ports.storage, path);
+    if (record !== null) records.set(path, record);
+  }
+  return records;
+}

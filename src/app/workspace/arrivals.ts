@@ -1,0 +1,175 @@
+/**
+ * The hook `hooks.arrived`, which runs at least once after files have arrived. Paths are stored
+ * before their files change, and forgotten only when the hook has succeeded. So neither a kill nor a
+ * failure loses a run.
+ *
+ *     hooks/noted     paths that no run has taken yet, each between NUL bytes; writers append
+ *     hooks/due       the paths of the current or failed run
+ *     hooks/failed    why the last run failed
+ *     hooks/lock      held during a run. The writer lock isn't, so the hook may call `wn`
+ */
+import { join } from 'node:path';
+import { utf8 } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import type { Storage } from '../../core/ports.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { WorkCopy } from '../../tree/commit/workCopy.js';
+import { unwrittenPaths } from '../../tree/write/upToDate.js';
+import type { Context } from './context.js';
+import { rethrowIfBug } from './failure.js';
+import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js';
+
+const NOTED = 'hooks/noted';
+const DUE = 'hooks/due';
+const FAILED = 'hooks/failed';
+const LOCK = 'hooks/lock';
+/** Ends a command whose hook causes an arrival each time. The next sync runs the hook again. */
+const RUNS_MAX = 5;
+
+/** Runs `work` while nothing else in this process uses the replica. */
+export type Exclusive = <T>(work: () => Promise<T>) => Promise<T>;
+
+/** Shows the copy's states at another place than the working directory. */
+export interface Publisher {
+  isOn(): boolean;
+  folder(): string;
+  /** Calls `Arrivals.note` before it shows a new state. Returns why it couldn't. */
+  publish(exclusive: Exclusive): Promise<WnError | null>;
+}
+
+export interface SettleOptions {
+  readonly exclusive?: Exclusive;
+  /** If false, a hook that has failed runs again only if more files have arrived. */
+  readonly retries?: boolean;
+}
+
+/** For a failure that no command's result carries. */
+export async function printFailure({ stderr }: Context, failure: WnError): Promise<void> {
+  if (failure.code === 'interrupted') return;
+  const text = [failure.message, failure.hint ?? []].flat().join('; ');
+  await stderr.write(`${text}\n`).catch(rethrowIfBug);
+}
+
+export class Arrivals {
+  publisher: Publisher | null = null;
+  /** Set while a live workspace calls `settle` in the background. Tells it of noted paths. */
+  onNoted: (() => void) | null = null;
+  /** True if this process has noted paths since it last called `settle`. */
+  private hasNoted = false;
+
+  constructor(
+    private readonly context: Context,
+    private readonly copy: CopyWithHooks,
+    private readonly work: WorkCopy,
+  ) {}
+
+  /** False if `settle` never has anything to do. */
+  get isWanted(): boolean {
+    return hasHook(this.copy, 'arrived') || this.isPublishing;
+  }
+
+  get isPublishing(): boolean {
+    return this.publisher?.isOn() === true;
+  }
+
+  /** True until the hook has succeeded for all files that have arrived. */
+  get isDue(): boolean {
+    return hasHook(this.copy, 'arrived') && (this.has(NOTED) || this.has(DUE));
+  }
+
+  /** Why the hook's last run failed. Null if it didn't. */
+  get failure(): string | null {
+    const bytes = this.isDue ? this.storage.readSync(FAILED) : null;
+    return bytes && Buffer.from(bytes).toString('utf8');
+  }
+
+  /** Call it under the writer lock, before these files change. Durable once resolved. */
+  async note(paths: readonly string[]): Promise<void> {
+    if (paths.length === 0 || !hasHook(this.copy, 'arrived')) return;
+    // The first NUL ends a path that a crash has cut off.
+    await this.storage.append(NOTED, utf8(`\0${paths.join('\0')}\0`));
+    this.hasNoted = true;
+    this.onNoted?.();
+  }
+
+  /**
+   * Every arrival passes here, once its files are written: publishes the state, then runs the hook.
+   * Call it without the writer lock. Returns what failed. If another process is running the hook,
+   * that process runs it once more.
+   */
+  async settle(options: SettleOptions = {}): Promise<WnError | null> {
+    if (!this.isWanted) return null;
+    const { exclusive = (work) => work(), retries = true } = options;
+    const refusal = this.isPublishing ? await this.publisher!.publish(exclusive) : null;
+    this.hasNoted = false;
+    let failure: WnError | null = null;
+    let isDue = this.isDue && (retries || this.has(NOTED) || !this.has(FAILED));
+    for (let runs = 0; isDue && runs < RUNS_MAX; runs++) {
+      const unlock = await this.storage.lock(LOCK);
+      if (unlock === null) break;
+      failure = await this.runOnce(exclusive).finally(unlock);
+      // Only after the unlock, or a process that has just found the lock taken could be missed.
+      isDue = this.has(NOTED);
+    }
+    return refusal ?? failure;
+  }
+
+  /** For the end of an action that may have written files in passing. Prints what failed. */
+  async settleIfNoted(): Promise<void> {
+    if (!this.hasNoted || this.onNoted !== null || this.work.replica.inGroup) return;
+    const failure = await this.settle().catch(rethrowIfBug);
+    if (failure !== null) await printFailure(this.context, failure);
+  }
+
+  /** Drops what is due, so that a hook that is set later doesn't get old paths. */
+  async forget(): Promise<void> {
+    for (const file of [NOTED, DUE, FAILED]) await this.storage.remove(file);
+  }
+
+  private async runOnce(exclusive: Exclusive): Promise<WnError | null> {
+    const { context, copy, storage, work } = this;
+    const take = () => work.replica.transact(() => this.takePaths(), work.lockTimeoutMs);
+    const paths = await exclusive(take);
+    if (paths === null) return null;
+    const folder = this.isPublishing ? this.publisher!.folder() : copy.location.root;
+    const failure =
+      paths.length === 0 ? null : await runHook(context, copy, 'arrived', { folder, paths });
+    if (failure === null) {
+      for (const file of [DUE, FAILED]) await storage.remove(file);
+      return null;
+    }
+    const message = `hooks.arrived failed: ${failure.why}`;
+    await storage.replace(FAILED, utf8(message), false);
+    const log = pathAsShellArgument(join(copy.location.data, hookLogPath('arrived')));
+    const hint = 'the files are written, and the next sync runs the hook again';
+    return new WnError('failed', message, {
+      hint: failure.output === '' ? hint : `${hint}; its output is in ${log}`,
+    });
+  }
+
+  /** Makes the noted paths due. Null while some file isn't written, which the hook must not see. */
+  private async takePaths(): Promise<readonly string[] | null> {
+    const { storage, work } = this;
+    const paths = [...new Set([...this.read(DUE), ...this.read(NOTED)])].sort();
+    if (this.has(NOTED)) {
+      await storage.replace(DUE, utf8(paths.map((path) => `${path}\0`).join('')));
+      for (const file of [FAILED, NOTED]) await storage.remove(file);
+    }
+    if (this.isPublishing) return paths;
+    const unwritten = unwrittenPaths(work.replica, await work.treeState(), work.dir);
+    return unwritten.length === 0 ? paths : null;
+  }
+
+  private read(file: string): readonly string[] {
+    const text = Buffer.from(this.storage.readSync(file) ?? []).toString('utf8');
+    return text.split('\0').slice(0, -1).filter(Boolean);
+  }
+
+  private has(file: string): boolean {
+    return this.storage.readSync(file, 0, 0) !== null;
+  }
+
+  private get storage(): Storage {
+    return this.copy.replica.ports.storage;
+  }
+}

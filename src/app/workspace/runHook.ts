@@ -1,0 +1,106 @@
+/**
+ * Runs the shell command of a hook. Paths reach it only on standard input, so that no shell ever
+ * reads a file's name.
+ */
+import { WnError } from '../../core/errors.js';
+import { settingOf, type HookName } from '../../repo/config/setting.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Context } from './context.js';
+import { interruptedError, rethrowIfBug } from './failure.js';
+import { GuardedCommand } from './guardedCommand.js';
+import type { RepositoryLocation } from './location.js';
+
+/** Only the end of a hook's output is kept, since a hook may print without end. */
+const OUTPUT_BYTES_MAX = 16 * 1024;
+const SUMMARY_LINES = 3;
+const SUMMARY_CHARS_MAX = 400;
+/** The time between SIGTERM and SIGKILL. */
+const STOP_MS = 1_000;
+
+/** Otherwise cmd.exe looks for programs in the current folder first, which others can write to. */
+const WITHOUT_SYNCED_PROGRAMS = { NoDefaultCurrentDirectoryInExePath: '1' };
+
+/** The copy whose settings name the hooks. */
+export interface CopyWithHooks {
+  readonly location: RepositoryLocation;
+  readonly replica: Pick<Replica, 'config' | 'ports'>;
+}
+
+export interface HookCall {
+  readonly folder: string;
+  readonly paths: readonly string[];
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
+export interface HookFailure {
+  /** One line: how the hook ended, and its last words. */
+  readonly why: string;
+  /** The end of its output. */
+  readonly output: string;
+}
+
+export function hasHook({ replica }: CopyWithHooks, name: HookName): boolean {
+  return settingOf(replica.config, `hooks.${name}`) !== '';
+}
+
+/** The file in the repository's data with the end of the hook's last output. */
+export function hookLogPath(name: HookName): string {
+  return `hooks/${name}.log`;
+}
+
+/** Null if the hook succeeded. Throws `interrupted`. */
+export async function runHook(
+  context: Context,
+  { location, replica }: CopyWithHooks,
+  name: HookName,
+  { folder, paths, variables }: HookCall,
+): Promise<HookFailure | null> {
+  const { signal } = context.interruption;
+  if (signal.aborted) throw interruptedError();
+  // These belong to the command that happens to run the hook, and would mislead a `wn` in the hook.
+  const env = { ...context.env, WN_DIR: undefined, WN_TOKEN: undefined, PWD: folder };
+  let tail = Buffer.alloc(0);
+  const command = new GuardedCommand(
+    { ...context, cwd: folder, env },
+    { line: settingOf(replica.config, `hooks.${name}`), input: pathList(paths) },
+    { ...WITHOUT_SYNCED_PROGRAMS, WN_HOOK: name, WN_WORKSPACE: location.root, ...variables },
+    (more) => void (tail = Buffer.concat([tail, more]).subarray(-OUTPUT_BYTES_MAX)),
+  );
+  const stop = (): void => command.stop('SIGTERM', STOP_MS);
+  const seconds = settingOf(replica.config, 'hooks.timeout');
+  let isLate = false;
+  const cancelTimer = context.clock.after(seconds * 1_000, () => {
+    isLate = true;
+    stop();
+  });
+  signal.addEventListener('abort', stop);
+  const ending = await command
+    .ended()
+    .catch(rethrowIfBug)
+    .finally(() => {
+      cancelTimer();
+      signal.removeEventListener('abort', stop);
+    });
+  await replica.ports.storage.replace(hookLogPath(name), tail, false).catch(rethrowIfBug);
+  // A hook that handles SIGTERM may exit with 0, although it hasn't done its work.
+  if (signal.aborted) throw interruptedError();
+  if (ending === 0 && !isLate) return null;
+  const output = tail.toString('utf8');
+  const how = isLate ? `it took more than ${seconds} s (hooks.timeout)` : endingText(ending);
+  return { why: [how, lastLines(output) || []].flat().join(': '), output };
+}
+
+/** As `find -print0` writes them. A program would take a name with a leading dash for a flag. */
+function pathList(paths: readonly string[]): Buffer {
+  return Buffer.from(paths.map((path) => `${path.startsWith('-') ? './' : ''}${path}\0`).join(''));
+}
+
+function endingText(ending: number | WnError): string {
+  return ending instanceof WnError ? 'it can’t be started' : `exit code ${ending}`;
+}
+
+function lastLines(output: string): string {
+  const lines = output.split(/[\r\n]+/).map((line) => line.replace(/\p{C}/gu, ' ').trim());
+  const text = lines.filter(Boolean).slice(-SUMMARY_LINES).join(' | ');
+  return text.length > SUMMARY_CHARS_MAX ? `…${text.slice(-SUMMARY_CHARS_MAX)}` : text;
+}

@@ -1,0 +1,72 @@
+/** What a commit is asked to do, and what it reports. */
+import type { Commit } from '../../core/model/commit.js';
+import type { Hlc } from '../../core/model/hlc.js';
+import type { Value } from '../../crdt/value.js';
+import type { SkippedPath } from '../paths/names.js';
+import type { HeldChange, Supervision } from '../scan/massChange.js';
+import type { ChangeSelection } from '../scan/selection.js';
+import type { FileWithInvalidFields } from '../text/invalid.js';
+import type { MaterialiseResult } from '../write/materialise.js';
+import type { BoundFile } from './boundFiles.js';
+import type { ClaimedFile } from './claimedFiles.js';
+import type { RestoredFiles } from './revival.js';
+import type { SaveKind } from './saveRecord.js';
+import type { FieldOfNode } from './strongDraft.js';
+
+export interface CommitOptions extends ChangeSelection, Supervision {
+  readonly message: string | null;
+  /** Set if the user hasn't chosen an ordinary commit, so a strong one may still take the changes. */
+  readonly save?: SaveKind;
+  /** Set for wn's own records, such as a job's state, which the user's check must not hold up. */
+  readonly skipsCheck?: boolean;
+  readonly restored?: RestoredFiles;
+  /** Missing files whose deletion stays uncommitted, unless others have changed one since. */
+  readonly undeleted?: ReadonlySet<string>;
+  /** Fields whose edits stay uncommitted, while the rest of their file is committed. */
+  readonly fieldsLeftOut?: readonly FieldOfNode[];
+  /** If this device may change nothing, leaves out all changes instead of throwing `denied`. */
+  readonly leavesAll?: boolean;
+  /** Called for each refused path. If it throws, nothing is committed. */
+  readonly onRefused?: (refused: SkippedPath) => void;
+  /** Called with the changed files that stay out because `.wnignore` names them. */
+  readonly onUnsynced?: (paths: readonly string[]) => void;
+}
+
+/** The part of a commit that the consensus group decided. */
+export interface StrongCommitInfo {
+  /** The index of the entry in the strong log. */
+  readonly index: number;
+  readonly term: number;
+  /** The request's id, and its time. */
+  readonly request: string;
+  readonly hlc: Hlc;
+  /** The proof, as `wn verify` takes it. Null if it would be too long. */
+  readonly receipt: string | null;
+  /** The new values of the fields that the change counted or added to. */
+  readonly values?: ReadonlyMap<string, Value>;
+  /** The written files that other devices have claimed. */
+  readonly claimed: readonly ClaimedFile[];
+  readonly bound: readonly BoundFile[];
+  /** Files whose autosaves were too old to be taken without being named. */
+  readonly undecided?: readonly string[];
+}
+
+export interface CommitOutcome {
+  /** Null if there was nothing to do, or if the group decided everything. */
+  readonly commit: Commit | null;
+  readonly strong?: StrongCommitInfo;
+  readonly ops: number;
+  readonly refused: readonly SkippedPath[];
+  readonly heldBack?: HeldChange | undefined;
+  /**
+   * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.
+   */
+  readonly late?: readonly string[];
+  /** Committed files whose fields can't be read or aren't allowed. */
+  readonly invalid?: readonly FileWithInvalidFields[];
+  /** The committed files that other devices have claimed. */
+  readonly claimed?: readonly ClaimedFile[];
+  /** The number of earlier commits that were made again because the clock had been ahead. */
+  readonly remade?: number;
+  readonly materialised: MaterialiseResult | null;
+}

@@ -1,0 +1,76 @@
+/** The points at which a working copy calls the hooks of its user. All are under the writer lock. */
+import { orNull, WnError } from '../../core/errors.js';
+import { isFileUnchanged } from '../../core/fileStat.js';
+import type { WorkDir } from '../../core/ports.js';
+import { isBelowAnyFolder, type SkippedPath } from '../paths/names.js';
+import type { ScanResult } from '../scan/scan.js';
+import type { TreeState } from '../snapshot/state.js';
+import type { MaterialiseInput, MaterialiseResult } from '../write/materialise.js';
+
+export interface WorkCopyHooks {
+  /** True if commits must pass a check. */
+  readonly checks: boolean;
+  readonly notesArrivals: boolean;
+  /** A guest's changes come from another device, so they are arrivals. */
+  readonly isGuest: boolean;
+  /** Checks the files on disk. Throws `check_failed`. */
+  checkFolder(paths: readonly string[]): Promise<void>;
+  /** Checks a commit that is only in memory so far. Throws `check_failed`. */
+  checkView(state: TreeState): Promise<void>;
+  /** Called before these files change. */
+  noteArrival(paths: readonly string[]): Promise<void>;
+}
+
+/** The check has judged other content than the commit has read. */
+class ChangedDuringCheckError extends WnError {
+  constructor(path: string) {
+    super('check_failed', `${path} changed while hooks.check ran`, {
+      hint: 'nothing was committed; commit again once no program writes to the file, not even the check',
+    });
+  }
+}
+
+const ATTEMPTS = 3;
+
+/** Repeats `commit` if a file was saved during the check, or if the check has formatted it. */
+export async function untilCheckedAsRead<T>(commit: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await commit();
+    } catch (error) {
+      if (!(error instanceof ChangedDuringCheckError) || attempt === ATTEMPTS) throw error;
+    }
+  }
+}
+
+/** Checks the changes of a scan, once their files have been read. Throws `check_failed`. */
+export async function checkScan(
+  { hooks, dir }: { readonly hooks: WorkCopyHooks | null; readonly dir: WorkDir },
+  { added, modified, vanished }: ScanResult,
+  refused: readonly SkippedPath[],
+): Promise<void> {
+  if (hooks?.checks !== true) return;
+  const leftOut = new Set(refused.map(({ path }) => path));
+  const isTaken = ({ path, type }: { path: string; type: string }): boolean =>
+    type !== 'folder' && !leftOut.has(path) && !isBelowAnyFolder(path, leftOut);
+  const read = [...added, ...modified].filter(isTaken);
+  const paths = [...read, ...vanished.filter(isTaken)].map(({ path }) => path);
+  await hooks.checkFolder([...new Set(paths)].sort());
+  const statNow = (path: string) => orNull(() => dir.stat(path));
+  const changed = read.find(({ path, stat }) => !isFileUnchanged(stat, statNow(path)));
+  if (changed !== undefined) throw new ChangedDuringCheckError(changed.path);
+}
+
+/**
+ * Returns the listener for the files that are about to change. `beforeOwnChange` is given if they
+ * change for this device's own command. Then only those that were waiting before are arrivals.
+ */
+export function arrivalListener(
+  hooks: WorkCopyHooks | null,
+  beforeOwnChange?: MaterialiseResult,
+): MaterialiseInput['beforeChange'] {
+  if (hooks?.notesArrivals !== true) return undefined;
+  if (beforeOwnChange === undefined || hooks.isGuest) return (paths) => hooks.noteArrival(paths);
+  const waiting = new Set(beforeOwnChange.waiting);
+  return (paths) => hooks.noteArrival(paths.filter((path) => waiting.has(path)));
+}
