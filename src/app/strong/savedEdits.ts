@@ -6,7 +6,7 @@
 import { hlcMs } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH, type FieldPath } from '../../core/model/op.js';
-import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { register } from '../../crdt/register.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import { sameValue, type Value } from '../../crdt/value.js';
@@ -321,6 +321,6 @@ async function valueToWrite(
 
 /** Whether `text` has the edit from `base` to `edited`. */
 function hasEdit(path: string, base: string, edited: string, text: string): boolean {
-  const merged = mergeFile(path, base, text, edited);
+  const merged = mergeByUnits(path, base, text, edited);
   return merged.clashes.length === 0 && merged.text === text;
 }

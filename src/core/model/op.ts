@@ -83,6 +83,8 @@ export const MERGE_RULES = {
   sentences: 3,
   /** An addition stays in one piece, similar lines are no moves, and each result is checked. */
   checked: 4,
+  /** Outside of notes and plain lists, changes that touch conflict, unless a parser separates them. */
+  cautious: 5,
 } as const;
 
 /** One run inserts text, or deletes `count` code points, at a position in code points. */

@@ -1,29 +1,15 @@
-/** Merges two versions of a text file, by the finest method whose result passes the check. */
+/** Chooses how two versions of a text file merge: by the rules of their mark, and the kind of file. */
 import { MERGE_RULES } from '../../core/model/op.js';
-import { withFinalNewline } from '../diff/lines.js';
-import { checkMerge } from './check/checkMerge.js';
-import type { MergeFault } from './check/fault.js';
-import {
-  mapVersions,
-  trivialMerge,
-  withMergedEnding,
-  type ThreeWay,
-  type TextMergeResult,
-} from './common/merged.js';
-import {
-  dataNameOf,
-  exceededDataLimit,
-  isDataFile,
-  isJsonFile,
-  mergeData,
-} from './data/mergeData.js';
+import { alignRecords } from './cautious/alignRecords.js';
+import { isNote, listFormatOf } from './cautious/fileKinds.js';
+import { withNamesakesAsConflicts } from './cautious/listEntries.js';
+import { mergeUntouching } from './mergeUntouching.js';
+import { trivialMerge, type TextMerge, type TextMergeResult } from './common/merged.js';
+import { isProse } from './common/units.js';
+import { dataNameOf } from './data/mergeData.js';
 import { mergeFrontMatter } from './data/mergeFrontMatter.js';
 import { mergeByFrozenRules } from './frozen/mergeFile.js';
-import { mergeRegions } from './lines/mergeText.js';
-import type { Region } from './common/regions.js';
-import { isPlainMerge, mergeStructure } from './mergeStructure.js';
-import { mergeAbridged } from './abridge.js';
-import { LineComparison } from './outline/comparison.js';
+import { mergeBody, mergeByUnits, mergeValues } from './mergeByUnits.js';
 
 /**
  * Merges two versions with the common version `base`. The path determines the format. In a conflict
@@ -35,90 +21,31 @@ export function mergeFile(
   base: string,
   earlier: string,
   later: string,
-  rules: number = MERGE_RULES.checked,
+  rules: number = MERGE_RULES.cautious,
 ): TextMergeResult {
   if (rules < MERGE_RULES.checked) return mergeByFrozenRules(path, base, earlier, later, rules);
+  if (rules < MERGE_RULES.cautious) return mergeByUnits(path, base, earlier, later);
   const trivial = trivialMerge(base, earlier, later);
   if (trivial !== null) return trivial;
-  const versions = [dataNameOf(path, { base, earlier, later }), base, earlier, later] as const;
+  const texts = { base, earlier, later };
+  const list = listFormatOf(path, texts);
+  if (list !== undefined)
+    return withNamesakesAsConflicts(mergeByUnits(path, base, earlier, later), texts, list);
+  if (isNote(path)) return mergeByUnits(path, base, earlier, later);
+  // `CMakeLists.txt` and the like must not be read as prose.
+  const name = dataNameOf(isProse(path) ? 'file' : path, texts);
+  const versions = [name, base, earlier, later] as const;
   return (
-    mergeValues(...versions) ??
-    mergeFrontMatter(...versions, mergeBody, mergeValues) ??
-    mergeBody(...versions)
+    mergeRecords(...versions) ??
+    mergeFrontMatter(...versions, mergeLines, mergeRecords) ??
+    mergeLines(...versions)
   );
 }
 
-/** Null if the versions are no data, or have to merge by lines. */
-function mergeValues(
-  path: string,
-  base: string,
-  earlier: string,
-  later: string,
-): TextMergeResult | null {
-  if (!isDataFile(path)) return null;
-  const saved = { base, earlier, later };
-  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
-  const merge = (texts: ThreeWay<string>): TextMergeResult | null =>
-    mergeData(path, texts.base, texts.earlier, texts.later);
-  // In YAML and TOML, a hidden line could change the meaning of the others.
-  const merged = isJsonFile(path) ? mergeAbridged(comparison, merge) : merge(comparison.texts);
-  if (merged === null) return null;
-  const faults = checkMerge(comparison, merged, 'parsed');
-  return withMergedEnding(faults.length === 0 ? merged : mergeCoarsely(comparison, faults), saved);
+function mergeRecords(...versions: Parameters<TextMerge>): TextMergeResult | null {
+  return mergeValues(...versions, alignRecords, mergeUntouching);
 }
 
-function mergeBody(path: string, base: string, earlier: string, later: string): TextMergeResult {
-  const saved = { base, earlier, later };
-  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
-  const merged =
-    trivialMerge(base, earlier, later) ?? withMergedEnding(mergeAndCheck(comparison), saved);
-  if (merged.clashes.length === 0) return merged;
-  const reason = exceededDataLimit(path, later) ?? exceededDataLimit(path, earlier);
-  return reason === undefined
-    ? merged
-    : { ...merged, clashes: merged.clashes.map((clash) => ({ ...clash, reason })) };
-}
-
-function mergeAndCheck(comparison: LineComparison): TextMergeResult {
-  if (isPlainMerge(comparison)) {
-    const plain = mergeRegions(comparison);
-    if (checkMerge(comparison, plain).length === 0) return plain;
-  }
-  const merged = mergeStructure(comparison);
-  const faults = checkMerge(comparison, merged);
-  return faults.length === 0 ? merged : mergeCoarsely(comparison, faults);
-}
-
-/** Lists more and more of the earlier side's changes as conflicts, until the check passes. */
-function mergeCoarsely(comparison: LineComparison, faults: readonly MergeFault[]): TextMergeResult {
-  const { regions, isContested } = comparison;
-  const isSuspect = (region: Region): boolean => {
-    const { base, earlier, later } = comparison.textsIn(region);
-    return (
-      earlier !== base && earlier !== later && faults.some((fault) => fault(base + earlier + later))
-    );
-  };
-  const steps: readonly ((region: Region) => boolean)[] = [
-    (region) => isContested(region) && isSuspect(region),
-    isSuspect,
-    (region) => isContested(region) || isSuspect(region),
-  ];
-  for (const isConflict of steps.filter((step) => regions.some(step))) {
-    const merged = mergeRegions(comparison, isConflict);
-    if (checkMerge(comparison, merged).length === 0) return merged;
-  }
-  return asOneConflict(comparison);
-}
-
-/** The later version, with one conflict from the first changed line to the last. */
-function asOneConflict({ regions, versions: { earlier, later } }: LineComparison): TextMergeResult {
-  const [first, last] = [regions[0]!, regions.at(-1)!];
-  const range = [
-    later.slice(0, first.later[0]).length,
-    later.slice(0, last.later[1]).length,
-  ] as const;
-  return {
-    text: later.text,
-    clashes: [{ range, lost: earlier.slice(first.earlier[0], last.earlier[1]) }],
-  };
+function mergeLines(...versions: Parameters<TextMerge>): TextMergeResult {
+  return mergeBody(...versions, mergeUntouching);
 }

@@ -26,7 +26,8 @@ import {
 import { clashesOfOlderEdit, clashesOfOlderMerge } from './olderMerges.js';
 import type { TextRun } from './op.js';
 import type { DiffEdit } from '../diff/myers.js';
-import type { TextMergeResult } from '../merge/common/merged.js';
+import { isNote } from '../merge/cautious/fileKinds.js';
+import type { Clash, TextMergeResult } from '../merge/common/merged.js';
 import { mergeFile } from '../merge/mergeFile.js';
 import { mergeLog } from '../merge/mergeLog.js';
 
@@ -72,6 +73,9 @@ interface MergeSides extends VersionDiff {
   readonly rules: number;
   readonly ending: string | undefined;
 }
+
+/** Checks whether the side with these ops once had a version of a clash, and has replaced it since. */
+type ReplacementTest = (piece: string, range: Clash['range'], ops: readonly number[]) => boolean;
 
 const STATES_MAX = 64;
 /**
@@ -141,14 +145,14 @@ export class TextVersions {
     const isUnmarked = (one: number): boolean =>
       markOf(one).isSettling === true || markOf(one).tombstones === true;
     const { rules } = markOf(op);
-    if (rules >= MERGE_RULES.checked || isUnmarked(op)) return clashes;
+    if (rules >= MERGE_RULES.cautious || isUnmarked(op)) return clashes;
     let [version, hasVoid] = [graph.parents(op), runsOf(op) === null];
     while (version.length === 1 && isUnmarked(version[0]!)) {
       hasVoid ||= markOf(version[0]!).tombstones === true;
       version = graph.parents(version[0]!);
       graph.requireFloor(version);
     }
-    if (version.length < 2 || !this.hasCheckedOp(version)) return clashes;
+    if (version.length < 2 || this.newerRulesIn(version, rules) === undefined) return clashes;
     // With void ops, no op has the text that the author saw.
     const seen = hasVoid ? this.textByRules(version, rules) : letters(graph.parents(op));
     const authors = { keptBy: graph.name(op), lostBy: graph.name(this.newestOf(version).at(-1)!) };
@@ -161,9 +165,14 @@ export class TextVersions {
     return [...clashes, ...more].sort(compareClashes);
   }
 
-  /** Without such an op, a merge may be stored history, whose conflicts must not change. */
-  private hasCheckedOp(ops: readonly number[]): boolean {
-    return ops.some((op) => this.history.markOf(op).rules >= MERGE_RULES.checked);
+  /**
+   * The newest rules of some ops, if they are newer than `rules`. Only rules that an op names count,
+   * or the conflicts of stored history would change. Programs before `checked` listed no differences.
+   */
+  private newerRulesIn(ops: readonly number[], rules: number): number | undefined {
+    return [MERGE_RULES.cautious, MERGE_RULES.checked].find(
+      (newer) => newer > rules && ops.some((op) => this.history.markOf(op).rules >= newer),
+    );
   }
 
   /** An author decides a clash by changing that place. */
@@ -175,8 +184,9 @@ export class TextVersions {
     if (known?.length === 0) return [];
     const { text, clashes } = this.at(parents);
     if (clashes.length === 0) return [];
+    const isChecked = this.history.markOf(op).rules >= MERGE_RULES.checked;
     const isTypedOnText =
-      parents.length === 1 || (this.hasCheckedOp([op]) && this.history.letters(parents) === text);
+      parents.length === 1 || (isChecked && this.history.letters(parents) === text);
     const runs = isTypedOnText ? this.history.runsOf(op) : null;
     const edits: DiffEdit[] = [];
     const after = runs === null ? this.history.letters([op]) : applied(text, runs, edits);
@@ -205,9 +215,10 @@ export class TextVersions {
     const { rules, rest, last, onlyA, onlyB } = sides;
     const { text, clashes, base } = this.mergedBy(sides, rules);
     const fresh = [...clashes];
-    if (rules < MERGE_RULES.checked && this.hasCheckedOp([...onlyA, ...onlyB])) {
+    const newerRules = this.newerRulesIn([...onlyA, ...onlyB], rules);
+    if (newerRules !== undefined) {
       const authors = { keptBy: graph.name(last), lostBy: graph.name(this.newestOf(rest)[0]!) };
-      const newer = this.mergedBy(sides, MERGE_RULES.checked);
+      const newer = this.mergedBy(sides, newerRules);
       fresh.push(...clashesOfOlderMerge(newer, { text, clashes }, authors));
     }
     return mergeOpenClashes(text, fresh, base, [this.at(rest), this.at([last])]);
@@ -240,10 +251,21 @@ export class TextVersions {
     if (marks.every((mark) => mark.rules === MERGE_RULES.characters)) {
       return { text: letters(version), clashes: [], base };
     }
+    const isCautious = rules >= MERGE_RULES.cautious && !isLog;
     const merged =
       (isLog ? mergeLog(path, { base: base.text, earlier, later }, letters(version)) : null) ??
-      mergeFile(path, base.text, earlier, later, rules);
-    return { ...this.settle(merged, base.text, onlyA, onlyB, rules), base };
+      mergeFile(
+        path,
+        base.text,
+        earlier,
+        later,
+        isCautious ? rules : Math.min(rules, MERGE_RULES.checked),
+      );
+    const hasReplaced: ReplacementTest =
+      isCautious && !isNote(path)
+        ? (piece, range, ops) => this.hasHad(amidLines(merged.text, range, piece), base.text, ops)
+        : (piece, _, ops) => this.hasReplaced(piece, base.text, ops, rules);
+    return { ...this.settle(merged, onlyA, onlyB, hasReplaced), base };
   }
 
   /**
@@ -252,13 +274,10 @@ export class TextVersions {
    */
   private settle(
     { text, clashes }: TextMergeResult,
-    base: string,
     earlier: readonly number[],
     later: readonly number[],
-    rules: number,
+    hasReplaced: ReplacementTest,
   ): TextWithClashes {
-    const hasReplaced = (piece: string, ops: readonly number[]): boolean =>
-      this.hasReplaced(piece, base, ops, rules);
     const open: OpenClash[] = [];
     let settled = '';
     let done = 0;
@@ -268,8 +287,8 @@ export class TextVersions {
       [, done] = range;
       const [keepers, losers] = keptSide === 'earlier' ? [earlier, later] : [later, earlier];
       // If one side once had the other's version and then changed it, there is no clash.
-      const isLostOver = hasReplaced(lost, keepers);
-      if (isLostOver || (keptSide === undefined && hasReplaced(kept, losers))) {
+      const isLostOver = hasReplaced(lost, range, keepers);
+      if (isLostOver || (keptSide === undefined && hasReplaced(kept, range, losers))) {
         settled += isLostOver ? kept : lost;
         continue;
       }
@@ -310,6 +329,13 @@ export class TextVersions {
       const had = this.history.letters([op]);
       return containsWholeWords(isLine ? withFinalNewline(had) : had, wanted);
     });
+  }
+
+  /** Checks for lines that are new since `base`, in the text of one of these ops. */
+  private hasHad(lines: string, base: string, ops: readonly number[]): boolean {
+    const isIn = (text: string): boolean => `\n${withFinalNewline(text)}\n`.includes(lines);
+    if (ops.length < 2 || isIn(base)) return false;
+    return this.newestOf(ops).some((op) => isIn(this.history.letters([op])));
   }
 
   /** The newest common version, given the ops that only one of two versions includes. */
@@ -392,6 +418,18 @@ function applied(text: string, runs: readonly TextRun[], edits: DiffEdit[]): str
     now = now.slice(0, start) + added + now.slice(end);
   }
   return now;
+}
+
+/**
+ * A piece in the place of a range, with the lines above and below it. In code and settings, the same
+ * line in another block is another thing. A blank line stands for the end of the text.
+ */
+function amidLines(text: string, [start, end]: Clash['range'], piece: string): string {
+  const above = `\n${text.slice(0, start)}`;
+  const from = above.lastIndexOf('\n', above.trimEnd().length - 1);
+  const below = /^\s*[^\n]*\n?/.exec(text.slice(end))![0];
+  const lines = withFinalNewline(above.slice(from) + piece + below);
+  return below.trim() === '' ? `${lines}\n` : lines;
 }
 
 function sameRuns(one: readonly TextRun[], other: readonly TextRun[]): boolean {

@@ -15,8 +15,11 @@ import { decodeSeq, encodeSeq, type LogNumber } from './records.js';
 
 export type Key = string;
 
-/** Table numbers. Increase INDEX_VERSION after changing one of them or a record's layout. */
-export const INDEX_VERSION = 26;
+/**
+ * Table numbers. Increase INDEX_VERSION after changing one of them or a record's layout, and with a
+ * new mark in `MERGE_RULES`: the index may hold an older program's merges of ops with that mark.
+ */
+export const INDEX_VERSION = 27;
 const TABLE = {
   meta: '00',
   log: '01',

@@ -9,7 +9,7 @@ import { lineSimilarity } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { applyRuns } from '../../crdt/text/buffer.js';
 import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
-import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { isProse } from '../text/content.js';
@@ -56,7 +56,8 @@ function mergeTexts(
   }
   const earlier = nearestVersion(replica, node, path, here.text);
   // Lines that changed in the workspace since this copy was made aren't the copy's own.
-  const mine = earlier === null ? here.text : mergeFile(path, earlier, there.text, here.text).text;
+  const mine =
+    earlier === null ? here.text : mergeByUnits(path, earlier, there.text, here.text).text;
   const text = unionText(there.text, mine);
   if (text === null) return null;
   // Only in prose do additions from both sides make sense together.

@@ -10,7 +10,7 @@ import type { Op } from '../../core/model/op.js';
 import { pathKey } from '../../crdt/registry.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
-import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Placement } from '../../crdt/tree.js';
 import { denied } from '../../repo/rights/denied.js';
 import type { Draft } from '../../repo/draft.js';
@@ -225,7 +225,7 @@ function textChange(adopting: AdoptionContext, node: NodeId): readonly Op[] {
   const isNewest = done.every((head) => heads.some((other) => sameTextOpId(head, other)));
   const at = isNewest ? undefined : done;
   const [was, is, now] = [textOf(before, node, at), textOf(after, node, at), textOf(replica, node)];
-  const { text, clashes } = mergeFile(lastKnownPath(replica.view, node), was, is, now);
+  const { text, clashes } = mergeByUnits(lastKnownPath(replica.view, node), was, is, now);
   if (clashes.length > 0) reportNotUndone(adopting, node, 'changed since');
   return text === now ? [] : textOps(replica, node, heads, diffToTextRuns(now, text));
 }

@@ -1,11 +1,11 @@
 /**
- * Undoes what a change did to a text, by the same rules as any merge. Whole units come back,
+ * Undoes what a change did to a text, as a merge by units. Whole units come back,
  * whatever was changed elsewhere since. A unit that was changed again stays, and is reported.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
-import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
 import { belongToSameChange } from '../../repo/history/change.js';
 import type { Replica } from '../../repo/replica.js';
@@ -33,7 +33,7 @@ export function inverseText(
   const now = replica.fold.documents.textAt(node, document, document.heads);
   let [text, isPartial] = [now, false];
   for (const { before, after } of textEdits(replica, node, changes).toReversed()) {
-    const merged = mergeFile(path, after, before, text);
+    const merged = mergeByUnits(path, after, before, text);
     text = merged.text;
     isPartial ||= merged.clashes.length > 0;
   }

@@ -14,6 +14,7 @@ import {
 } from '../../core/text/encodings.js';
 import { decodeText, encodeText, mergeEolAndBom } from '../../core/text/textForm.js';
 import { mapVersions, winningSide, type ThreeWay } from '../../crdt/merge/common/merged.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import type { Schema } from '../fields/schema.js';
@@ -54,7 +55,8 @@ export function mergeBytes(
   const texts = { base: base.text, earlier: earlier.text, later: later.text };
   // Equal lines of a log may be two entries, or the same merge that two devices have committed.
   if (schema.isLog(path) && mergeLog(path, texts) !== null) return null;
-  const { text, clashes } = mergeFile(path, base.text, earlier.text, later.text);
+  const merge = schema.isLog(path) ? mergeByUnits : mergeFile;
+  const { text, clashes } = merge(path, base.text, earlier.text, later.text);
   if (clashes.length > 0) return null;
   const form = mergeEolAndBom(base, later, earlier);
   const lines = Buffer.from(encodeText(text, { ...form, bom: false })).toString('utf8');

@@ -8,7 +8,7 @@ import { groupBy } from '../../core/collections.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 import { encodeText } from '../../core/text/textForm.js';
-import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import { readJsonList, writeJsonList } from '../snapshot/jsonList.js';
@@ -171,7 +171,7 @@ export function bytesAsSaved(
   const now = textOfEntry(replica, entry);
   if (now === null) return null;
   const textOf = (version: string): string => textOfVersion(replica, entry, fromHex(version));
-  const { text, clashes } = mergeFile(entry.path, textOf(note.merged), now, textOf(note.saved));
+  const { text, clashes } = mergeByUnits(entry.path, textOf(note.merged), now, textOf(note.saved));
   return clashes.length > 0 ? null : encodeText(text, currentBase(replica, entry.node).form);
 }
 

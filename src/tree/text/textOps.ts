@@ -36,7 +36,7 @@ export function textOps(
   const { tombstones } = full;
   const ending = endingOf(placed?.name);
   const renamed = ending !== endingOf(created?.name) && { ending };
-  const rules = olderRules ?? MERGE_RULES.checked;
+  const rules = olderRules ?? MERGE_RULES.cautious;
   const mark = {
     tombstones: false,
     instead: [],
@@ -72,7 +72,7 @@ export function markedIfLog(schema: Schema, path: string, ops: readonly Op[]): r
 /** The one op with a new file's text. Null for an empty text, and for one that needs several ops. */
 export function firstTextOp(node: NodeId, text: string): Op | null {
   if (text === '' || text.length * 3 > TEXT_OP_BYTES_TARGET) return null;
-  const rules = MERGE_RULES.checked;
+  const rules = MERGE_RULES.cautious;
   return { op: 'text', node, base: null, runs: [[0, text]], tombstones: false, instead: [], rules };
 }
 

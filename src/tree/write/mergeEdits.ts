@@ -6,6 +6,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import { clashesOpenAfterEdits } from '../../crdt/text/clashes.js';
@@ -79,9 +80,9 @@ export function mergeEdits(
   const saved = parseSavedFile(known.path, projection, docText, decoded.text, types);
   const shown = replica.view.text(node);
   const versions = { base: docText, earlier: shown, later: saved.docText };
-  const merged =
-    (schema.isLog(path) ? mergeLog(path, versions) : null) ??
-    mergeFile(path, docText, shown, saved.docText);
+  const merged = schema.isLog(path)
+    ? (mergeLog(path, versions) ?? mergeByUnits(path, docText, shown, saved.docText))
+    : mergeFile(path, docText, shown, saved.docText);
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
   const now = currentBase(replica, node);
   const fields = new Map(fieldsOver(replica, entry, known, named));

@@ -1,6 +1,8 @@
 /** Examples of merges that a guess would get wrong, and of results that the check must refuse. */
 import assert from 'node:assert/strict';
 import { checkMerge } from '../../../src/crdt/merge/check/checkMerge.js';
+import type { TextMerge } from '../../../src/crdt/merge/common/merged.js';
+import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { LineComparison } from '../../../src/crdt/merge/outline/comparison.js';
 import { assertMeasured } from '../../support/measured.js';
@@ -15,8 +17,14 @@ type Example = readonly [
   result: string,
 ];
 
-function merged(path: string, base: string, earlier: string, later: string): string {
-  const { text, clashes } = mergeFile(path, base, earlier, later);
+function merged(
+  path: string,
+  base: string,
+  earlier: string,
+  later: string,
+  merge: TextMerge = mergeFile,
+): string {
+  const { text, clashes } = merge(path, base, earlier, later);
   return clashes.reduceRight(
     (shown, { range: [start, end], lost }) =>
       `${shown.slice(0, start)}«${shown.slice(start, end)}¦${lost}»${shown.slice(end)}`,
@@ -24,11 +32,11 @@ function merged(path: string, base: string, earlier: string, later: string): str
   );
 }
 
-function merges(examples: readonly Example[]): void {
+function merges(examples: readonly Example[], merge?: TextMerge): void {
   for (const [name, path, ...texts] of examples) {
     it(name, () => {
       const [base, earlier, later, wanted] = texts.map((text) => text.replaceAll('¶', '\n'));
-      assert.equal(merged(path, base!, earlier!, later!), wanted);
+      assert.equal(merged(path, base!, earlier!, later!, merge), wanted);
     });
   }
 }
@@ -140,7 +148,7 @@ describe('two values conflict', () => {
       '«A.¶¦A.\\label{x}¶»B.¶C.\\label{x}¶'],
     ['for a variable', '.env',
       'A=1¶B=2¶', 'C=3¶A=1¶B=2¶', 'A=1¶B=2¶C=4¶',
-      '«¦C=3¶»A=1¶B=2¶C=4¶'],
+      '«¦C=3¶»A=1¶B=2¶«C=4¶¦»'],
     ['for a key that another section has too', 'a.ini',
       '[a]¶x=1¶[b]¶', '[a]¶x=1¶[b]¶x=2¶', '[a]¶x=1¶[b]¶x=3¶',
       '[a]¶x=1¶[b]¶«x=3¶¦x=2¶»'],
@@ -210,7 +218,7 @@ describe('in data', () => {
   ]);
 });
 
-describe('two additions', () => {
+describe('two additions, merged by units,', () => {
   // prettier-ignore
   merges([
     ['have an equal key once', 'a.ini',
@@ -240,7 +248,7 @@ describe('two additions', () => {
     ['keep items that differ in their sub-items', 'a.md',
       '- a¶', '- a¶- Ann¶  - x¶', '- a¶- Ann¶  - y¶',
       '- a¶- Ann¶  - y¶- Ann¶  - x¶'],
-  ]);
+  ], mergeByUnits);
 });
 
 describe('the check after a merge', () => {

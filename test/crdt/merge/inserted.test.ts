@@ -1,12 +1,12 @@
 /** Two people add something at the same place, and parts of both are equal. */
 import assert from 'node:assert/strict';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
+import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
 import { lines } from './cases.js';
 
 /** Merges what two add to a first line. A clash shows as `[later|earlier]`. */
 function added(path: string, earlier: string, later: string): string {
   const first = 'first\n';
-  const { text, clashes } = mergeFile(path, first, first + earlier, first + later);
+  const { text, clashes } = mergeByUnits(path, first, first + earlier, first + later);
   return clashes
     .reduceRight(
       (shown, { range: [start, end], lost }) =>

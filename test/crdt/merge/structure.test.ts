@@ -1,13 +1,14 @@
 /** Examples of merges that keep a text's structure: parents of additions, and cells of tables. */
 import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
+import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { assertMeasured } from '../../support/measured.js';
 import { lines } from './cases.js';
 
 /** Merges, and shows each clash in the text as `[shown|other]`. */
 function merged(path: string, base: string, earlier: string, later: string): string {
-  const { text, clashes } = mergeFile(path, base, earlier, later);
+  const { text, clashes } = mergeByUnits(path, base, earlier, later);
   return clashes.reduceRight(
     (shown, { range: [start, end], lost }) =>
       `${shown.slice(0, start)}[${shown.slice(start, end)}|${lost}]${shown.slice(end)}`,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
 import { Device } from './storedDocument.js';
 
-const { characters, units, sentences, checked } = MERGE_RULES;
+const { characters, units, sentences, checked, cautious } = MERGE_RULES;
 const STOCK = 'item,count,price\nnail,1,10\nscrew,4,15\n';
 const CELLS = [STOCK.replace(',1,', ',555,'), STOCK.replace(',10', ',999')] as const;
 
@@ -67,5 +67,74 @@ describe('a device with an older program', () => {
     const old = receiver([sentences, sentences, units], CELLS);
     old.editOwnMerge(editScrews, 3);
     assert.deepEqual(listed(old), []);
+  });
+});
+
+describe('two admins who add a line at one place of a configuration', () => {
+  const [BASE, NO, YES] = ['Port 22\nA 1\nB 1\n', 'Login no\n', 'Login yes\n'];
+
+  /** Each device but the last adds a line. The last device receives them all. */
+  function server(rules: readonly number[], lines = [NO, YES], isLog = false): Device {
+    const devices = rules.map((each, at) => new Device('abcd'[at]!, 1, each, 'sshd_config'));
+    devices[0]!.isLog = isLog;
+    devices[0]!.save(BASE, 0);
+    for (const device of devices) device.take(devices[0]!.ops);
+    lines.forEach((line, at) => devices[at]!.save(BASE + line, 1 + at));
+    for (const { ops } of devices) devices.at(-1)!.take(ops);
+    return devices.at(-1)!;
+  }
+
+  it('get a conflict, which stays while another line is edited', () => {
+    const device = server([cautious, cautious, cautious]);
+    assert.equal(device.document.text(), BASE + YES);
+    device.save(device.document.text().replace('22', '2222'), 3);
+    assert.deepEqual(listed(device), [[YES, NO]]);
+  });
+
+  it('keep both lines in a log, and in a history that an earlier release wrote', () => {
+    for (const device of [
+      server([cautious, cautious, cautious], [NO, YES], true),
+      server([checked, checked, cautious]),
+    ]) {
+      assert.deepEqual(listed(device), []);
+      assert.equal(device.document.text().length, (BASE + NO + YES).length);
+    }
+  });
+
+  it('see the merge of an older program that made a change, with each own version listed', () => {
+    const device = server([checked, cautious, cautious]);
+    assert.deepEqual(listed(device).sort(), [
+      [YES + NO, NO],
+      [YES + NO, YES],
+    ]);
+  });
+
+  it('see the same after an older program has edited its merge', () => {
+    const device = server([cautious, cautious, checked]);
+    device.editOwnMerge((text) => text.replace('22', '2222'), 3);
+    assert.deepEqual(listed(device).sort(), [
+      [YES + NO, NO],
+      [YES + NO, YES],
+    ]);
+  });
+
+  it('find both hidden lines listed if a third admin adds some, too', () => {
+    const third = 'Banner a\nLogin never\nBanner b\n';
+    const device = server([cautious, cautious, cautious, cautious], [NO, YES, third]);
+    assert.deepEqual(listed(device).sort(), [
+      [third, NO],
+      [third, YES],
+    ]);
+  });
+
+  it('get a conflict although one has the line of the other in another place', () => {
+    const [ann, ben] = ['a', 'b'].map((log) => new Device(log, 1, cautious, 'site'));
+    ann!.save(BASE, 0);
+    ben!.take(ann!.ops);
+    ann!.save(BASE + NO, 1);
+    ben!.save(NO + BASE, 2);
+    ben!.save(NO + BASE + YES, 3);
+    ben!.take(ann!.ops);
+    assert.deepEqual(listed(ben!), [[YES, NO]]);
   });
 });

@@ -51,7 +51,7 @@ function doubledIn(text: Outline, names: ReadonlySet<string>): ReadonlySet<strin
 }
 
 /** The parent of a line, unless that only begins its paragraph, as a comment does. */
-function enclosingLine(text: Outline, at: number): number {
+export function enclosingLine(text: Outline, at: number): number {
   const parent = text.parentOf(at);
   const isBeside =
     parent >= 0 &&

@@ -13,8 +13,8 @@ import { withReplacedItemsSplit } from './replacedItems.js';
 
 const NUMBER = /^\s*(?:[-+]?\.?\d[\d_]*(?:\.\d*)?(?:e[-+]?\d+)?|true|false|null)$/i;
 const FLAG = /^\s*["']?--?[A-Za-z]/;
-const ARGUMENTS_KEY = /(?:args|argv|arguments|command|cmd|entrypoint)$/i;
-const STEPS_KEY = /(?:script|steps|commands|cmds|run)$/i;
+export const ARGUMENTS_KEY = /(?:args|argv|arguments|command|cmd|entrypoint)$/i;
+export const STEPS_KEY = /(?:script|steps|commands|cmds|run)$/i;
 /** Fewer numbers may ascend by coincidence. */
 const SORTED_NUMBERS_MIN = 3;
 
@@ -64,7 +64,7 @@ function endsLine({ text }: DataNode): boolean {
   return text.endsWith('\\n"');
 }
 
-function isFlag({ text }: DataNode): boolean {
+export function isFlag({ text }: DataNode): boolean {
   return FLAG.test(text);
 }
 

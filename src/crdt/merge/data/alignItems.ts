@@ -11,7 +11,10 @@ import { ItemMatching } from './matchItems.js';
 import type { Clash, MergeSide, ThreeWay } from '../common/merged.js';
 
 /** One item in its three versions. Undefined in a version that lacks it. */
-export type AlignedItem = ThreeWay<DataItem | undefined>;
+export interface AlignedItem extends ThreeWay<DataItem | undefined> {
+  /** Set if the item is a conflict as a whole. If only one side has it, that side must win. */
+  readonly isDisputed?: true;
+}
 
 /**
  * Says whether the merged list has an item: `both` if it always does, undefined if it never does.
@@ -22,7 +25,9 @@ export function sideKeepingItem({
   base,
   earlier,
   later,
+  isDisputed,
 }: AlignedItem): MergeSide | 'both' | undefined {
+  if (isDisputed && !(earlier && later)) return earlier ? 'earlier' : 'later';
   if (base === undefined || (earlier !== undefined && later !== undefined)) return 'both';
   if (earlier !== undefined && isEdited(base, earlier)) return 'earlier';
   return later !== undefined && isEdited(base, later) ? 'later' : undefined;

@@ -150,7 +150,7 @@ function formatOf(path: string, length: number): Format | undefined {
 }
 
 /** An ordinary line merge, as in Git. Null if both sides changed the same or adjacent lines. */
-function mergeLines(base: string, earlier: string, later: string): string | null {
+export function mergeLines(base: string, earlier: string, later: string): string | null {
   const [one, other] = [changesOf(base, earlier), changesOf(base, later)];
   const parts: string[] = [];
   let done = 0;

@@ -157,6 +157,7 @@ class TreeWriter {
     this.write(layout.name(unit));
     if (earlier !== undefined && later !== undefined) {
       const values = { earlier: earlier.value, later: later.value };
+      if (unit.isDisputed) return this.writeRivals(values, layout);
       return this.writeValue({ base: base?.value, ...values }, layout, later.key);
     }
     const { value } = latestVersionOfItem(unit);
@@ -188,6 +189,15 @@ class TreeWriter {
     }
     if (earlier.id === later.id || earlier.id === base?.id) return keep('later');
     if (later.id === base?.id) return keep('earlier');
+    return this.writeRivals({ earlier, later }, outer, unaligned);
+  }
+
+  /** Writes two values as one conflict. */
+  private writeRivals(
+    { earlier, later }: Readonly<Record<MergeSide, DataNode>>,
+    outer: CollectionLayout,
+    unaligned: Unaligned = {},
+  ): number {
     const kept = outer.place(later.text, 'later');
     const lost = outer.place(earlier.text, 'earlier');
     // In YAML, the space before a value belongs to it.

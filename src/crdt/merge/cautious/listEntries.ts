@@ -1,0 +1,122 @@
+/** Makes a conflict of two entries with one name in a merged list or table, such as two rows with one id. */
+import { linesOf, withFinalNewline } from '../../diff/lines.js';
+import {
+  mapVersions,
+  withMergedEnding,
+  type Clash,
+  type TextMergeResult,
+  type ThreeWay,
+} from '../common/merged.js';
+import { wordSimilarity } from '../common/units.js';
+import { readCsv } from '../tables/readCsv.js';
+import { valueAt, type Row, type Table } from '../tables/table.js';
+import type { ListFormat } from './fileKinds.js';
+import { namingFields, recordsByName } from './names.js';
+
+interface ListEntry {
+  readonly start: number;
+  readonly text: string;
+  readonly names: readonly string[];
+}
+
+/** The later side's entry stays, and the earlier side's becomes its other version. */
+export function withNamesakesAsConflicts(
+  merged: TextMergeResult,
+  saved: ThreeWay<string>,
+  format: ListFormat,
+): TextMergeResult {
+  const text = withFinalNewline(merged.text);
+  const texts = mapVersions(saved, withFinalNewline);
+  const read = format === 'table' ? rowReader(texts) : (each: string) => linesNamedBy(format, each);
+  const byName = (each: string) => recordsByName(read(each), ({ names }) => names);
+  const doubled = [...byName(text)].filter(([, entries]) => entries.length === 2);
+  if (doubled.length === 0) return merged;
+  const [earlier, later] = [byName(texts.earlier), byName(texts.later)];
+  const rivals = new Map<ListEntry, ListEntry>();
+  const hidden = new Set<ListEntry>();
+  const isFree = (entry: ListEntry): boolean =>
+    !rivals.has(entry) &&
+    !hidden.has(entry) &&
+    !merged.clashes.some(({ range }) => range[0] < endOf(entry) && entry.start < range[1]);
+  for (const [name, entries] of doubled) {
+    const [one, other] = [earlier.get(name) ?? [], later.get(name) ?? []];
+    if (one.length !== 1 || other.length !== 1 || !entries.every(isFree)) continue;
+    // The merge may have given a row further columns.
+    const likeness = (entry: ListEntry): number =>
+      entry.text === other[0]!.text ? 2 : wordSimilarity(entry.text, other[0]!.text);
+    const [kept, lost] = entries.toSorted((a, b) => likeness(b) - likeness(a));
+    if (kept!.text === lost!.text) continue;
+    rivals.set(kept!, lost!);
+    hidden.add(lost!);
+  }
+  if (rivals.size === 0) return merged;
+  const clashes = [
+    ...merged.clashes,
+    ...Array.from(rivals, ([kept, lost]): Clash => ({
+      range: [kept.start, endOf(kept)],
+      lost: lost.text,
+    })),
+  ];
+  return withMergedEnding(without([...hidden], { text, clashes }), saved);
+}
+
+function endOf({ start, text }: ListEntry): number {
+  return start + text.length;
+}
+
+/** Removes entries that are outside of all conflicts. */
+function without(entries: ListEntry[], { text, clashes }: TextMergeResult): TextMergeResult {
+  entries.sort((a, b) => a.start - b.start);
+  const ends = [0, ...entries.map(endOf)];
+  let [next, removed] = [0, 0];
+  return {
+    text: ends.map((end, at) => text.slice(end, entries[at]?.start)).join(''),
+    clashes: clashes
+      .toSorted((a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1])
+      .map((clash) => {
+        const [start, end] = clash.range;
+        while (next < entries.length && entries[next]!.start < start)
+          removed += entries[next++]!.text.length;
+        return { ...clash, range: [start - removed, end - removed] };
+      }),
+  };
+}
+
+function linesNamedBy(namesOf: (line: string) => readonly string[], text: string): ListEntry[] {
+  let end = 0;
+  return Array.from(linesOf(text), (line) => {
+    end += line.length;
+    return { start: end - line.length, text: line, names: namesOf(line) };
+  });
+}
+
+/** Reads the rows of a version of a table, named by the columns that are unique on both sides. */
+function rowReader(texts: ThreeWay<string>): (text: string) => readonly ListEntry[] {
+  const sides = [texts.earlier, texts.later].flatMap((text) => readCsv(text) ?? []);
+  const headings = sides[0]?.header.cells.map(({ value }) => value) ?? [];
+  const columnOf = ({ header }: Table, heading: string): number =>
+    header.cells.findIndex(({ value }) => value === heading);
+  const naming = namingFields(headings, (heading) =>
+    sides.map((table) => {
+      const column = columnOf(table, heading);
+      return table.rows.map((row) => valueAt(row, column));
+    }),
+  );
+  return (text) => {
+    const table = naming.length === 0 ? null : readCsv(text);
+    if (table === null) return [];
+    const columns = naming.map((heading) => columnOf(table, heading));
+    let end = 0;
+    return table.rows.map((row) => {
+      const written = textOfRow(row, table);
+      const values = columns.map((column) => valueAt(row, column));
+      const names = values.flatMap((value, at) => (value === '' ? [] : `${at} ${value}`));
+      end += written.length;
+      return { start: end - written.length, text: written, names };
+    });
+  };
+}
+
+function textOfRow({ lead, cells, rest, tail }: Row, { delimiter }: Table): string {
+  return lead + cells.map(({ text }) => text).join(delimiter) + rest.text + tail;
+}

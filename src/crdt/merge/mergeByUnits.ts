@@ -1,0 +1,130 @@
+/** Merges two versions of a text file, by the finest method whose result passes the check. */
+import { withFinalNewline } from '../diff/lines.js';
+import { checkMerge } from './check/checkMerge.js';
+import type { MergeFault } from './check/fault.js';
+import {
+  mapVersions,
+  trivialMerge,
+  withMergedEnding,
+  type ThreeWay,
+  type TextMergeResult,
+} from './common/merged.js';
+import type { ItemAligner } from './data/alignItems.js';
+import {
+  dataNameOf,
+  exceededDataLimit,
+  isDataFile,
+  isJsonFile,
+  mergeData,
+} from './data/mergeData.js';
+import { mergeFrontMatter } from './data/mergeFrontMatter.js';
+import { mergeRegions } from './lines/mergeText.js';
+import type { Region } from './common/regions.js';
+import { isPlainMerge, mergeStructure } from './mergeStructure.js';
+import { mergeAbridged } from './abridge.js';
+import { LineComparison } from './outline/comparison.js';
+
+/**
+ * Notes and lists merge in this way, and so did all files under `MERGE_RULES.checked`. It also suits
+ * taking an edit back or repeating it, where a change on the next line must not get in the way.
+ */
+export function mergeByUnits(
+  path: string,
+  base: string,
+  earlier: string,
+  later: string,
+): TextMergeResult {
+  const trivial = trivialMerge(base, earlier, later);
+  if (trivial !== null) return trivial;
+  const versions = [dataNameOf(path, { base, earlier, later }), base, earlier, later] as const;
+  return (
+    mergeValues(...versions) ??
+    mergeFrontMatter(...versions, mergeBody, mergeValues) ??
+    mergeBody(...versions)
+  );
+}
+
+/** Null if the versions are no data, or have to merge by lines. */
+export function mergeValues(
+  path: string,
+  base: string,
+  earlier: string,
+  later: string,
+  align?: ItemAligner,
+  repair = mergeCoarsely,
+): TextMergeResult | null {
+  if (!isDataFile(path)) return null;
+  const saved = { base, earlier, later };
+  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
+  const merge = (texts: ThreeWay<string>): TextMergeResult | null =>
+    mergeData(path, texts.base, texts.earlier, texts.later, align);
+  // In YAML and TOML, a hidden line could change the meaning of the others.
+  const merged = isJsonFile(path) ? mergeAbridged(comparison, merge) : merge(comparison.texts);
+  if (merged === null) return null;
+  const faults = checkMerge(comparison, merged, 'parsed');
+  return withMergedEnding(faults.length === 0 ? merged : repair(comparison, faults), saved);
+}
+
+export function mergeBody(
+  path: string,
+  base: string,
+  earlier: string,
+  later: string,
+  merge = mergeAndCheck,
+): TextMergeResult {
+  const saved = { base, earlier, later };
+  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
+  const merged = trivialMerge(base, earlier, later) ?? withMergedEnding(merge(comparison), saved);
+  if (merged.clashes.length === 0) return merged;
+  const reason = exceededDataLimit(path, later) ?? exceededDataLimit(path, earlier);
+  return reason === undefined
+    ? merged
+    : { ...merged, clashes: merged.clashes.map((clash) => ({ ...clash, reason })) };
+}
+
+export function mergeAndCheck(comparison: LineComparison): TextMergeResult {
+  if (isPlainMerge(comparison)) {
+    const plain = mergeRegions(comparison);
+    if (checkMerge(comparison, plain).length === 0) return plain;
+  }
+  const merged = mergeStructure(comparison);
+  const faults = checkMerge(comparison, merged);
+  return faults.length === 0 ? merged : mergeCoarsely(comparison, faults);
+}
+
+/** Lists more and more of the earlier side's changes as conflicts, until the check passes. */
+function mergeCoarsely(comparison: LineComparison, faults: readonly MergeFault[]): TextMergeResult {
+  const { regions, isContested } = comparison;
+  const isSuspect = (region: Region): boolean => {
+    const { base, earlier, later } = comparison.textsIn(region);
+    return (
+      earlier !== base && earlier !== later && faults.some((fault) => fault(base + earlier + later))
+    );
+  };
+  const steps: readonly ((region: Region) => boolean)[] = [
+    (region) => isContested(region) && isSuspect(region),
+    isSuspect,
+    (region) => isContested(region) || isSuspect(region),
+  ];
+  for (const isConflict of steps.filter((step) => regions.some(step))) {
+    const merged = mergeRegions(comparison, isConflict);
+    if (checkMerge(comparison, merged).length === 0) return merged;
+  }
+  return asOneConflict(comparison);
+}
+
+/** The later version, with one conflict from the first changed line to the last. */
+export function asOneConflict({
+  regions,
+  versions: { earlier, later },
+}: LineComparison): TextMergeResult {
+  const [first, last] = [regions[0]!, regions.at(-1)!];
+  const range = [
+    later.slice(0, first.later[0]).length,
+    later.slice(0, last.later[1]).length,
+  ] as const;
+  return {
+    text: later.text,
+    clashes: [{ range, lost: earlier.slice(first.earlier[0], last.earlier[1]) }],
+  };
+}
