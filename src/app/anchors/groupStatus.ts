@@ -62,6 +62,8 @@ export interface GroupStatusResult {
   readonly leader: string | null;
   /** The index of the last committed entry of the strong log. */
   readonly commit: number;
+  /** The leader's last entry, if that is an earlier one, as after a rollback. */
+  readonly leaderCommit?: number;
   readonly members: readonly MemberStatusResult[];
   /** Entries that this copy had as committed, and that the recovered group lacks. */
   readonly lost: readonly LostEntriesFile[];
@@ -130,11 +132,15 @@ export async function fetchGroupStatus(
     membersWithoutVoteRight(replica, configuration).map(({ device }) => device),
   );
   const members = newest?.members ?? known.map((member) => statusFromLedger(configuration, member));
+  const commit = Math.max(index, ...[...answers.values()].map((answer) => answer.commit));
+  // A follower may have been asked later than the leader, so only this copy's entries count.
+  const leaderCommit = (leader === null ? null : answers.get(leader)?.commit) ?? index;
   return {
     group: showId(group.id),
     term: newest?.term ?? term,
     leader: leader === null ? null : showDevice(leader),
-    commit: Math.max(index, ...[...answers.values()].map(({ commit }) => commit)),
+    commit,
+    ...(leaderCommit < index && { leaderCommit }),
     lost: await listLostEntries(replica.ports.storage),
     ...((await lacksAuthorisedMajority(replica)) && { needsRecovery: true as const }),
     ...(forked && { forked }),

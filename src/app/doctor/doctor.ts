@@ -102,6 +102,6 @@ async function probeRemotes(
   // Two logins must not ask for their passphrases at the same time.
   const atOnce = context.interactive ? 1 : REMOTES_AT_ONCE_MAX;
   return mapConcurrent(atOnce, isListed ? remotes : [...remotes, storage], (remote) =>
-    probeRemote(context, here, remote, timeoutMs),
+    probeRemote(context, here, remote, timeoutMs, { comparesDecisions: true }),
   );
 }

@@ -19,12 +19,13 @@ import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { FORKED_REPAIR, FORKED_TEXT } from '../workspace/ledgerForks.js';
+import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
 const STOPPED = 'strong commits and claims don’t work';
+const COMPARE = 'stop the pipelines that draw numbers; a sync repairs this, or names the repair';
 /** A voter begins an election after at most two time-outs. The third is for the election itself. */
 const ELECTION_MS = 3 * RAFT_ELECTION_TICKS * STRONG_TICK_MS;
 
@@ -44,7 +45,17 @@ export async function checkQuorum(
 ): Promise<readonly Finding[]> {
   const deciding = decidingRemoteOf(here);
   const storage = probes.find(({ name }) => name === deciding?.name);
-  return storage ? [storageFinding(storage)] : checkVoters(context, here, timeoutMs);
+  const found = storage
+    ? [storageFinding(storage)]
+    : await checkVoters(context, here, probes, timeoutMs);
+  const differing = probes.filter(({ decisions }) => decisions?.differs === true);
+  if (differing.length === 0 || isForked(here.replica)) return found;
+  return [
+    ...found.filter(({ level }) => level !== 'ok'),
+    ...differing.map(({ name }) =>
+      problem(`${name} has other decisions than this copy`, `${COMPARE}: wn sync ${name}`),
+    ),
+  ];
 }
 
 function storageFinding({ name, error }: RemoteProbe): Finding {
@@ -59,13 +70,11 @@ function storageFinding({ name, error }: RemoteProbe): Finding {
 async function checkVoters(
   context: Context,
   here: Repository,
+  probes: readonly RemoteProbe[],
   timeoutMs: number,
 ): Promise<readonly Finding[]> {
-  const { members, leader, commit, needsRecovery, forked } = await statusAfterElection(
-    context,
-    here,
-    timeoutMs,
-  );
+  const { members, leader, commit, leaderCommit, needsRecovery, forked } =
+    await statusAfterElection(context, here, timeoutMs);
   // The status may only just have found the fork, after the list of findings was made.
   if (forked) return [FORKED_FINDING];
   if (needsRecovery)
@@ -75,13 +84,20 @@ async function checkVoters(
   const count = `${answering.length} of ${countWithNoun(voters.length, 'voter')} reached`;
   if (leader !== null && answering.length > voters.length / 2)
     return orOk(
-      members.flatMap((member) => memberFindings(member, true)),
+      [
+        ...rollbackFindings(leaderCommit ?? commit, commit, probes),
+        ...members.flatMap((member) => memberFindings(member, true)),
+      ],
       count,
     );
   // A remote may pass requests on to voters that this copy can't call.
   const passedOn = await new ConsensusClient(context, here).status(timeoutMs).catch(rethrowIfBug);
   if (answering.length === 0 && !(passedOn instanceof WnError) && passedOn.leader !== null)
-    return [ok('the group answers through a remote')];
+    // Among several voters, the one that has answered may only lag.
+    return orOk(
+      voters.length === 1 ? rollbackFindings(passedOn.commit, commit, probes) : [],
+      'the group answers through a remote',
+    );
   const [founder] = voters.filter(({ address }) => address === '');
   const isOwnDevice = members.length === 1 && founder?.device === showDevice(here.replica.device);
   if (isOwnDevice && (await isFoundersFolder(here.replica.ports)))
@@ -98,7 +114,23 @@ async function checkVoters(
   ];
 }
 
-/** A healthy group has no leader for a moment after its leader has left or restarted. */
+/** `decided` is the leader's last entry, and `own` this copy's. The probes are older than both. */
+function rollbackFindings(
+  decided: number,
+  own: number,
+  probes: readonly RemoteProbe[],
+): readonly Finding[] {
+  const ahead = probes.find(({ decisions }) => (decisions?.peerIndex ?? 0) > decided);
+  if (own <= decided && ahead === undefined) return [];
+  const who = own > decided ? 'this copy' : ahead?.name;
+  const message = `the voters lack decisions that ${who} has, as after a rollback`;
+  return [problem(message, `${COMPARE}: wn sync`)];
+}
+
+/**
+ * A healthy group has no leader for a moment after its leader has left or restarted. A new leader
+ * needs a moment for the last entries, too.
+ */
 async function statusAfterElection(
   context: Context,
   here: Repository,
@@ -106,8 +138,8 @@ async function statusAfterElection(
 ): Promise<GroupStatusResult> {
   const status = await fetchGroupStatus(context, here, timeoutMs);
   const voters = status.members.filter(({ role }) => role === 'voter');
-  if (status.leader !== null || voters.filter(isAnswering).length <= voters.length / 2)
-    return status;
+  const isLed = status.leader !== null && status.leaderCommit === undefined;
+  if (isLed || voters.filter(isAnswering).length <= voters.length / 2) return status;
   await sleep(context.clock, Math.min(ELECTION_MS, timeoutMs));
   return fetchGroupStatus(context, here, timeoutMs);
 }

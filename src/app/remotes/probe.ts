@@ -11,6 +11,7 @@ import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { decodeMessage, encodeMessage } from '../../sync/session/frames.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
+import { StrongLogProbe, type StrongLogComparison } from '../../sync/session/strongProbe.js';
 import { reportedFiles } from '../../sync/storage/damage.js';
 import { segmentsInListing, workspaceFolderName } from '../../sync/storage/names.js';
 import { isPeerFailure, refusedByPeerError } from '../../sync/session/refusal.js';
@@ -35,6 +36,7 @@ interface ProbeAnswer {
   readonly isDamaged?: boolean;
   /** The files of a storage that devices have reported as damaged. */
   readonly damagedFiles?: number;
+  readonly decisions?: StrongLogComparison;
 }
 
 export interface RemoteProbe extends ProbeAnswer {
@@ -47,10 +49,18 @@ export async function probeRemote(
   here: Repository,
   remote: Remote,
   timeoutMs: number,
+  { comparesDecisions = false } = {},
 ): Promise<RemoteProbe> {
   const { name } = remote;
-  const answer = await ask(context, here, remote, timeoutMs).catch(rethrowIfBug);
+  const log = comparesDecisions ? await strongLogProbeOf(here) : null;
+  const answer = await ask(context, here, remote, timeoutMs, log).catch(rethrowIfBug);
   return answer instanceof WnError ? { name, error: answer } : { name, error: null, ...answer };
+}
+
+/** Other checks report a ledger that can't be opened. */
+async function strongLogProbeOf({ replica }: Repository): Promise<StrongLogProbe | null> {
+  const probe = await StrongLogProbe.open(new ReplicaStore(replica).strong).catch(rethrowIfBug);
+  return probe instanceof WnError ? null : probe;
 }
 
 async function ask(
@@ -58,6 +68,7 @@ async function ask(
   here: Repository,
   remote: Remote,
   timeoutMs: number,
+  log: StrongLogProbe | null,
 ): Promise<ProbeAnswer> {
   const endpoint = endpointOf(remote, here.location.root);
   const { storage, folder, lan, device } = endpoint;
@@ -75,7 +86,7 @@ async function ask(
   const explain = (error: unknown): never => {
     throw explainDenial(here, remote, rethrowIfBug(error))!;
   };
-  if (folder !== null) return askFolder(context, here, remote, folder).catch(explain);
+  if (folder !== null) return askFolder(context, here, remote, folder, log).catch(explain);
   // An address without a device's key needs a login, which may ask for a passphrase.
   const answerMs = device !== null ? timeoutMs : Math.max(timeoutMs, SSH_LOGIN_MS);
   const late = new AbortController();
@@ -87,7 +98,7 @@ async function ask(
       : endpoint.open(context, here.replica.config, { signal })
   ).finally(cancel);
   try {
-    return await askProgram(here, connection, answerMs).catch(explain);
+    return await askProgram(here, connection, answerMs, log).catch(explain);
   } catch (error) {
     throw isPeerFailure(error) ? error : ((await connection.fault()) ?? error);
   }
@@ -104,6 +115,7 @@ async function askFolder(
   here: Repository,
   remote: Remote,
   folder: string,
+  log: StrongLogProbe | null,
 ): Promise<ProbeAnswer> {
   const there = await openFolderRemote(context, here, remote, folder);
   try {
@@ -113,7 +125,9 @@ async function askFolder(
     if (!near.admit(far.device, far.credential()).ok) throw notAdmittedError();
     const { data } = there.location;
     const timeMs = diskTimeMs(data);
+    const other = log && (await strongLogProbeOf(there));
     return {
+      ...(log && other && { decisions: log.compareWith(other) }),
       isDiskFull: isDiskFull(data),
       isDamaged: there.replica.knownDamage.isAny,
       ...(timeMs !== null && { aheadMs: context.clock.wallMs() - timeMs }),
@@ -128,6 +142,7 @@ async function askProgram(
   { replica }: Repository,
   connection: Connection,
   timeoutMs: number,
+  log: StrongLogProbe | null,
 ): Promise<ProbeAnswer> {
   const { ports } = replica;
   const { clock } = ports;
@@ -136,21 +151,28 @@ async function askProgram(
     timeoutMs,
   });
   const cancel = clock.after(timeoutMs, () => void channel.close());
+  let answer: ProbeAnswer | null = null;
   try {
     await channel.send(encodeMessage(aboutThisSide(clock)));
+    for (const frame of log?.frames ?? []) await channel.send(frame);
     const text = 'wn doctor has only checked the connection';
     await channel.send(encodeMessage({ type: 'error', code: 'interrupted', text }));
     let isDamaged = false;
     for await (const frame of channel.frames()) {
       const message = decodeMessage(frame);
+      log?.take(message);
       if (message?.type === 'damage') isDamaged = message.isKnown;
       if (message?.type !== 'about') continue;
       const { program, wallMs, isDiskFull } = message;
-      return { device, program, aheadMs: clock.wallMs() - wallMs, isDiskFull, isDamaged };
+      answer = { program, aheadMs: clock.wallMs() - wallMs, isDiskFull, isDamaged };
+      if (log === null) break;
     }
-    return { device };
+  } catch (error) {
+    // The peer has answered, however it hangs up.
+    if (answer === null || !(error instanceof WnError)) throw error;
   } finally {
     cancel();
     await channel.close();
   }
+  return { device, ...answer, ...(log && { decisions: log.result }) };
 }

@@ -49,6 +49,13 @@ export function isStrongEvent(event: SyncEvent): event is StrongEvent {
   return STRONG_EVENTS.has(event.on);
 }
 
+/** The message that tells the peer where this side's log ends. */
+export function indexMessage(index: number, successions: readonly Succession[]): StrongLogMessage {
+  return successions.length === 0
+    ? { type: 'ledger', index }
+    : { type: 'recovered', index, successions };
+}
+
 export class StrongLogTransfer {
   /** The index that this side has sent; null before that. */
   private announcedIndex: number | null = null;
@@ -260,11 +267,7 @@ export class StrongLogTransfer {
       const successions = this.store?.successions() ?? [];
       const recoveries = successions.map((one) => one.index);
       if (isFirst) effects.push(...(this.branches?.trail(index, recoveries) ?? []));
-      const message =
-        successions.length === 0
-          ? ({ type: 'ledger', index } as const)
-          : ({ type: 'recovered', index, successions } as const);
-      effects.push({ do: 'send', frame: encodeMessage(message) });
+      effects.push({ do: 'send', frame: encodeMessage(indexMessage(index, successions)) });
     }
     const { peerIndex } = this;
     const upTo = liveIndex === null ? this.offered(ours) : Math.min(liveIndex, ours);

@@ -62,6 +62,30 @@ describe('a rollback', function () {
         assert.equal(await world.network.statusPage(name, '/readyz'), 'ready\n');
     }));
 
+  it('of the only anchor shows in wn doctor before any sync, whichever log is longer', () =>
+    inWorld(async (world) => {
+      const [ann, ben, a1] = [world.machine('ann'), world.machine('ben'), world.machine('a1')];
+      const [draw, anchor] = [await countOn(ann), await a1.serveAnchor()];
+      await ann.ok('anchors', 'add', anchor.address);
+      await ann.ok('invite', '--act', 'write,strong', '--out', join(world.root, 'ticket'));
+      await ann.ok('sync');
+      await ben.ok('join', join(world.root, 'ticket'), ben.folder);
+      await world.advance(1_000);
+      const rollBack = snapshot(a1.folder);
+      await draw(4);
+      await ann.ok('doctor');
+      await anchor.command.kill();
+      rollBack();
+      await a1.serveAnchor();
+      const doctor = async () => (await ann.run('doctor')).text;
+      assert.match(await doctor(), /the voters lack decisions that this copy has/);
+      for (const times of [1, 5]) {
+        for (let left = times; left > 0; left--) await ben.ok('set', 't.md', 'n++', '--strong');
+        assert.match(await doctor(), /other decisions than this copy\n.*: wn sync anchor$/m);
+      }
+      assert.match((await ann.run('sync', 'anchor')).failure?.hint ?? '', /wn anchors recover/);
+    }));
+
   it('of the only voter is noticed through a storage', () =>
     inWorld(async (world) => {
       const ann = world.machine('ann');
