@@ -26,6 +26,8 @@ export const REMOTE_STATE_EXTENSIONS = [
   'segments',
   /** The time since which a storage has segments whose key this device lacks. */
   'locked',
+  /** The number of its damaged or missing files that the last exchange couldn't heal. */
+  'damaged',
   /** The time until which it wants no requests. */
   'pause',
   /** The next segment number of exchanges that overtake another. */

@@ -20,7 +20,9 @@ export function checkDamage(
   for (const { name, damagedFiles = 0 } of probes) {
     const what = `${name} has ${countWithNoun(damagedFiles, 'damaged file')}`;
     if (damagedFiles > 0)
-      findings.push(problem(what, `to heal it, run here or on another device: wn sync ${name}`));
+      findings.push(
+        problem(what, `to heal it, run here or on another device: wn sync ${name}`, name),
+      );
   }
   const state = readScrubState(ports.storage);
   // A small copy is read whole at each sync, which needs no line.

@@ -13,7 +13,7 @@ import { shortTime } from '../results/authorship.js';
 import { showTimeOrNull } from '../results/capabilities.js';
 import { commitsWaitingForTime } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
-import { damageOfCopy } from '../results/damage.js';
+import { damageOfCopy, damageOfStorages } from '../results/damage.js';
 import { countRecentQuarantine, quarantineText } from '../results/quarantined.js';
 import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
@@ -89,6 +89,8 @@ export function historyFindings(
   const found = [...rightFindings(replica, status, showTimeAs)];
   found.push(
     ...damageOfCopy(replica).map(({ message, repair }) => finding('damaged', { message, repair })),
+    // This copy is whole, and its syncs go on.
+    ...damageOfStorages(replica).map((each) => ({ ...finding('damaged', each), holdsWork: false })),
   );
   if (group === null) {
     const message = 'the history of the workspace hasn’t arrived yet';

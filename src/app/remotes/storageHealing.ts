@@ -1,10 +1,11 @@
 /** How an exchange heals each kind of storage, and what it says about that (`sync/storage/heal.ts`). */
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import { isRunner } from '../../repo/introduction.js';
+import { remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { StorageSyncOutcome } from '../../sync/storage/exchangeFiles.js';
 import type { HealingOptions } from '../../sync/storage/heal.js';
 import { countWithNoun } from '../results/counted.js';
-import { ACCEPT_LOSS } from '../results/damage.js';
+import { damageText, storageDamage } from '../results/damage.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { SCRUB_BYTES_MAX } from '../workspace/healing.js';
 import type { ExchangeContext } from './exchangeContext.js';
@@ -28,7 +29,7 @@ export function healingOptions(
   return { isCarried: isFolder, hostChecksFiles, acceptsLoss, ...(reads && { sample }) };
 }
 
-/** Records what was healed, so that the next sync or `wn up` says it once. Warns of the rest. */
+/** Records what was healed, so that the next sync or `wn up` says it once. The rest is a finding. */
 export async function reportHealing(
   { shared, warnings, givenUp }: ExchangeContext,
   remote: string,
@@ -36,11 +37,12 @@ export async function reportHealing(
 ): Promise<void> {
   const { replica } = shared;
   if (deleted > 0) givenUp.push(`deleted ${countWithNoun(deleted, 'damaged file')} in ${remote}`);
-  if (lost > 0) {
-    const files = `${countWithNoun(lost, 'file')} there ${lost === 1 ? 'is' : 'are'}`;
-    const repair = `run wn sync ${remote} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`;
-    warnings.push(`${remote}: ${files} damaged or missing; ${repair}`);
-  }
+  if (lost > 0) warnings.push(damageText(storageDamage(remote, lost)));
+  const [{ storage }, record] = [replica.ports, remoteStatePath(remote, 'damaged')];
+  // An error of this disk must not hide the result of the exchange.
+  await (lost > 0 ? writeJsonCache(storage, record, { lost }) : storage.remove(record)).catch(
+    rethrowIfBug,
+  );
   if (healed === 0) return;
   const note = (): Promise<void> => replica.knownDamage.noteHealedStorage(remote, healed);
   // The storage is healed also if this copy is too busy to note that.

@@ -1,8 +1,10 @@
 /** Says what a copy has lost to damage, and what it has healed. */
+import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { HealedCounts, OtherDamage } from '../../repo/damage/record.js';
 import type { Replica } from '../../repo/replica.js';
+import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun } from './counted.js';
@@ -53,6 +55,25 @@ export function dataLosses(replica: Replica): readonly DataLoss[] {
 /** Includes what other parts of wn have recorded. */
 export function damageOfCopy(replica: Replica): readonly OtherDamage[] {
   return [...dataLosses(replica), ...Object.values(replica.knownDamage.state.others)];
+}
+
+/** What this copy has found in its storages, and couldn't heal in the last exchange. */
+export function damageOfStorages({
+  config,
+  ports,
+}: Replica): readonly (OtherDamage & { readonly subject: string })[] {
+  return config.remotes.flatMap(({ name }) => {
+    const bytes = ports.storage.readSync(remoteStatePath(name, 'damaged'));
+    const { lost } = (decodeCheckedJson(bytes) ?? {}) as { readonly lost?: unknown };
+    return typeof lost === 'number' ? { subject: name, ...storageDamage(name, lost) } : [];
+  });
+}
+
+export function storageDamage(remote: string, files: number): OtherDamage {
+  return {
+    message: `${remote}: ${countWithNoun(files, 'file')} there ${files === 1 ? 'is' : 'are'} damaged or missing`,
+    repair: `run wn sync ${remote} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`,
+  };
 }
 
 export function damageText({ message, repair }: OtherDamage): string {

@@ -97,6 +97,18 @@ describe('a storage with a bad file', function () {
       assert.ok(requestsOf('runner').length <= 12, `${requestsOf('runner').length} requests`);
     }));
 
+  it('shows in the metrics from the pull that finds it until the sync that heals it', () =>
+    inWorld(async (world) => {
+      const { ann, bucket, named } = await setUp(world);
+      const metrics = async () => (await ann.run('stats', '--prometheus')).text;
+      damage(bucket, named(/0{8}-0{8}$/)[0]!, 'missing');
+      await ann.ok('pull');
+      assert.match(await metrics(), /^wn_problems.*check="disk".* 1$/m);
+      assert.match((await ann.run('doctor')).text, /origin: 1 file there is damaged or missing/);
+      await ann.ok('sync', 'origin');
+      assert.match(await metrics(), /^wn_problems.*check="disk".* 0$/m);
+    }));
+
   it('keeps a file whose data no device has, until somebody accepts the loss', () =>
     inWorld(async (world) => {
       const { ann, bucket, named, joined } = await setUp(world);
