@@ -62,6 +62,28 @@ describe('a repository that was set back in place', function () {
     await lap.ok('claim', 'c.md');
   });
 
+  it('hands out no number again, unless the user gives the lost decisions up', async () => {
+    const draw = async (): Promise<unknown> =>
+      (await desk.ok('set', 'a.md', 'k++', '--strong')).values.k;
+    const assertRefused = async (machine: Machine): Promise<void> => {
+      const { failure } = await machine.run('set', 'a.md', 'k++', '--strong', '--timeout', '1s');
+      assert.equal(failure?.code, 'no_quorum');
+    };
+    save();
+    assert.equal(await draw(), 2);
+    await lap.ok('sync');
+    setBack();
+    await assertRefused(desk);
+    await lap.ok('sync');
+    save('newer');
+    assert.equal(await draw(), 3);
+    setBack('newer');
+    await assertRefused(desk);
+    await desk.ok('anchors', 'recover');
+    assert.equal(await draw(), 3);
+    await expectAlike();
+  });
+
   it('gives greater tokens than ever, also from an older backup and with its clock set back', async () => {
     const tokens: number[] = [];
     const claim = async (): Promise<void> => {

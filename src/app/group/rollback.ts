@@ -19,9 +19,14 @@ import { isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { tokenLowerBoundAt } from '../../repo/fencingTokens.js';
+import { noteEntriesReached } from '../../repo/ledgerNotes.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat } from '../../repo/seat.js';
-import { strongLogHighWaterKey, tokenHighWaterKey } from '../../repo/log/highWaterMarks.js';
+import {
+  numberEntryHighWaterKey,
+  strongLogHighWaterKey,
+  tokenHighWaterKey,
+} from '../../repo/log/highWaterMarks.js';
 import { lacksEntries } from '../workspace/ledgerDamage.js';
 import { forkedError, isForked } from '../workspace/ledgerForks.js';
 import type { LedgerCopy } from './ledgerCopy.js';
@@ -30,6 +35,8 @@ import { isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
 
 /** A command opens the ledger several times, and should wait for absent remotes only once. */
 const PULL_PAUSE_MS = 5_000;
+/** A home without notes must not cost a reading of the whole ledger. */
+const ENTRIES_SEARCHED_MAX = 1_000;
 
 export class RollbackGuard extends DeciderWrapper {
   /** Stays set after success: a repository that has given up its seat still looks rolled back. */
@@ -53,7 +60,9 @@ export class RollbackGuard extends DeciderWrapper {
     options: SubmitOptions,
   ): Promise<number> {
     const index = await this.unlessForked(() => this.next.submit(requests, options));
-    noteDecided(this.copy.repository.replica, await this.copy.open());
+    const [{ replica }, ledger] = [this.copy.repository, await this.copy.open()];
+    noteNumbersDecided(replica, ledger);
+    noteDecided(replica, ledger);
     return index;
   }
 
@@ -104,14 +113,18 @@ export class RollbackGuard extends DeciderWrapper {
       throw error;
     });
     await this.recovery;
-    return this.copy.open();
+    ledger = await this.copy.open();
+    // The entries that come back may still be too few.
+    if (lacksEntries(replica, ledger)) this.recovery = null;
+    return ledger;
   }
 
   /**
    * Fetches the lost entries from other devices. If some are still missing, the founder begins a
    * new group after its last entry, and other devices drop the missing entries when they learn of
    * that group. This repository gives up its seat instead if it isn't the founder, or if other
-   * voters have joined since the backup.
+   * voters have joined since the backup. If a missing entry has written a number, the entries count
+   * as lost, since a new group would hand that number out again.
    */
   private async recover(): Promise<void> {
     await this.collect();
@@ -124,6 +137,9 @@ export class RollbackGuard extends DeciderWrapper {
       if (key.publicKey !== genesis?.header.dev || isBehindNote(replica, ledger, 'others')) {
         return giveUpSeat(ports);
       }
+      const index = ports.written?.last(numberEntryHighWaterKey(replica.ws)) ?? -1;
+      if (index > ledger.head().index)
+        return noteEntriesReached(ports, { index, successions: ledger.state.successions });
       const { device, seat, address } = member;
       await beginNewGroup(replica, ledger, {
         nowMs: ports.clock.wallMs(),
@@ -150,6 +166,21 @@ export async function beginNewGroup(
   while (tokenLowerBoundAt(ledger.state.timeMs, ledger.state.successions.length) <= lastToken);
   written?.note(strongLogHighWaterKey(ws, 'alone'), ledger.head().index);
   written?.note(strongLogHighWaterKey(ws, 'others'), -1);
+  written?.note(numberEntryHighWaterKey(ws), -1);
+}
+
+/** Looks at the entries that `noteDecided` hasn't noted yet, so call this before it. */
+function noteNumbersDecided(replica: Replica, ledger: Ledger): void {
+  const { written } = replica.ports;
+  if (written === undefined || !isOnlyGroupMember(replica, ledger)) return;
+  const { index: head } = ledger.head();
+  const noted = written.last(strongLogHighWaterKey(replica.ws, 'alone'));
+  for (let index = head; index > Math.max(0, noted, head - ENTRIES_SEARCHED_MAX); index--) {
+    const { outcome } = ledger.settled(index);
+    const effects = outcome.outcome === 'accepted' ? outcome.effects : [];
+    if (effects.some((each) => each.effect === 'set' && typeof each.value === 'number'))
+      return written.note(numberEntryHighWaterKey(replica.ws), index);
+  }
 }
 
 /**

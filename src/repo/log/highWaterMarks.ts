@@ -22,6 +22,11 @@ export function strongLogHighWaterKey(ws: WorkspaceId, by: 'alone' | 'others'): 
   return `strong ${by} ${ws}`;
 }
 
+/** The key of the last entry in which this copy, as the only voter, has written a number to a field. */
+export function numberEntryHighWaterKey(ws: WorkspaceId): string {
+  return `numbers ${ws}`;
+}
+
 /** The key under which the latest fencing token that this device knows is recorded. */
 export function tokenHighWaterKey(ws: WorkspaceId): string {
   return `tokens ${ws}`;
