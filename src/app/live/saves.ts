@@ -218,8 +218,8 @@ class SaveCommitter {
 
   private setFailure(error: WnError | null): void {
     const isHeldBack = error?.code === 'mass_change';
-    // The message counts files, and would be reported again after each arrival.
-    if (isHeldBack && this.failure?.code === 'mass_change') return;
+    // These messages count files or quote the check, and would be reported again and again.
+    if ((isHeldBack || error?.code === 'check_failed') && this.failure?.code === error.code) return;
     this.failure = error;
     this.live.problems.set('held_back', '', isHeldBack ? error : null);
     this.live.problems.set('commit', '', isHeldBack ? null : error);
