@@ -21,6 +21,7 @@ import type { CommitRef } from './history/history.js';
 import { nodesEverBelow } from './index/places.js';
 import { newestOpRefsOfNode } from './index/touches.js';
 import type { ReplicaState } from './replicaState.js';
+import { isTagOp } from './tags/format.js';
 import { View, type BeforeListing } from './view.js';
 
 /** A folded state to read from: the replica's own or an earlier one. */
@@ -152,6 +153,7 @@ function nodesChangedBetween(replica: ReplicaState, a: Frontier, b: Frontier): R
   return touched;
 }
 
+/** Leaves out the moves of tags, which change no worknode. */
 export function* nodeOpsInCommits(
   { history, fold }: ReplicaState,
   commits: Iterable<CommitRef>,
@@ -160,7 +162,7 @@ export function* nodeOpsInCommits(
     const commit = history.commit(ref);
     for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
       const node = nodeAffectedByOp(commit, stamped);
-      if (node !== null) yield { node, op: stamped.op };
+      if (node !== null && !isTagOp(stamped.op)) yield { node, op: stamped.op };
     }
   }
 }

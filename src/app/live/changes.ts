@@ -10,6 +10,7 @@ import {
   type Frontier,
 } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
+import { isTagOp } from '../../repo/tags/format.js';
 import { fileEventsFromStrongLog, type FileEventKind, type FileEvent } from '../group/events.js';
 
 /** How far a replica has come, both in the commit logs and in the strong log. */
@@ -65,7 +66,7 @@ export function* commitEventsSince(
     for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
       const node = nodeAffectedByOp(commit, stamped);
       const change = CHANGE_BY_OP[stamped.op.op];
-      if (node === null || change === undefined) continue;
+      if (node === null || change === undefined || isTagOp(stamped.op)) continue;
       if (!changes.has(node) || change === 'deleted') changes.set(node, change);
     }
     const { dev: by, hlc } = commit.header;

@@ -1,6 +1,6 @@
 /** Says in people's words what the operations of a change did: “moved it to done”. */
 import { STATUS } from '../../tree/fields/taskRules.js';
-import type { OpResult } from '../../app/results/operations.js';
+import { opText, type OpResult } from '../../app/results/operations.js';
 import { LABEL_FIELDS, ORDER_FIELD, OWNER_FIELDS } from './fieldInfo.js';
 import type { ChangePhrase } from './types.js';
 
@@ -44,6 +44,8 @@ export function describeWorkspaceOps(
 ): string | null {
   const find = (kind: OpResult['op']): OpResult | undefined => ops.find(({ op }) => op === kind);
   if (find('genesis')) return 'created the workspace';
+  const tag = find('tag');
+  if (tag) return opText(tag);
   const device = find('device');
   if (device) return isFirstOfLog ? 'joined' : `took the name ${String(device['name'])}`;
   if (find('revoke')) return 'revoked a device or an invitation';

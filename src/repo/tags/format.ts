@@ -66,9 +66,13 @@ export function tagOp(root: NodeId, move: StoredMove): Op {
   return { op: 'field', node: root, path: [TAG_ATTRIBUTE], type: register.number, arg };
 }
 
+export function isTagOp(op: Op | null): op is Extract<Op, { op: 'field' }> {
+  return op?.op === 'field' && op.path[0] === TAG_ATTRIBUTE;
+}
+
 /** Null for any other op, and for a malformed one. */
 export function moveInOp(op: Op | null): StoredMove | null {
-  if (op?.op !== 'field' || op.path[0] !== TAG_ATTRIBUTE) return null;
+  if (!isTagOp(op)) return null;
   const move = orNull(() => MOVE.decode(op.arg));
   return move !== null && isTagName(move.name) ? move : null;
 }
