@@ -72,5 +72,5 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
 ];
 
 export const REVISIONS =
-  'A REV is the beginning of a commit id, HEAD, REV~2, @ (now), @~3 (three of your commits back), a stamp, or a ' +
+  'A REV is a tag, TAG@{1} (its previous place), the beginning of a commit id, HEAD, REV~2, @ (now), @~3 (three of your commits back), a stamp, or a ' +
   'time (2026-11-20T10:00Z, "2h ago", "tuesday 12:00"). A DURATION is 500ms, 5s, 15m, 8h or 7d.';

@@ -42,6 +42,8 @@ import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strongLog.js';
 import { signAndBufferOwnCommits } from '../../repo/writer.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
+import { isTagName } from '../../repo/tags/format.js';
+import { findTag } from '../../repo/tags/moves.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
@@ -162,9 +164,21 @@ export class Repository implements RepositorySession {
       const path = this.paths.get(argument);
       return path !== undefined && view.entry(path) === null && view.entry(argument) !== null;
     });
-    if (fromTop === undefined) return null;
+    if (fromTop === undefined) return this.tagAdvice(argv);
     const meant = relativeWithSlashes(this.context.cwd, join(this.location.root, fromTop)) || '.';
     return `paths begin at the current folder, so write ${pathAsShellArgument(meant)}`;
+  }
+
+  /** For Git's habit of `wn diff v1`. */
+  private tagAdvice(argv: readonly string[]): string | null {
+    const isTag = (word: string): boolean =>
+      this.paths.has(word) &&
+      this.replica.view.entry(word) === null &&
+      isTagName(word) &&
+      findTag(this.replica, word) !== null;
+    const tag = argv.find(isTag);
+    if (tag === undefined) return null;
+    return `${tag} is a tag, which goes after a flag: wn diff --from ${tag}, wn log --until ${tag}, wn restore . --at ${tag}`;
   }
 
   /** Like `under`, but throws `not_found` if a path is neither in the workspace nor on disk. */
