@@ -213,8 +213,8 @@ class Run {
         const machine = random.pick([...devices, ...hosts]);
         await machine.reboot();
         // An observer can't restore the index, because no time passes while it reads.
-        if (devices.includes(machine) && !this.record.damaged.has(machine))
-          await machine.ok('status');
+        if (this.record.damaged.has(machine)) await machine.run('status');
+        else if (devices.includes(machine)) await machine.ok('status');
         return `reboot ${machine.name}`;
       },
       suspend: () => {
