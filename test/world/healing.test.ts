@@ -136,6 +136,17 @@ describe('a damaged device', () => {
         await ann.ok('fsck', '--full');
       }));
 
+  it('goes on without the rights of its ticket, which its first commit has, too', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await withBen(world);
+      for (const text of ['', '{"cAps":[]}']) {
+        ben.write('.wn/joining', text);
+        ben.write('new.md', `${text}\n`);
+        await ben.ok('sync', '-m', 'edit');
+        assert.equal(ann.read('new.md'), `${text}\n`);
+      }
+    }));
+
   it('heals from a bundle', () =>
     inWorld(async (world) => {
       const ann = await found(world);

@@ -214,9 +214,15 @@ export interface JoinCredentials {
   readonly caps: readonly SignedCap[];
 }
 
+/** A damaged file counts as missing. If no commit has its rights yet, a new ticket brings them again. */
 export async function readJoinCredentials(storage: Storage): Promise<JoinCredentials | null> {
   if ((await storage.size('joining')) === null) return null;
-  return parseJoinCredentials(await readJson(storage, 'joining'));
+  const value = decodeCheckedJson(await storage.read('joining'));
+  try {
+    return parseJoinCredentials(value as object);
+  } catch {
+    return null;
+  }
 }
 
 export async function writeJoinCredentials(
@@ -243,17 +249,4 @@ export function parseJoinCredentials(value: object): JoinCredentials {
   const { deviceName, caps } = value as JoinCredentialsJson;
   const carried = caps.map(([cap, sig]) => decodeCap(fromHex(cap), fromHex(sig)));
   return { deviceName, caps: carried.filter((cap) => cap.known) };
-}
-
-async function readJson(storage: Storage, path: string): Promise<object> {
-  const bytes = await storage.read(path);
-  try {
-    const value: unknown = JSON.parse(Buffer.from(bytes ?? []).toString('utf8'));
-    if (typeof value === 'object' && value !== null) return value;
-  } catch {
-    // reported below
-  }
-  throw new WnError('damage', `the file ${path} of this repository can’t be read`, {
-    hint: 'nothing was changed; restore it from a backup, or join the workspace again',
-  });
 }
