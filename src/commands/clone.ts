@@ -20,7 +20,13 @@ import { endingOfCopy } from '../app/copies/copyEnding.js';
 import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
-import { withoutFlag } from '../cli/options/withoutFlag.js';
+import {
+  applyGivenSettings,
+  parseGivenSettings,
+  settingsFromStart,
+  type GivenSettings,
+} from '../app/copies/newCopySettings.js';
+import { newCopyFlags } from '../cli/options/newCopyFlags.js';
 
 type Cloned = CloneResult | HostCloneResult;
 
@@ -67,7 +73,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     for: Flags.duration({
       description: 'How long the rights of that device are valid; 0 means for ever.',
     }),
-    ...withoutFlag,
+    ...newCopyFlags,
     'serve-command': Flags.string({
       helpValue: 'PATH',
       description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
@@ -91,7 +97,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     const { as, grant, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
     const { address, dir } = this.args;
     const limits = { act, path, forMs };
-    const settings = settingsWithout(this.flags.without);
+    const config = parseGivenSettings(context, this.flags.config);
+    const settings = { ...settingsFromStart(config), ...settingsWithout(this.flags.without) };
     if (as !== undefined) {
       checkIsFolder(dir);
       const joined = await cloneForAgent(context, address, {
@@ -104,11 +111,12 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       await this.notice(
         `these limits don’t hold for programs that can read your own keys: ${as} has its own in ${joined.path}`,
       );
-      return this.finish(joined);
+      return this.finish(joined, config);
     }
     if (dir !== undefined && looksLikeAddress(dir)) {
-      if (this.flags.without?.length) {
-        throw new WnError('usage', '--without is for a copy on this machine', {
+      for (const flag of ['without', 'config'] as const) {
+        if (!this.flags[flag]?.length) continue;
+        throw new WnError('usage', `--${flag} is for a copy on this machine`, {
           hint: 'nothing was changed; leave it out, or run wn clone or wn join with it on that machine',
         });
       }
@@ -121,13 +129,17 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     }
     return this.finish(
       await cloneAndGetRight(context, address, { dir, serveCommand, grant, limits, settings }),
+      config,
     );
   }
 
-  private async finish(copy: Cloned): Promise<Cloned | ResultWithExitCode<Cloned>> {
+  private async finish(
+    copy: Cloned,
+    config: GivenSettings,
+  ): Promise<Cloned | ResultWithExitCode<Cloned>> {
     for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
       await this.notice(text);
-    return endingOfCopy(copy);
+    return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));
   }
 
   protected render(result: Cloned, out: TextOutput): void {

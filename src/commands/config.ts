@@ -1,7 +1,14 @@
 /** Shows and changes the settings of this copy. */
-import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import {
+  Args,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  WnError,
+  type TextOutput,
+} from '../cli/command.js';
 import { parseRelayLocation } from '../app/remotes/connect/address.js';
-import { orNull } from '../core/errors.js';
+import { EXIT, orNull } from '../core/errors.js';
 import { readDeviceSettings, writeDeviceSetting } from '../node/deviceSettings.js';
 import {
   checkSettingName,
@@ -12,8 +19,13 @@ import {
   type SettingName,
   type SettingValue,
 } from '../repo/config/setting.js';
-import type { Config as RepositoryConfig } from '../repo/config/configFiles.js';
-import { distrustMarkOf } from '../repo/trustedCommands.js';
+import {
+  affectsDelivery,
+  checkedLinkPath,
+  deliverNow,
+  storeSettings,
+  undeliveredText,
+} from '../app/copies/deliverySettings.js';
 import { updateOmittedFiles } from '../app/copies/omitFolders.js';
 import { isSizeLimit, sizeLimitOf } from '../tree/scan/largeFiles.js';
 
@@ -41,6 +53,8 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly description =
     'Without KEY, wn lists all settings. They belong to this copy, and wn never sends them to ' +
     'others. Only core.sshCommand, hooks.check and hooks.arrived can run a program.\n\n' +
+    'receive.tag, receive.localEdits and publish.link take effect at once. If the files can’t be ' +
+    'written or published yet, wn keeps the setting and exits with 3.\n\n' +
     'discovery.internet, discovery.relay and up.bytesPerSecondMax belong to the device instead, ' +
     'and you can set them outside a workspace.';
   static override readonly args = {
@@ -55,13 +69,15 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     'wn config commit.newFileBytesMax 20MB',
     'wn config receive.without videos,photos/raw',
     "wn config hooks.arrived 'nginx -s reload'",
+    'wn config receive.tag live',
+    'wn config publish.link /srv/live',
     'wn config receive.materialise false',
     'wn config receive.materialise --unset',
   ];
   static override readonly result =
     '{key, value, default, set, allowed, description}; without KEY {items: […], total, next}';
 
-  protected async execute(): Promise<ConfigResult> {
+  protected async execute(): Promise<ConfigResult | ResultWithExitCode<ConfigResult>> {
     const { key, value } = this.args;
     const { unset } = this.flags;
     if (key === undefined) {
@@ -85,7 +101,18 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
       if (bytes !== sizeLimitOf(config, name))
         await this.notice(`this is the limit of wn commit; wn up takes up to ${bytes} bytes`);
     }
-    return this.read(name);
+    const undone = unset || value !== undefined ? await this.deliver(name) : null;
+    const result = await this.read(name);
+    if (undone === null) return result;
+    return new ResultWithExitCode(result, EXIT.partly, `the setting has changed, but ${undone}`);
+  }
+
+  /** Returns what is left undone. */
+  private async deliver(name: SettingName): Promise<string | null> {
+    if (isDeviceSetting(name)) return null;
+    const repository = await this.repository();
+    if (!affectsDelivery(name, repository)) return null;
+    return undeliveredText(await deliverNow(this.context, repository));
   }
 
   protected render(result: ConfigResult, out: TextOutput): void {
@@ -120,13 +147,12 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     if (name === 'discovery.relay' && value !== null) checkRelay(String(value));
     if (isDeviceSetting(name)) return writeDeviceSetting(this.context.env, name, value);
     const repository = await this.repository();
-    const { replica } = repository;
-    await replica.transact(() =>
-      replica.configure((config): RepositoryConfig => {
-        const { [name]: _before, [distrustMarkOf(name)]: _mark, ...others } = config.settings;
-        return { ...config, settings: value === null ? others : { ...others, [name]: value } };
-      }),
-    );
+    const isLink = name === 'publish.link' && value !== null;
+    await storeSettings(repository, {
+      [name]: isLink
+        ? checkedLinkPath(this.context, String(value), repository.location.root)
+        : value,
+    });
     if (name === 'hooks.arrived' && value === null) await repository.arrivals.forget();
     if (name === 'receive.without')
       for (const text of await updateOmittedFiles(repository)) await this.notice(text);

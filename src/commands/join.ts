@@ -26,7 +26,13 @@ import { endingOfCopy } from '../app/copies/copyEnding.js';
 import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
-import { withoutFlag } from '../cli/options/withoutFlag.js';
+import {
+  applyGivenSettings,
+  parseGivenSettings,
+  settingsFromStart,
+  type GivenSettings,
+} from '../app/copies/newCopySettings.js';
+import { newCopyFlags } from '../cli/options/newCopyFlags.js';
 
 /** `up` is present if the new copy syncs in the background. */
 type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
@@ -84,7 +90,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
       helpValue: 'PATH',
       description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
     }),
-    ...withoutFlag,
+    ...newCopyFlags,
     ...meetingFlags,
   };
   static override readonly examples = [
@@ -93,6 +99,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     'wn join ticket ~/notes',
     'wn join ticket --without videos',
     'wn join ticket state --as ci',
+    'wn join ticket site --config receive.tag=live',
   ];
   static override readonly reports = true;
   static override readonly result =
@@ -104,8 +111,11 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     await closeRepositorySession(this.context);
     const { ticket, dir: second, third, fourth, fifth } = this.args;
     const words = [ticket, second, third, fourth, fifth].filter((word) => word !== undefined);
+    const config = parseGivenSettings(this.context, this.flags.config);
+    const settings = { ...settingsFromStart(config), ...settingsWithout(this.flags.without) };
     const given = await readJoinArgument(this.context, words);
-    if ('words' in given) return this.finish(await this.pair(given.words, given.dir));
+    if ('words' in given)
+      return this.finish(await this.pair(given.words, given.dir, settings), config);
     if (this.flags.relay !== undefined) {
       throw new WnError('usage', '--relay is for the four words of wn pair, not for a ticket', {
         hint: 'nothing was changed; to fetch from another address than the ticket’s, give --via',
@@ -118,26 +128,32 @@ export default class Join extends WnCommand<typeof Join, Joined> {
       );
     const { via, as: runnerName, 'serve-command': serveCommand } = this.flags;
     const { dir } = given;
-    const settings = settingsWithout(this.flags.without);
     return this.finish(
       await joinWorkspace(this.context, text, { dir, serveCommand, via, runnerName, settings }),
+      config,
     );
   }
 
-  private async finish(copy: JoinResult): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
+  private async finish(
+    copy: JoinResult,
+    config: GivenSettings,
+  ): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
     for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
       await this.notice(text);
-    return endingOfCopy(copy);
+    return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));
   }
 
-  private async pair(words: PairingWords, dir: string | undefined): Promise<JoinedByWords> {
+  private async pair(
+    words: PairingWords,
+    dir: string | undefined,
+    settings: GivenSettings,
+  ): Promise<JoinedByWords> {
     const { context, flags } = this;
     if (flags.as !== undefined) {
       throw new WnError('usage', '--as is for a ticket, not for the four words of wn pair', {
         hint: 'nothing was changed; join without it, then run wn device rename NAME',
       });
     }
-    const settings = settingsWithout(flags.without);
     const relays = [flags.relay, flags.via].filter((relay) => relay !== undefined);
     const ways = await chooseMeetingWays(context, null, { relays, lan: !flags['no-lan'] });
     const joined = await joinByWords(context, words, { dir, ways, settings });

@@ -20,7 +20,7 @@ import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
 import { stateAtMoment, type Moment } from '../repo/past.js';
-import { openTag } from '../tree/history/taggedFiles.js';
+import { openTag } from '../tree/text/taggedFiles.js';
 import type { PastAndPresent } from '../tree/history/restorePrivacy.js';
 import type { CommitOutcome } from '../tree/commit/workCopy.js';
 import {

@@ -5,18 +5,19 @@
  * (compare Git's CVE-2022-24765).
  */
 import type { Config } from './config/configFiles.js';
-import { HOOK_NAMES, type HookName } from './config/setting.js';
 import type { CopyLocation } from './seat.js';
 
-const COMMANDS = ['core.sshCommand', 'hooks.arrived', 'hooks.check'];
+/** A user relies on these, so `wn` reports when they are off. The link makes `wn` write outside of the copy. */
+export const REPORTED_WHEN_OFF = ['hooks.arrived', 'hooks.check', 'publish.link'] as const;
+const COMMANDS = ['core.sshCommand', ...REPORTED_WHEN_OFF];
 
-/** Stays in the settings in place of a removed hook, because its user relies on the hook. */
+/** Stays in the settings in place of a removed one. */
 export function distrustMarkOf(setting: string): string {
   return `${setting}.distrusted`;
 }
 
-export function isHookDistrusted({ settings }: Config, name: HookName): boolean {
-  return settings[distrustMarkOf(`hooks.${name}`)] === true;
+export function isDistrusted({ settings }: Config, setting: string): boolean {
+  return settings[distrustMarkOf(setting)] === true;
 }
 
 /**
@@ -29,8 +30,8 @@ export function withoutUntrustedCommands(config: Config, place: CopyLocation): C
   const isTrusted = commandsMark !== undefined && place.isOthers !== true;
   if (isTrusted && commandsMark === place.placeMark) return config;
   const settings = { ...config.settings };
-  for (const name of HOOK_NAMES)
-    if (settings[`hooks.${name}`] !== undefined) settings[distrustMarkOf(`hooks.${name}`)] = true;
+  for (const name of REPORTED_WHEN_OFF)
+    if (settings[name] !== undefined) settings[distrustMarkOf(name)] = true;
   for (const name of COMMANDS) delete settings[name];
   const remotes = config.remotes.map(({ servePath: _program, ...remote }) => remote);
   return { ...config, settings, remotes };

@@ -32,6 +32,7 @@ import {
   parseAddressOfKind,
 } from '../remotes/connect/address.js';
 import { checkEmpty, checkLocation, isNonEmptyFolder, prepareLocation } from './create.js';
+import { followedTagName } from '../../repo/config/setting.js';
 import type { Context } from '../workspace/context.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import { checkDeviceName } from '../rights/devices.js';
@@ -377,10 +378,13 @@ export async function createCopyFrom(
       if (memory !== undefined) await saveStorageState(ports.storage, remote.name, memory);
     const withOrigin = applyTrustedConfigChange(config, ports, (was) => ({
       ...was,
+      settings: config.settings,
       remotes: sources?.map(({ remote }) => remote) ?? [origin],
       oldVersionsUpToMs: context.clock.wallMs(),
     }));
-    if (hasFiles) await beginReconcilingFiles(ports.storage, joining.deviceName);
+    // In a copy that follows a tag, the folder's files are local edits, and aren't merged.
+    if (hasFiles && followedTagName(config) === null)
+      await beginReconcilingFiles(ports.storage, joining.deviceName);
     if (ticket !== undefined) await noteJoinBegun(ports.storage, ticket);
     const replica = await createEmptyReplica(ports, withOrigin, joining);
     const repository = repositoryFromReplica(context, location, replica);

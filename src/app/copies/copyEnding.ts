@@ -3,6 +3,7 @@ import { gapsText, exitCodeOfGaps } from '../remotes/gaps.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
+import { undeliveredText, type Delivery } from './deliverySettings.js';
 import type { JoinResult } from './renewal.js';
 
 type CopyResult = Pick<JoinResult, 'refusedCommits' | 'gaps' | 'unwritten'>;
@@ -10,9 +11,13 @@ type CopyResult = Pick<JoinResult, 'refusedCommits' | 'gaps' | 'unwritten'>;
 /** The exit code is 0 only if the copy is whole, and all its files are on disk. */
 export function endingOfCopy<Result extends CopyResult>(
   copy: Result,
+  delivery: Delivery | null = null,
 ): Result | ResultWithExitCode<Result> {
   const { refusedCommits, gaps, unwritten = [] } = copy;
   const text =
-    refusedCommitsText(refusedCommits) ?? gapsText(gaps) ?? skippedPathsMessage([], unwritten);
+    refusedCommitsText(refusedCommits) ??
+    gapsText(gaps) ??
+    skippedPathsMessage([], unwritten) ??
+    (delivery && undeliveredText(delivery));
   return text === null ? copy : new ResultWithExitCode(copy, exitCodeOfGaps(gaps), text);
 }

@@ -43,7 +43,9 @@ export async function readFilesStatus(
   const { replica, work } = repository;
   const state = await work.treeStateForScan(under);
   const { files: _files, bytes: _bytes, ...tree } = await work.status(under, state);
-  const findUnwritten = (): readonly string[] => unwrittenPaths(replica, state, work.dir);
+  const shown = work.followed.shown();
+  const findUnwritten = (): readonly string[] =>
+    shown ? unwrittenPaths(shown, state, work.dir) : [];
   // After a rebuild of the index, every file must be compared.
   const isLong = replica.dirtyNodes().length > ITEMS_PER_STEP;
   const unwritten = isLong ? await replica.progress.interruptible(findUnwritten) : findUnwritten();
@@ -57,7 +59,7 @@ export async function readFilesStatus(
     clean,
     ...tree,
     waiting,
-    incomplete: waiting.filter((path) => lacksChunks(replica, path)),
+    incomplete: waiting.filter((path) => lacksChunks(shown ?? replica, path)),
     ...(inUse.length > 0 && { inUse }),
     ...(blocked.length > 0 && { blocked }),
     ...(heldBack !== null && { heldBack }),
@@ -65,11 +67,19 @@ export async function readFilesStatus(
   };
 }
 
-export function fileFindings({ replica }: Repository, files: FilesStatus): readonly CopyFinding[] {
+export function fileFindings(
+  { replica, work }: Repository,
+  files: FilesStatus,
+): readonly CopyFinding[] {
   const { changes, denied, refused, needStrong = [], ambiguous, invalid, skippedPatterns } = files;
   const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
   const hasRight = replica.author.held.length > 0;
+  const retryHint = (path: string): string => {
+    if (work.followed.name !== null)
+      return 'drop the local changes that are in the way, then run: wn sync';
+    return replica.author.mayChange ? 'wn commit tries again' : discardHint(path, false);
+  };
   return [
     ...(changes.length > 0 ? changeFindings(files) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
@@ -87,7 +97,7 @@ export function fileFindings({ replica }: Repository, files: FilesStatus): reado
       const repair = 'use fewer or simpler patterns there';
       return finding('skipped_patterns', { subject: folder, message, repair, line: message });
     }),
-    ...(files.waiting.length > 0 ? unwrittenFindings(files, replica.author.mayChange) : []),
+    ...(files.waiting.length > 0 ? unwrittenFindings(files, retryHint) : []),
   ];
 }
 
@@ -131,7 +141,7 @@ function inUseFinding({ path, why }: SkippedPath): CopyFinding {
 
 function unwrittenFindings(
   { waiting, incomplete, inUse = [], keptBack = [], blocked = [], denied }: FilesStatus,
-  mayCommit: boolean,
+  retryHint: (path: string) => string,
 ): readonly CopyFinding[] {
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
   const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
@@ -144,8 +154,7 @@ function unwrittenFindings(
       return finding('missing_content', { subject: path, message, repair });
     }
     const message = `${path}: received changes are not in the file yet`;
-    const repair =
-      hints.get(path) ?? (mayCommit ? 'wn commit tries again' : discardHint(path, false));
+    const repair = hints.get(path) ?? retryHint(path);
     return finding('unwritten', { subject: path, message, repair });
   };
   return [

@@ -1,6 +1,5 @@
 /** What the hooks of this copy refuse, or haven't done yet. */
-import { HOOK_NAMES } from '../../repo/config/setting.js';
-import { isHookDistrusted } from '../../repo/trustedCommands.js';
+import { isDistrusted, REPORTED_WHEN_OFF } from '../../repo/trustedCommands.js';
 import { COMMIT_UNCHECKED, readRefusal } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, type CopyFinding } from './finding.js';
@@ -8,10 +7,11 @@ import { finding, type CopyFinding } from './finding.js';
 /** `isRefusing` is false if the changes that the check has refused are gone. */
 export function hookFindings(repository: Repository, isRefusing: boolean): readonly CopyFinding[] {
   const { replica, arrivals } = repository;
-  const found = HOOK_NAMES.filter((name) => isHookDistrusted(replica.config, name)).map((name) => {
-    const subject = `hooks.${name}`;
+  const off = REPORTED_WHEN_OFF.filter((name) => isDistrusted(replica.config, name));
+  const found = off.map((subject) => {
+    const value = subject === 'publish.link' ? 'PATH' : 'COMMAND';
     const message = `${subject} is off, because it was set before this copy was copied or restored`;
-    const repair = `set it again: wn config ${subject} COMMAND; or drop it: wn config ${subject} --unset`;
+    const repair = `set it again: wn config ${subject} ${value}; or drop it: wn config ${subject} --unset`;
     return finding('hook_off', { subject, message, repair });
   });
   const refusal = isRefusing ? readRefusal(repository) : null;

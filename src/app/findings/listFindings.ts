@@ -13,6 +13,7 @@ import { REFUSED } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
 import { backgroundFindings, problemFinding } from './backgroundFindings.js';
 import { backgroundStatus, type BackgroundStatus } from './backgroundStatus.js';
+import { deliveryFindings } from './deliveryFindings.js';
 import { fileFindings, readFilesStatus, type FilesStatus } from './fileFindings.js';
 import { finding, type CopyFinding } from './finding.js';
 import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
@@ -83,6 +84,7 @@ export function findingsIn(
     ...ofFiles.filter(({ kind }) => !(isRecorded && kind === 'commit_failed')),
     ...hookFindings(repository, isRefusing),
     ...elsewhereFindings(stored.elsewhere ?? []),
+    ...deliveryFindings(repository),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(

@@ -16,7 +16,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { listTags, moveInCommit, type Tag } from '../../repo/tags/moves.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { openTag } from '../../tree/history/taggedFiles.js';
+import { openTag } from '../../tree/text/taggedFiles.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import { isPrivateNode, renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import { deviceNameOrShortKey, authorOfLog, deviceIdAndName } from '../results/authorship.js';

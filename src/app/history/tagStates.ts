@@ -2,11 +2,12 @@
 import { WnError } from '../../core/errors.js';
 import { currentStateOf, stateAtMomentSync } from '../../repo/past.js';
 import type { Replica } from '../../repo/replica.js';
-import { isTagName, TAG_NAME_CHARS_MAX, type TagState } from '../../repo/tags/format.js';
+import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
+import type { TagState } from '../../repo/tags/format.js';
 import { findTag, placesOfTag, type Tag } from '../../repo/tags/moves.js';
 import { describeMoment } from '../../repo/tags/taggedMoment.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { hashOfFiles, missingBlobs, openTag } from '../../tree/history/taggedFiles.js';
+import { hashOfFiles, missingBlobs, openTag } from '../../tree/text/taggedFiles.js';
 import { countWithNoun } from '../results/counted.js';
 import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js';
 import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
@@ -47,6 +48,8 @@ export function shownState({ own, replica }: Repository, name: string): Promise<
     ];
     if (behind.length > 0)
       refuse(`${listed(behind)} changes that aren’t on this disk`, 'see wn status');
+    const followed = own.followed.name === null ? null : findTag(replica, own.followed.name);
+    if (followed !== null) return followed.state;
     const conflicts = countConflicts(replica);
     if (conflicts > 0)
       refuse(`the files have ${countWithNoun(conflicts, 'open conflict')}`, 'see wn conflicts');

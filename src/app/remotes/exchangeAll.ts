@@ -23,6 +23,7 @@ import {
   type ExchangeSettings,
   type RemoteOutcome,
 } from './exchangeContext.js';
+import { fetchTaggedBlobs } from './oldVersions.js';
 import { exchangeOne } from './exchangeOne.js';
 import { seedNewRemotes } from './seeding.js';
 import { isWnUrl } from './connect/address.js';
@@ -136,6 +137,8 @@ export async function exchangeWithRemotes(
   const outcomes =
     lan === null ? forwarded : await nameLanOutcomes(state, lan, named.ends.length, forwarded);
   const ends = withFailover ? await markCovered(here, named.remotes, outcomes) : outcomes;
+  if (mode !== 'push' && ends.some(({ error }) => error === null))
+    await fetchTaggedBlobs(context, here, shared);
   const files = await updater.flush();
   excuseLaggingRemotes(state, ends);
   if (withFailover) excuseSlowClocks(state, ends);

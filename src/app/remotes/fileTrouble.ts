@@ -21,7 +21,9 @@ export const FILE_TROUBLE_REPAIR = 'wn status in that copy shows the repair; the
 export function ownFileTrouble({ replica, arrivals }: Repository): FileTrouble | null {
   if (!settingOf(replica.config, 'receive.materialise')) return null;
   const record = readUnwrittenRecord(replica.ports.storage);
-  const failure = arrivals.failure === null ? null : 'hooks.arrived has failed';
+  const hookFailure = arrivals.failure === null ? null : 'hooks.arrived has failed';
+  const isUnpublished = arrivals.publisher?.problem?.wasTried === true;
+  const failure = isUnpublished ? 'the new state wasn’t published' : hookFailure;
   return record === null && failure === null
     ? null
     : { unwritten: [], total: 0, failure, ...record };

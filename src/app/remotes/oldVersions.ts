@@ -52,6 +52,18 @@ export async function fetchBlobs(
   });
 }
 
+/** A followed tag may name old versions, which this copy has left at its remotes. */
+export async function fetchTaggedBlobs(
+  context: Context,
+  repository: Repository,
+  shared?: SharedReplica,
+): Promise<void> {
+  const { replica, work } = repository;
+  if (work.followed.name === null || replica.config.oldVersionsUpToMs === undefined) return;
+  const lacking = () => work.followed.missingBlobs();
+  await fetchBlobs(context, repository, await (shared?.read(lacking) ?? lacking()), shared);
+}
+
 /** Fetches every chunk of the history, and changes no file. A copy that can't be written counts as a failure. */
 export async function fetchAllChunks(
   context: Context,

@@ -11,7 +11,7 @@ import { frontierAtTime, frontierNow, commitsNewestFirst } from '../../repo/hist
 import type { CommitRef, History } from '../../repo/history/history.js';
 import { commitByPrefix, isIdPrefix, requireUnambiguousMatch } from '../../repo/idPrefix.js';
 import type { Replica } from '../../repo/replica.js';
-import { isTagName } from '../../repo/tags/format.js';
+import { isTagName } from '../../core/text/tagName.js';
 import {
   isTagPlace,
   moveInCommit,
@@ -20,7 +20,7 @@ import {
   type TagPlace,
 } from '../../repo/tags/moves.js';
 import { momentOfState } from '../../repo/tags/taggedMoment.js';
-import { openTag } from '../../tree/history/taggedFiles.js';
+import { openTag } from '../../tree/text/taggedFiles.js';
 import type { Moment } from '../../repo/past.js';
 import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from '../../repo/strongHistory.js';

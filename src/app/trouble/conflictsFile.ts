@@ -70,11 +70,14 @@ export async function updateConflictsFile(repository: Repository): Promise<Confl
   const { replica } = repository;
   const { storage } = replica.ports;
   replica.knownDamage.refuseCutHistory();
+  const none = { notes: [], fresh: [], questions: [], freshSaves: [], hasCommitted: false };
+  // The file and the copies of versions would put unreviewed content among the tagged files.
+  if (repository.work.followed.name !== null) return none;
   if (
     (await storage.size(NOTES_PATH)) === null &&
     listConflicts(replica).length + listQuestions(repository).length === 0
   )
-    return { notes: [], fresh: [], questions: [], freshSaves: [], hasCommitted: false };
+    return none;
   const release = await storage.lock(LOCK_PATH);
   if (release === null) throw new WnError('busy', `another wn is writing ${CONFLICTS_FILE}`);
   try {

@@ -34,7 +34,9 @@ export interface Publisher {
   isOn(): boolean;
   folder(): string;
   /** Calls `Arrivals.note` before it shows a new state. Returns why it couldn't. */
-  publish(exclusive: Exclusive): Promise<WnError | null>;
+  publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null>;
+  /** Why the newest state isn't shown. Null if it is. `wasTried` is false before any attempt. */
+  readonly problem: (Pick<WnError, 'message' | 'hint'> & { readonly wasTried: boolean }) | null;
 }
 
 export interface SettleOptions {
@@ -56,6 +58,8 @@ export class Arrivals {
   onNoted: (() => void) | null = null;
   /** True if this process has noted paths since it last called `settle`. */
   private hasNoted = false;
+  /** `WorkCopy.updates` at the last call of `settle`. */
+  private settledUpdates = 0;
 
   constructor(
     private readonly context: Context,
@@ -100,7 +104,8 @@ export class Arrivals {
   async settle(options: SettleOptions = {}): Promise<WnError | null> {
     if (!this.isWanted) return null;
     const { exclusive = (work) => work(), retries = true } = options;
-    const refusal = this.isPublishing ? await this.publisher!.publish(exclusive) : null;
+    this.settledUpdates = this.work.updates;
+    const refusal = this.isPublishing ? await this.publisher!.publish(exclusive, retries) : null;
     this.hasNoted = false;
     let failure: WnError | null = null;
     let isDue = this.isDue && (retries || this.has(NOTED) || !this.has(FAILED));
@@ -116,7 +121,9 @@ export class Arrivals {
 
   /** For the end of an action that may have written files in passing. Prints what failed. */
   async settleIfNoted(): Promise<void> {
-    if (!this.hasNoted || this.onNoted !== null || this.work.replica.inGroup) return;
+    const mayPublish = this.work.updates !== this.settledUpdates && this.isPublishing;
+    if (!(this.hasNoted || mayPublish) || this.onNoted !== null || this.work.replica.inGroup)
+      return;
     const failure = await this.settle().catch(rethrowIfBug);
     if (failure !== null) await printFailure(this.context, failure);
   }
@@ -156,7 +163,8 @@ export class Arrivals {
       for (const file of [FAILED, NOTED]) await storage.remove(file);
     }
     if (this.isPublishing) return paths;
-    const unwritten = unwrittenPaths(work.replica, await work.treeState(), work.dir);
+    const state = await work.treeState();
+    const unwritten = unwrittenPaths(work.shown, state, work.dir);
     return unwritten.length === 0 ? paths : null;
   }
 

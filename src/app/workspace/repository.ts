@@ -42,7 +42,7 @@ import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strongLog.js';
 import { signAndBufferOwnCommits } from '../../repo/writer.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
-import { isTagName } from '../../repo/tags/format.js';
+import { isTagName } from '../../core/text/tagName.js';
 import { findTag } from '../../repo/tags/moves.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
@@ -53,6 +53,7 @@ import { workCopyHooks } from './workCopyHooks.js';
 import { ledgerStoreOf } from './ledger.js';
 import { readStrongChangesAfter } from './ledgerChanges.js';
 import { forkStoreOf, recordsForSync, takeFromSync } from './ledgerSync.js';
+import { LinkPublisher } from './linkPublisher.js';
 import { purgeLedgerOf } from './purgeLedger.js';
 import { openForReading } from './readOnly.js';
 import { forbidRepeating } from './repeatAction.js';
@@ -352,6 +353,14 @@ export function repositoryFromReplica(
   };
   const repository = new Repository(location, replica, work, context, signer);
   work.hooks = workCopyHooks(context, repository, replica, repository.arrivals);
+  work.onAside = (paths, folder) => {
+    const [first, ...more] = paths;
+    const which = more.length === 0 ? first : `${first} and ${more.length} more`;
+    replica.ports.onRepair?.(
+      `put local changes of ${which} aside, in ${join(location.data, folder)}`,
+    );
+  };
+  repository.arrivals.publisher = new LinkPublisher(context, repository, work, repository.arrivals);
   work.onPurge = (files) => afterPurge(context, repository, files);
   return repository;
 }

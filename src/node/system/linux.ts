@@ -1,7 +1,7 @@
 /** Linux, which tells about its disks and processes through statfs(2), `/proc` and `/sys`. */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { isOpen, isWritingDatabase, openForWriting } from './linuxOpenFiles.js';
+import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
 import type { FileRules, OperatingSystem } from './operatingSystem.js';
 import { mountAt, POSIX, readFirstLine, readSystemFile, whyTooLongForSocket } from './posix.js';
 
@@ -14,6 +14,7 @@ export const LINUX: OperatingSystem = {
     keepsModes,
     isOpen: (path, stat) => isOpen(path, stat, isLocalDisk(dirname(path))),
     openForWriting: (folder, paths) => openForWriting(paths, isLocalDisk(folder)),
+    usedPathsBelow,
     isWritingDatabase,
     whyNoSocket: (path) => whyTooLongForSocket(path, 107),
   },

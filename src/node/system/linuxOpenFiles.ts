@@ -113,6 +113,20 @@ function withDescriptor(paths: readonly string[], mode: 'writing' | 'any'): read
   return open.size === 0 ? [] : paths.filter((path) => open.has(identityOf(path)));
 }
 
+export function usedPathsBelow(folder: string): readonly string[] {
+  const used: string[] = [];
+  const note = (link: string): void => {
+    const path = fs.readlinkSync(link);
+    if (path.startsWith(`${folder}/`)) used.push(path);
+  };
+  forEachIn('/proc', (process) => {
+    if (!/\/\d+$/.test(process)) return;
+    forEachIn(`${process}/fd`, note);
+    note(`${process}/cwd`);
+  });
+  return used;
+}
+
 function identityOf(path: string): string {
   const stat = fs.statSync(path, { throwIfNoEntry: false });
   return stat === undefined ? path : `${stat.dev} ${stat.ino}`;

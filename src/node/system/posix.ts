@@ -31,6 +31,7 @@ export const POSIX: OperatingSystem = {
     replacesOpenFiles: true,
     isOpen: () => false,
     openForWriting: () => [],
+    usedPathsBelow: () => [],
     isWritingDatabase: () => false,
     swapsFiles: true,
     truncatesAppendedFiles: true,

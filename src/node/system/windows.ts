@@ -28,6 +28,7 @@ export const WINDOWS: OperatingSystem = {
     replacesOpenFiles: false,
     isOpen: () => false,
     openForWriting: () => [],
+    usedPathsBelow: () => [],
     isWritingDatabase: () => false,
     swapsFiles: false,
     truncatesAppendedFiles: false,

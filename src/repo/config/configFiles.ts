@@ -18,6 +18,8 @@ import {
 } from './spareConfig.js';
 
 export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
+/** The second line of the file `format` in a copy with `receive.tag`. */
+const FOLLOWS_LINE = 'follows a tag\n';
 
 export interface Remote {
   readonly name: string;
@@ -69,7 +71,22 @@ export interface CopyIdentity {
 
 /** The version in the file `format`. Null if the file names none. */
 export function repositoryFormat(storage: Storage): number | null {
-  return versionInLine(Buffer.from(storage.readSync('format', 0, 32) ?? []).toString('utf8'));
+  return versionInLine(formatText(storage));
+}
+
+function formatText(storage: Storage): string {
+  return Buffer.from(storage.readSync('format', 0, 64) ?? []).toString('utf8');
+}
+
+/**
+ * Locks earlier programs out of a copy that follows a tag, or lets them in again. They would write
+ * the newest files there, which nobody has reviewed.
+ */
+export async function markFollowing(storage: Storage, follows: boolean): Promise<void> {
+  const text = formatText(storage);
+  const version = versionInLine(text);
+  if (version === null || text.endsWith(FOLLOWS_LINE) === follows) return;
+  await storage.replace('format', utf8(`wn repository ${version}\n${follows ? FOLLOWS_LINE : ''}`));
 }
 
 export function isKnownFormatLine(line: string): boolean {
@@ -78,7 +95,7 @@ export function isKnownFormatLine(line: string): boolean {
 }
 
 function versionInLine(line: string): number | null {
-  const version = /^wn repository (\d{1,9})\n$/.exec(line)?.[1];
+  const version = /^wn repository (\d{1,9})\n(?:follows a tag\n)?$/.exec(line)?.[1];
   return version === undefined ? null : Number(version);
 }
 
@@ -88,7 +105,8 @@ function versionInLine(line: string): number | null {
  */
 export async function raiseRepositoryFormat(storage: Storage, version: number): Promise<void> {
   if ((repositoryFormat(storage) ?? 0) >= version) return;
-  await storage.replace('format', utf8(`wn repository ${version}\n`));
+  const rest = formatText(storage).endsWith(FOLLOWS_LINE) ? FOLLOWS_LINE : '';
+  await storage.replace('format', utf8(`wn repository ${version}\n${rest}`));
 }
 
 /** Throws `no_repository` or `unknown_format`. */

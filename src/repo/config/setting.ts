@@ -10,6 +10,7 @@ import {
   WORKDIR_FILE_BYTES_MAX,
 } from '../../core/limits.js';
 import { parseSize } from '../../core/text/sizes.js';
+import { isTagName } from '../../core/text/tagName.js';
 import { folderListText, parseFolderList } from './folderList.js';
 
 /** An SSH login stays open for this long after its last exchange by default. At most a day. */
@@ -149,15 +150,30 @@ export const SETTINGS = {
     'Show conflicts and lasting problems of background syncs on the desktop.',
     boolean,
   ),
+  'publish.link': spec(
+    '',
+    'Symlink that wn switches to a complete folder for each state that passes hooks.check.',
+    ['a path outside of the workspace', text[1]],
+  ),
   'receive.fileTime': spec(
     'edit',
     'Whether a received file gets the time of its last edit, or of its arrival, as make needs it.',
     oneOf('edit', 'arrival'),
   ),
+  'receive.localEdits': spec(
+    'keep',
+    'Whether an uncommitted edit stays when a change of its file arrives, or goes to .wn/aside.',
+    oneOf('keep', 'aside'),
+  ),
   'receive.materialise': spec(
     true,
     'When another device pushes here, update files that have no uncommitted edits.',
     boolean,
+  ),
+  'receive.tag': spec(
+    '',
+    'Show the files that this tag names, not the newest, and commit no files.',
+    ['the name of a tag', (given) => (isTagName(given) ? given : null)],
   ),
   'receive.without': spec(
     '',
@@ -183,8 +199,7 @@ export const SETTINGS = {
 
 export type SettingName = keyof typeof SETTINGS;
 
-export const HOOK_NAMES = ['arrived', 'check'] as const;
-export type HookName = (typeof HOOK_NAMES)[number];
+export type HookName = 'arrived' | 'check';
 
 /** True for a setting that the device's home holds instead of the repository. */
 export function isDeviceSetting(name: SettingName): boolean {
@@ -202,6 +217,12 @@ export function settingOf<Name extends SettingName>(
     typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
   const parsed = isPlain ? known.parse(String(value)) : null;
   return parsed ?? known.default;
+}
+
+/** Null unless the copy follows a tag. A mistyped name counts, or the copy would show the newest files. */
+export function followedTagName({ settings }: Parameters<typeof settingOf>[0]): string | null {
+  const name = settings['receive.tag'];
+  return typeof name === 'string' && name !== '' ? name : null;
 }
 
 /** Throws `usage` for an unknown name. */

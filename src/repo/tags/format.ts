@@ -18,6 +18,7 @@ import {
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
+import { isTagName } from '../../core/text/tagName.js';
 import { register } from '../../crdt/register.js';
 
 /** The salt finds the commit again after the repair of a fork or a clock has changed its id. */
@@ -83,15 +84,4 @@ export const DECISION_PATH: FieldPath = [ATTRIBUTE.name];
 /** No file can have this name, so its placeholder in the root is free. */
 export function placeholderNameOfTag(name: string): string {
   return `//tag/${name}`;
-}
-
-export const TAG_NAME_CHARS_MAX = 100;
-
-/** Each such name is also valid in Git, and needs no quotes in a shell. */
-export function isTagName(name: string): boolean {
-  return (
-    name.length <= TAG_NAME_CHARS_MAX &&
-    /^[A-Za-z][\w+-]*(?:[./][\w+-]+)*$/.test(name) &&
-    !/\.lock(?:\/|$)|^HEAD$/.test(name)
-  );
 }

@@ -6,8 +6,10 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { FILE_CHANGE_RIGHTS, type CommitAuthor } from '../../repo/author.js';
+import { followedTagName } from '../../repo/config/setting.js';
 import { denied } from '../../repo/rights/denied.js';
 import type { Replica } from '../../repo/replica.js';
+import { dropHint } from '../follow/followedTag.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { DetectedMoves } from '../scan/moves.js';
 import { baseName, parentPath, type SkippedPath } from '../paths/names.js';
@@ -28,6 +30,13 @@ export function withoutForbiddenChanges(
 ): ScanResult {
   const refused = new Map(forbiddenChanges(places, found, moves).map((each) => [each.path, each]));
   const { author } = places.replica;
+  const tag = followedTagName(places.replica.config);
+  if (refused.size > 0 && tag !== null && !leavesAll) {
+    throw new WnError('denied', commitsNothing(tag), {
+      hint: 'nothing was committed; make the change in another copy, or stop following: wn config receive.tag --unset',
+      details: { refused: [...refused.values()] },
+    });
+  }
   if (refused.size > 0 && !author.mayChange && !leavesAll)
     throw nothingAllowedError(author, refused);
   const isWithin = ({ path }: { readonly path: string }): boolean => !refused.has(path);
@@ -59,6 +68,13 @@ export function forbiddenChanges(
 ): readonly SkippedPath[] {
   const { replica, state } = places;
   const changes = found.added.length + found.modified.length + found.vanished.length;
+  const tag = followedTagName(replica.config);
+  if (tag !== null) {
+    return [...found.added, ...found.modified, ...found.vanished].map(({ path }) => ({
+      path,
+      why: `${commitsNothing(tag)}; ${dropHint(replica, path)}`,
+    }));
+  }
   if (changes === 0 || replica.author.may(FILE_CHANGE_RIGHTS, [replica.root])) return [];
   const hasMoved = new Set(moved.values());
   const judged = [
@@ -72,6 +88,10 @@ export function forbiddenChanges(
       .map((entry) => [entry.path, whyNotDeleted(places, entry)] as const),
   ];
   return judged.flatMap(([path, why]) => (why === null ? [] : [{ path, why }]));
+}
+
+function commitsNothing(tag: string): string {
+  return `this copy follows the tag ${tag}, so it commits no files`;
 }
 
 /** Why an item may not be new at a path, or have moved there; null if it may. */

@@ -24,7 +24,7 @@ export class TreeStateCache {
     await this.work.syncGroup();
     return replica.transact(async () => {
       const state = await this.load();
-      if (!isSound(replica, state)) await repairTreeState({ replica, dir, state });
+      if (!isSound(replica, state)) await repairTreeState({ replica: this.work.shown, dir, state });
       return state;
     }, lockTimeoutMs);
   }

@@ -25,6 +25,14 @@ import {
   untilCheckedAsRead,
   type WorkCopyHooks,
 } from './hookPoints.js';
+import { FollowedTag } from '../follow/followedTag.js';
+import { writeTagged } from '../follow/writeTagged.js';
+import {
+  findEditsInTheWay,
+  putAside,
+  putsEditsAside,
+  type AsideListener,
+} from '../write/editsInTheWay.js';
 import { keepEditedFiles } from './keepEdited.js';
 import { unmergedByGitTest } from '../scan/mergeAttributes.js';
 import { withoutMassChange } from '../scan/massChange.js';
@@ -100,6 +108,10 @@ export class WorkCopy {
   /** Runs under the lock, before purged files leave the folder. */
   onPurge: (files: PurgedFiles) => Promise<void> = () => Promise.resolve();
   hooks: WorkCopyHooks | null = null;
+  onAside: AsideListener = () => undefined;
+  followed: FollowedTag;
+  /** Counts the updates of the files, each of which may follow a new state. */
+  updates = 0;
   private readonly states = new TreeStateCache(this);
   private parsed: { readonly text: string; readonly schema: Schema } | null = null;
   /** The error by which earlier lines of a batch failed to be stored; `syncGroup` throws it. */
@@ -113,7 +125,14 @@ export class WorkCopy {
     public lockTimeoutMs: number,
     /** True in a batch: changes wait for `flushGroup`, so that many become durable together. */
     private readonly grouped = false,
-  ) {}
+  ) {
+    this.followed = new FollowedTag(replica);
+  }
+
+  /** The replica as the folder should show it: the present, or the state of a followed tag. */
+  get shown(): Replica {
+    return this.followed.shown() ?? this.replica;
+  }
 
   /** The record of the files on disk. Takes the lock only to repair it. */
   treeState(): Promise<TreeState> {
@@ -169,9 +188,9 @@ export class WorkCopy {
     await followMovedCommits(this.replica, state);
     const schemaHash = hashOfSchema(state);
     await recoverInterruptedWrites(this.materialiseInput(state));
-    await checkAfterNewIndex(this.materialiseInput(state));
+    await checkAfterNewIndex({ replica: this.shown, dir: this.dir, state });
     await noteUnrecordedModes(this.materialiseInput(state));
-    await reconcileExistingFiles(this.materialiseInput(state));
+    if (this.followed.name === null) await reconcileExistingFiles(this.materialiseInput(state));
     const isPurging = await this.beginPurges(state);
     const finished = await this.materialise(state);
     if (isPurging) await finishPurgedFiles(this.materialiseInput(state));
@@ -230,8 +249,11 @@ export class WorkCopy {
     // Until its order is read, a purge looks like a delete, also of the files that it is to keep.
     if (this.replica.strong.unreadOrders.length > 0) return NOTHING_MATERIALISED;
     const input = this.materialiseInput(state, beforeOwn);
+    this.updates += 1;
     await applyOmissions(this.replica);
+    if (this.followed.name !== null) return writeTagged(input, this.followed, this.onAside);
     await unmarkUnchangedFiles(input);
+    if (putsEditsAside(this.replica)) await putAside(input, findEditsInTheWay(input), this.onAside);
     await keepEditedFiles(this.replica, this.signer);
     await commitFormMerges(input, this.signer);
     await uniteNewNotes(input, this.signer);
@@ -265,7 +287,8 @@ export class WorkCopy {
     const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
     const findInvalid = () => this.invalid(state, limited, under);
     // If others have deleted a file, too, its delete is no change any more.
-    const vanished = limited.vanished.filter(({ node }) => this.replica.view.record(node).shown);
+    const { shown } = this;
+    const vanished = limited.vanished.filter(({ node }) => shown.view.record(node).shown);
     const files = limited.added.filter(({ type }) => type !== 'folder');
     const ignored = under
       ? explainIgnored(dir, state, [...under, ...unsynced, ...found.ignored])
@@ -274,7 +297,7 @@ export class WorkCopy {
     return {
       changes: uncommittedChangesOf({ ...limited, vanished }, moves),
       refused: limited.refused,
-      denied: forbiddenChanges({ replica: this.replica, state }, limited, moves),
+      denied: forbiddenChanges({ replica: shown, state }, limited, moves),
       ambiguous: moves.ambiguous,
       invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
       skippedPatterns: found.skippedPatterns,
@@ -399,7 +422,12 @@ export class WorkCopy {
     const meant = force ? found : await this.guard(state, found, moves);
     // A restore must not fail because of files that it didn't write.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
-    const allowed = withoutForbiddenChanges({ replica, state }, meant, moves, leavesAll);
+    const allowed = withoutForbiddenChanges(
+      { replica: this.shown, state },
+      meant,
+      moves,
+      leavesAll,
+    );
     const isLeft = ({ path }: TreeEntry): boolean => undeleted.has(path);
     const isAsLeft = (entry: TreeEntry): boolean =>
       hadSeenCurrentVersion({ replica, state }, entry) && !isElsewhere(replica, entry);

@@ -79,6 +79,7 @@ export async function restoreAt(
   by: Committer,
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
+  work.followed.refuseOtherVersions();
   const before = await stateAtMoment(replica, moment);
   const entries = await replica.progress.interruptible(() =>
     entriesToRestore(replica, before, path),
@@ -168,18 +169,26 @@ export async function discardEdits(
 ): Promise<readonly SkippedPath[]> {
   const { replica, dir } = work;
   const unwritten = await transactKeepingPrivate(work, async (state) => {
-    nodeAt(replica, path);
+    const { problem } = work.followed;
+    if (problem !== null) throw problem;
+    const { shown } = work;
+    nodeAt(shown, path);
     const { changes } = await work.status(path === '' ? undefined : [path], state);
     const changed = new Set(changes.map((change) => change.path));
-    const entries = entriesToRestore(replica, replica, path)
+    const entries = entriesToRestore(shown, shown, path)
       .filter((entry) => only?.has(entry.path) !== false && !isOldSideFile(work, entry))
       .filter(
         (entry) =>
           changed.has(entry.path) || entry.path === path || statOf(dir, entry.path) === null,
       );
     for (const entry of entries) checkKind(dir, entry);
+    // The tagged version may be one that the service hasn't seen yet.
+    if (shown !== replica && work.hooks?.notesArrivals === true)
+      await work.hooks.noteArrival(
+        entries.flatMap((each) => (each.type === 'folder' ? [] : each.path)),
+      );
     const skipped: SkippedPath[] = [];
-    for (const entry of entries) skipped.push(...(await writeOut(work, state, replica, entry)));
+    for (const entry of entries) skipped.push(...(await writeOut(work, state, shown, entry)));
     return skipped;
   });
   // In a transaction of its own, which first takes in the files that were just written.
@@ -258,11 +267,11 @@ export async function restoreReplacedVersion(
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
   const { storage } = replica.ports;
-  const node = nodeAt(replica, path);
+  const node = nodeAt(work.shown, path);
   const saved = (await storage.list('tree/saved')).filter((file) => file.endsWith(`-${node}`));
   const newest = saved.at(-1);
   const bytes = newest === undefined ? null : await storage.read(newest);
-  const entry = replica.view.entry(path);
+  const entry = work.shown.view.entry(path);
   if (bytes === null || entry === null) {
     throw new WnError('not_found', `no replaced version of ${path} is kept`, {
       hint: 'what was committed comes back with: wn restore PATH --at REV',
@@ -270,11 +279,13 @@ export async function restoreReplacedVersion(
   }
   const under = { under: [path] };
   checkKind(dir, entry);
-  refuseLoss(await keepUncommitted(work, replica, [entry], under));
+  const commits = work.followed.name === null;
+  if (commits) refuseLoss(await keepUncommitted(work, replica, [entry], under));
   const isPrivate = statOf(dir, path) === null && isPrivateNode(replica.view, node);
   await transactKeepingPrivate(work, async (state) =>
     dir.write(path, bytes, { ...backupOptions(work, state, entry), isPrivate }),
   );
+  if (!commits) return by.commit({ message, leavesAll: true, ...under });
   return commitRestored(by, replica, [entry], { message, ...under });
 }
 

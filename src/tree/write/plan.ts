@@ -48,6 +48,8 @@ export interface WritePlanInput {
   readonly commitsEachSave?: boolean;
   /** Awaited before files and links at these paths are written or removed. */
   readonly beforeChange?: ((paths: readonly string[]) => Promise<void>) | undefined;
+  /** If set, no edit is merged into a file, since a version may be older than the edit's base. */
+  readonly isExact?: boolean;
   readonly nowMs: () => number;
   readonly replica: Replica;
   readonly dir: WorkDir;
@@ -305,8 +307,8 @@ function planStep(
     return void planning.steps.set(node, newFileStep(entry, withLazyBytes(planning, entry, shown)));
   const step = stepTo(planning, entry, withLazyBytes(planning, entry, shown), known, seen);
   // The edits can't be committed here. Once the user drops them, the file must be written.
-  if (step.entry === known && !replica.author.may(['write'], [node]))
-    planning.staying.set(node, path);
+  const mayCommit = (): boolean => !planning.isExact && replica.author.may(['write'], [node]);
+  if (step.entry === known && !mayCommit()) planning.staying.set(node, path);
   else planning.steps.set(node, { ...step, over });
 }
 
@@ -407,12 +409,12 @@ function newFileStep(entry: TreeEntry, shown: RenderedNode): WriteStep {
 
 /** In a log, somebody else's equal addition is another entry, and so another change. */
 function isSameChange(
-  { replica, schema, sent }: PlanState,
+  { replica, schema, sent, isExact = false }: PlanState,
   arrived: TreeEntry,
   editedHash: string,
 ): boolean {
   if (editedHash !== arrived.hash) return false;
-  return !schema.isLog(arrived.path) || showsOwnStrongContent(replica, sent, arrived);
+  return isExact || !schema.isLog(arrived.path) || showsOwnStrongContent(replica, sent, arrived);
 }
 
 function stepTo(
@@ -442,8 +444,8 @@ function stepTo(
   const { executable } = shown;
   if (known === null || seen?.is !== 'edited') {
     const same = known?.path === entry.path && known.hash === entry.hash;
-    const kept = known === null ? null : contentWithEditsLostByRename(replica, entry, known);
-    const mine = kept && fileBytesOf(kept);
+    const kept = known && !planning.isExact && contentWithEditsLostByRename(replica, entry, known);
+    const mine = kept ? fileBytesOf(kept) : null;
     return { ...step, executable, mine, writes: !same || known.stamp?.executable !== executable };
   }
   const mode =
@@ -456,6 +458,7 @@ function stepTo(
   if (known.path === entry.path && isSameChange(planning, entry, edited)) {
     return { ...step, executable: mode, writes: seen.executable !== mode };
   }
+  if (planning.isExact) return { ...step, entry: known };
   // Nor is there anything to merge if this copy sent the content, and the user edited it since.
   if (known.path === entry.path && showsOwnStrongContent(replica, sent, entry)) {
     return { ...step, executable: mode, mine: seen.file, edited, writes: false };

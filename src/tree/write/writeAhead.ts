@@ -5,6 +5,7 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { encodeText } from '../../core/text/textForm.js';
+import { followedTagName } from '../../repo/config/setting.js';
 import type { FieldOrUnset } from '../fields/field.js';
 import { parentPath } from '../paths/names.js';
 import { packBase, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
@@ -31,7 +32,7 @@ export async function writeAhead(
     known === undefined
       ? over === null && state.pathOf(node) === null && state.entries.has(parentPath(path))
       : known.node === node && known.base !== null && compareWithDisk(dir, known).is === 'same';
-  if (!isFree) return false;
+  if (!isFree || followedTagName(replica.config) !== null) return false;
   const current = currentBase(replica, node);
   const base = { ...current, fields: new Map([...current.fields, ...fields]) };
   const { text } = renderDocumentAtPath(replica.view.text(node), path, base.fields);

@@ -89,6 +89,7 @@ export class Placeholders {
       .replaceAll(`wn ${VERSION}`, 'wn [VERSION]')
       .replaceAll(`"version":"${VERSION}"`, '"version":"[VERSION]"')
       .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z/g, '[TIME]')
+      .replace(/(?<=\baside\/)\d{4}-\d\d-\d\dT\d{6}Z/g, '[TIME]')
       .replace(/\b\d+(\.\d+)? (ms|kB|MB|KiB|MiB)\b/g, '[N] $2')
       .replace(/(?<=^ended: (?:ticket )?)\w{8}(?=,)/gm, '[NAME]')
       .replace(/(?<=^jobs\/\w+-)\w{8}(?=\.md)/gm, '[RANDOM]')

@@ -3,8 +3,10 @@
  * route to the machine's network. Needs root, iproute2, util-linux, OpenSSH, cron and faketime.
  */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { ROOT } from '../../support/program.js';
 import { whyNo } from '../../support/skip.js';
 import { type Network, whyNoNamespaces, type Node } from './namespaces.js';
@@ -13,10 +15,10 @@ import { keygen, whyNoSshd } from './sshd.js';
 /** Hides the machine's own cron jobs too, which a host's cron must not run. */
 const ENTER_HOST = `
 hostname "$1"
-for path in etc/hosts etc/passwd etc/crontab etc/cron.d var/spool/cron run; do
+for path in etc/hosts etc/passwd etc/crontab etc/cron.d var/spool/cron run $2; do
   mount --bind "$0/$path" "/$path"
 done
-shift
+shift 2
 exec "$@"`;
 
 export function whyNoHosts(): string | null {
@@ -34,6 +36,7 @@ export class Host {
   readonly home: string;
   private readonly folder: string;
   private readonly path: string;
+  private readonly ownFolders = new Set<string>();
 
   constructor(
     readonly name: string,
@@ -68,6 +71,27 @@ export class Host {
     for (const [path, text] of Object.entries(files)) {
       fs.writeFileSync(join(this.folder, path), text, { mode: 0o600 });
     }
+  }
+
+  /** Gives the host its own, empty folder at a path such as `srv`. Returns the place outside the host. */
+  own(path: string): string {
+    this.ownFolders.add(path);
+    fs.mkdirSync(join(this.folder, path), { recursive: true });
+    return join(this.folder, path);
+  }
+
+  /** Starts `wn batch` in a folder. `ask` throws unless the line succeeds. */
+  batch(folder: string): { ask(line: string): Promise<void>; close(): Promise<void> } {
+    const child = spawn(...this.invocation(`cd ${folder} && exec wn batch`, {}));
+    const answers = createInterface(child.stdout)[Symbol.asyncIterator]();
+    return {
+      ask: async (line) => {
+        child.stdin.write(`${line}\n`);
+        const answer = String((await answers.next()).value);
+        if (!answer.startsWith('{"ok":true')) throw new Error(`${this.name}: ${line}\n${answer}`);
+      },
+      close: async () => void (await Promise.all([once(child, 'close'), child.stdin.end()])),
+    };
   }
 
   /** Returns the script's output. Throws if one of its commands fails. */
@@ -114,6 +138,7 @@ export class Host {
     const [command = '', ...args] = [
       ...this.node.launcher,
       ...['unshare', '--mount', '--uts', 'sh', '-ec', ENTER_HOST, this.folder, this.name],
+      [...this.ownFolders].join(' '),
       ...['bash', '-eo', 'pipefail', '-c', script],
     ];
     // Otherwise the hosts of all tests would share their open SSH logins, in /tmp.

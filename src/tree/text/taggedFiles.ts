@@ -17,7 +17,7 @@ import type { ReplicaState } from '../../repo/replicaState.js';
 import type { TagState } from '../../repo/tags/format.js';
 import { momentOfState } from '../../repo/tags/taggedMoment.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { isPrivateNode, renderNode } from '../text/renderFile.js';
+import { isPrivateNode, renderNode } from './renderFile.js';
 
 export interface OpenedTag {
   readonly moment: Moment;

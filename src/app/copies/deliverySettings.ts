@@ -1,0 +1,92 @@
+/** Checks and applies the settings with which a copy follows a tag, or publishes its states. */
+import { realpathSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { WnError } from '../../core/errors.js';
+import { ignoringSystemErrors } from '../../node/disk/faults.js';
+import { pathInside } from '../../node/disk/nativePaths.js';
+import { PublishedLink } from '../../node/disk/publishedLink.js';
+import { SYSTEM } from '../../node/system/current.js';
+import { markFollowing } from '../../repo/config/configFiles.js';
+import { distrustMarkOf } from '../../repo/trustedCommands.js';
+import type { SettingName, SettingValue } from '../../repo/config/setting.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import { fetchTaggedBlobs } from '../remotes/oldVersions.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** What is left undone after the settings have changed. */
+export interface Delivery {
+  readonly unwritten: readonly SkippedPath[];
+  /** Why the state wasn't published, or the hook failed. */
+  readonly failure: WnError | null;
+}
+
+/** Null if all is done. */
+export function undeliveredText({ unwritten: [first], failure }: Delivery): string | null {
+  if (first !== undefined) return `${first.path} can’t be updated yet: ${first.why}`;
+  return failure && [failure.message, failure.hint ?? []].flat().join('; ');
+}
+
+/** Changes settings of the copy. Null restores a default. */
+export async function storeSettings(
+  { replica }: Repository,
+  changes: Partial<Record<SettingName, SettingValue | null>>,
+): Promise<void> {
+  const { storage } = replica.ports;
+  const tag = changes['receive.tag'];
+  await replica.transact(async () => {
+    if (tag != null) await markFollowing(storage, true);
+    await replica.configure((config) => {
+      const settings = { ...config.settings };
+      for (const [name, value] of Object.entries(changes)) {
+        delete settings[distrustMarkOf(name)];
+        if (value === null) delete settings[name];
+        else settings[name] = value;
+      }
+      return { ...config, settings };
+    });
+    if (tag === null) await markFollowing(storage, false);
+  });
+}
+
+/** Whether a change of this setting may change the files or the published state. */
+export function affectsDelivery(name: SettingName, { arrivals }: Repository): boolean {
+  if (name === 'receive.tag' || name === 'receive.localEdits') return true;
+  return arrivals.isPublishing && (name === 'publish.link' || name === 'hooks.check');
+}
+
+/** Returns the link's absolute path. `root` is null if the copy's folder isn't known yet. */
+export function checkedLinkPath({ cwd }: Context, given: string, root: string | null): string {
+  if (!SYSTEM.files.replacesOpenFiles) {
+    throw new WnError('usage', 'this system can’t replace a link in one step', {
+      hint: 'nothing was changed; let the service read the copy’s own folder',
+    });
+  }
+  const link = new PublishedLink(resolve(cwd, given));
+  link.checkPlace();
+  const real = join(realPathOf(dirname(link.path)), basename(link.path));
+  const isInside = (folder: string, path: string): boolean => pathInside(folder, path) !== null;
+  const top = root === null ? null : realPathOf(root);
+  if (top !== null && (isInside(top, real) || isInside(link.path, root ?? ''))) {
+    throw new WnError('usage', `${link.path} and the workspace must not contain each other`, {
+      hint: 'the link wasn’t set; name a path outside of the workspace: wn config publish.link PATH',
+    });
+  }
+  return link.path;
+}
+
+/** The end of the path needn't exist. */
+function realPathOf(path: string): string {
+  const real = ignoringSystemErrors(() => realpathSync.native(path));
+  if (real !== undefined || dirname(path) === path) return real ?? path;
+  return join(realPathOf(dirname(path)), basename(path));
+}
+
+/** Updates the files, publishes them and runs the hook. */
+export async function deliverNow(context: Context, repository: Repository): Promise<Delivery> {
+  await repository.flush();
+  await fetchTaggedBlobs(context, repository);
+  const { unwritten } = await repository.work.updateFiles();
+  return { unwritten, failure: await repository.arrivals.settle().catch(rethrowIfBug) };
+}

@@ -1,0 +1,34 @@
+/** What keeps a copy that follows a tag or publishes from its state, and the edits that it has put aside. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { ignoringSystemErrors } from '../../node/disk/faults.js';
+import { ASIDE_FOLDER } from '../../tree/write/editsInTheWay.js';
+import { countWithNoun } from '../results/counted.js';
+import type { Repository } from '../workspace/repository.js';
+import { finding, repairOf, type CopyFinding } from './finding.js';
+
+export function deliveryFindings({ location, work, arrivals }: Repository): CopyFinding[] {
+  const { publisher } = arrivals;
+  const found: CopyFinding[] = [];
+  const tagProblem = work.followed.problem;
+  if (tagProblem !== null) {
+    const repair = repairOf(tagProblem, 'run: wn sync');
+    found.push(finding('tag_missing', { message: tagProblem.message, repair }));
+  }
+  const problem = tagProblem === null ? (publisher?.problem ?? null) : null;
+  if (problem !== null) {
+    const repair = repairOf(problem, 'remove the cause, then run: wn sync');
+    const subject = publisher?.folder() ?? '';
+    found.push(finding('unpublished', { subject, message: problem.message, repair }));
+  }
+  const folder = join(location.data, ASIDE_FOLDER);
+  const times = ignoringSystemErrors(() => readdirSync(folder).length) ?? 0;
+  if (times > 0) {
+    const when = times === 1 ? '' : ` ${countWithNoun(times, 'time')}`;
+    const message = `local edits were put aside${when}, in ${folder}`;
+    const repair = `take what you need, then delete that folder: rm -r ${pathAsShellArgument(folder)}`;
+    found.push(finding('edits_aside', { message, repair }));
+  }
+  return found;
+}

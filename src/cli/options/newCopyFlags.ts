@@ -1,0 +1,16 @@
+/** The flags with which `wn join` and `wn clone` set the new copy up. */
+import { Flags } from '../command.js';
+
+export const newCopyFlags = {
+  without: Flags.string({
+    helpValue: 'FOLDER',
+    multiple: true,
+    description:
+      'Leave this folder out of the copy, to save space. wn config receive.without --unset brings it back.',
+  }),
+  config: Flags.string({
+    helpValue: 'KEY=VALUE',
+    multiple: true,
+    description: 'Give the copy this setting of wn config before it gets any file.',
+  }),
+};

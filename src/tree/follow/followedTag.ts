@@ -1,0 +1,146 @@
+/**
+ * A copy with the setting `receive.tag` shows the tagged state in its folder, and not the newest.
+ *
+ * The tree state records those older versions as what they are, so they never look like edits. Each
+ * worknode that differs between the tag and the present stays marked as outdated, so the ordinary
+ * update brings the newest files once the setting is gone.
+ */
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { BlobRef } from '../../repo/blobs/blobs.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
+import { followedTagName } from '../../repo/config/setting.js';
+import {
+  currentStateOf,
+  possiblyDifferingNodes,
+  stateAtMomentSync,
+  type Moment,
+  type StateAtMoment,
+} from '../../repo/past.js';
+import type { Replica } from '../../repo/replica.js';
+import { findTag } from '../../repo/tags/moves.js';
+import { openTag } from '../text/taggedFiles.js';
+
+export interface TaggedFiles {
+  /** The hash of the tagged files. */
+  readonly id: string;
+  readonly state: StateAtMoment;
+}
+
+export class FollowedTag {
+  /** Opening a tag reads all of its files, so a process does that once for each move. */
+  private verified: { readonly key: string; readonly id: string; readonly moment: Moment } | null =
+    null;
+
+  /** A guest follows the tag of the copy that hosts it. */
+  constructor(
+    private readonly replica: Replica,
+    private readonly owner: Pick<Replica, 'config'> = replica,
+  ) {}
+
+  /** Null unless this copy follows a tag. */
+  get name(): string | null {
+    return followedTagName(this.owner.config);
+  }
+
+  /** Changes whenever the tagged files may have. Cheap. Null while there is no such tag. */
+  get key(): string | null {
+    const tag = findTag(this.replica, this.name ?? '');
+    return tag && `${tag.state.id} ${tag.hlc} ${this.replica.purges.all.length}`;
+  }
+
+  /** Returns the reason if the tag can't be shown. All commits made here must be flushed first. */
+  open(): TaggedFiles | WnError {
+    const { replica, key, verified } = this;
+    const name = this.name ?? '';
+    const tag = findTag(replica, name);
+    if (tag === null || key === null) return missingTagError(name);
+    if (verified?.key === key)
+      return { id: verified.id, state: stateAtMomentSync(replica, verified.moment) };
+    try {
+      const { id, moment, state } = openTag(replica, tag);
+      this.verified = { key, id, moment };
+      return { id, state };
+    } catch (error) {
+      if (error instanceof WnError && !['interrupted', 'damage'].includes(error.code)) return error;
+      throw error;
+    }
+  }
+
+  /** Why the followed tag can't be shown. Null if it can, or if this copy follows none. */
+  get problem(): WnError | null {
+    const opened = this.name === null ? null : this.open();
+    return opened instanceof WnError ? opened : null;
+  }
+
+  /** The replica as the folder should show it. Null while there is a `problem`. */
+  shown(): Replica | null {
+    if (this.name === null) return this.replica;
+    const opened = this.open();
+    return opened instanceof WnError ? null : replicaShowing(this.replica, opened.state);
+  }
+
+  /** The large contents that the folder needs, and this copy lacks. */
+  missingBlobs(): readonly BlobRef[] {
+    const shown = this.shown();
+    if (shown === null) return [];
+    const omitted = new OmittedFolders(shown);
+    return [...shown.view.walk()].flatMap((entry) => {
+      const ref = omitted.has(entry) ? null : shown.view.blobOf(entry.node);
+      return ref === null || shown.view.holdsBlob(ref) ? [] : [ref];
+    });
+  }
+
+  /** For commands that would write other versions into the folder. Throws `usage`. */
+  refuseOtherVersions(): void {
+    if (this.name === null) return;
+    throw new WnError('usage', `this copy shows only what the tag ${this.name} names`, {
+      hint: 'nothing was changed; do this in another copy and move the tag there, or drop an edit here: wn restore PATH --discard',
+    });
+  }
+}
+
+/** How to get rid of a local change in a copy that follows a tag, whose view `shown` has. */
+export function dropHint(shown: Replica, path: string): string {
+  return shown.view.entry(path) === null
+    ? 'to drop the change, move it out of the folder'
+    : `to drop the change: wn restore ${pathAsShellArgument(path)} --discard`;
+}
+
+function missingTagError(name: string): WnError {
+  return new WnError('not_found', `this copy follows the tag ${name}, which isn’t set`, {
+    hint: `in a copy that has the wanted files, run wn tag ${name} and wn sync; then sync here`,
+  });
+}
+
+/** The replica with an earlier view, for the code that compares and writes files. */
+export function replicaShowing(replica: Replica, tagged: StateAtMoment): Replica {
+  const differing = differingNodes(replica, tagged);
+  const { config } = replica;
+  const overrides: Partial<Replica> = {
+    view: tagged.view,
+    fold: tagged.fold,
+    // With the time of its last edit, a file would look unchanged to a cache after a rollback.
+    config: { ...config, settings: { ...config.settings, 'receive.fileTime': 'arrival' } },
+    dirtyNodes: () => [...new Set([...replica.dirtyNodes(), ...differing])],
+    markUpToDate: (nodes) => replica.markUpToDate(nodes.filter((node) => !differing.has(node))),
+  };
+  return new Proxy(replica, {
+    get(target, name: keyof Replica) {
+      const value: unknown = overrides[name] ?? target[name];
+      return typeof value === 'function' ? (value.bind(target) as unknown) : value;
+    },
+  });
+}
+
+/** With the folders above them, since a folder may show only because of its files. */
+function differingNodes(replica: Replica, tagged: StateAtMoment): ReadonlySet<NodeId> {
+  const nodes = new Set(possiblyDifferingNodes(replica, tagged, currentStateOf(replica)));
+  for (const node of nodes) {
+    for (const { view } of [replica, tagged])
+      nodes.add(view.record(node).placed?.parent ?? replica.root);
+  }
+  nodes.delete(replica.root);
+  return nodes;
+}

@@ -1,0 +1,68 @@
+/** Brings the folder of a copy that follows a tag to the tagged state: all files, or none. */
+import { WnError } from '../../core/errors.js';
+import { markFollowing } from '../../repo/config/configFiles.js';
+import type { SkippedPath } from '../paths/names.js';
+import {
+  findEditsInTheWay,
+  putAside,
+  putsEditsAside,
+  type AsideListener,
+} from '../write/editsInTheWay.js';
+import {
+  materialise,
+  NOTHING_MATERIALISED,
+  type MaterialiseInput,
+  type MaterialiseResult,
+} from '../write/materialise.js';
+import { writeTargetsOf } from '../write/targets.js';
+import { saveUnwrittenRecord } from '../write/unwrittenRecord.js';
+import { dropHint, replicaShowing, type FollowedTag } from './followedTag.js';
+
+const PUT_ASIDE_HINT = 'to have wn put such changes aside: wn config receive.localEdits aside';
+
+/** Call it under the writer lock. */
+export async function writeTagged(
+  present: MaterialiseInput,
+  followed: FollowedTag,
+  onAside: AsideListener,
+): Promise<MaterialiseResult> {
+  const { storage } = present.replica.ports;
+  const stayBehind = async (unwritten: readonly SkippedPath[]): Promise<MaterialiseResult> => {
+    await saveUnwrittenRecord(storage, unwritten, []);
+    return { ...NOTHING_MATERIALISED, unwritten };
+  };
+  await markFollowing(storage, true);
+  const opened = followed.open();
+  if (opened instanceof WnError) {
+    const why = [opened.message, opened.hint ?? []].flat().join('; ');
+    return stayBehind([{ path: '.', why }]);
+  }
+  const replica = replicaShowing(present.replica, opened.state);
+  const input = { ...present, replica, isExact: true };
+  for (const node of replica.dirtyNodes()) replica.markOutdated(node);
+  const lacking = wantMissingContents(input);
+  await replica.flush(null);
+  if (lacking.length > 0) return stayBehind(lacking);
+  const found = findEditsInTheWay(input);
+  const paths = [...Array.from(found.edited, ({ path }) => path), ...found.foreign].sort();
+  if (paths.length > 0 && !putsEditsAside(replica)) {
+    const unwritten = paths.map((path) => ({
+      path,
+      why: `it was changed here, so all files stay behind the tag ${followed.name}; ${dropHint(replica, path)}; ${PUT_ASIDE_HINT}`,
+    }));
+    return stayBehind(unwritten);
+  }
+  await putAside(input, found, onAside);
+  return materialise(input);
+}
+
+/** A copy may have left old versions of large files at its remotes. The next exchange asks for them. */
+function wantMissingContents({ replica, state }: MaterialiseInput): readonly SkippedPath[] {
+  const { view, wanted } = replica;
+  return [...writeTargetsOf(replica, state, replica.dirtyNodes()).values()].flatMap((entry) => {
+    const ref = entry && view.blobOf(entry.node);
+    if (entry === null || ref === null || view.holdsBlob(ref)) return [];
+    wanted.want(ref);
+    return [{ path: entry.path, why: 'its tagged content isn’t here yet, so all files wait' }];
+  });
+}

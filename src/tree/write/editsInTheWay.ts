@@ -1,0 +1,156 @@
+/**
+ * Finds the local changes that keep incoming changes from their files, and puts them aside for
+ * `receive.localEdits aside`. They go into `.wn/aside`, where only the user deletes them.
+ */
+import { utf8 } from '../../core/bytes.js';
+import type { Storage } from '../../core/ports.js';
+import { settingOf } from '../../repo/config/setting.js';
+import type { Replica } from '../../repo/replica.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { joinPath, parentPath, whyUnsafePath } from '../paths/names.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { hashOfFile } from '../text/fileBytes.js';
+import { renderNode } from '../text/renderFile.js';
+import { blockingPath, catchPathFault, compareWithDisk, statOf } from './onDisk.js';
+import type { WritePlanInput } from './plan.js';
+import { writeTargetsOf } from './targets.js';
+import { isUpToDate } from './upToDate.js';
+import { unsyncedAfterWriting } from './withheld.js';
+
+/** In the repository's folder. It has a folder for each time that edits were put aside. */
+export const ASIDE_FOLDER = 'aside';
+
+export interface EditsInTheWay {
+  /** Tracked files with other content. */
+  readonly edited: ReadonlySet<TreeEntry>;
+  /** Paths with something that wn doesn't track, or that has another type than it had. */
+  readonly foreign: ReadonlySet<string>;
+  /** Entries whose file or folder is gone. */
+  readonly missing: ReadonlySet<TreeEntry>;
+}
+
+/** Hears which paths have gone into which folder of the repository. */
+export type AsideListener = (paths: readonly string[], folder: string) => void;
+
+export function putsEditsAside({ config }: Replica): boolean {
+  return settingOf(config, 'receive.localEdits') === 'aside';
+}
+
+export function findEditsInTheWay(input: WritePlanInput): EditsInTheWay {
+  const { replica, dir, state } = input;
+  const found = {
+    edited: new Set<TreeEntry>(),
+    foreign: new Set<string>(),
+    missing: new Set<TreeEntry>(),
+  };
+  const isUnsynced = unsyncedAfterWriting(input);
+  const checkTracked = (known: TreeEntry, target: ViewEntry | null): void => {
+    const seen = compareWithDisk(dir, known);
+    if (seen.is === 'replaced') {
+      found.missing.add(known);
+      if (statOf(dir, known.path) !== null && !isThere(input, known.path, target))
+        found.foreign.add(known.path);
+    } else if (seen.is === 'edited' && !isThere(input, known.path, target)) found.edited.add(known);
+  };
+  const checkPlace = (target: ViewEntry): void => {
+    for (let above = parentPath(target.path); above !== ''; above = parentPath(above)) {
+      const folder = state.entries.get(above);
+      if (folder?.type === 'folder') checkTracked(folder, null);
+    }
+    const at = blockingPath(dir, target.path, target.type);
+    if (at === null || isThere(input, at, target)) return;
+    for (const path of untrackedAt(input, at)) found.foreign.add(path);
+  };
+  for (const [node, target] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
+    const known = state.entries.get(state.pathOf(node) ?? '');
+    const item = target ?? known;
+    if (item === undefined || whyUnsafePath(item.path) !== null || isUnsynced(item)) continue;
+    if (known !== undefined && known.path === target?.path && isUpToDate(replica, known)) continue;
+    // `materialise` reports a path that can't be read.
+    catchPathFault(new Map(), item.path, () => {
+      if (known !== undefined) checkTracked(known, target);
+      if (target !== null) checkPlace(target);
+    });
+  }
+  return found;
+}
+
+/** Whether a path has the incoming file already. */
+function isThere({ replica, dir }: WritePlanInput, path: string, to: ViewEntry | null): boolean {
+  if (to?.path !== path || to.type !== 'file' || dir.stat(path)?.kind !== 'file') return false;
+  const shown = renderNode(replica, to.node, path);
+  return shown?.type === 'file' && hashOfFile(dir, path) === shown.hash;
+}
+
+function untrackedAt(input: WritePlanInput, path: string): readonly string[] {
+  if (!input.state.entries.has(path)) return [path];
+  return (input.dir.list(path) ?? []).flatMap(({ name }) =>
+    untrackedAt(input, joinPath(path, name)),
+  );
+}
+
+/**
+ * Records the paths so that `materialise` replaces them. An edited file stays in place until then,
+ * because a service may be reading it. Call this under the writer lock.
+ */
+export async function putAside(
+  input: WritePlanInput,
+  found: EditsInTheWay,
+  report: AsideListener,
+): Promise<void> {
+  const { replica, dir, state, nowMs } = input;
+  const { edited, foreign, missing } = found;
+  if (edited.size + foreign.size + missing.size === 0) return;
+  const { storage } = replica.ports;
+  const folder = await newAsideFolder(storage, nowMs());
+  const faults = new Map<string, string>();
+  const put = [...edited].flatMap(
+    (known) => catchPathFault(faults, known.path, () => copyAside(input, known, folder)) ?? [],
+  );
+  for (const path of foreign) {
+    for (const link of linksAt(input, path))
+      await storage.replace(`${folder}/${link}.symlink`, utf8(`${dir.readLink(link)}\n`));
+    catchPathFault(faults, path, () => moveAside(input, path, folder));
+  }
+  const gone = [...missing].filter(({ path }) => !faults.has(path));
+  for (const { node } of gone) replica.markOutdated(node);
+  const removed = gone.map(({ path }) => path);
+  await replica.flush(null, [state.record({ put, removed }, null)]);
+  const paths = [...put.map(({ path }) => path), ...foreign].filter((path) => !faults.has(path));
+  if (paths.length > 0) report(paths, folder);
+}
+
+/** A name such as `aside/2026-11-20T100000Z`, which no earlier call has used. */
+export async function newAsideFolder(storage: Storage, nowMs: number): Promise<string> {
+  const time = new Date(nowMs).toISOString().replace(/:|\.\d+/g, '');
+  for (let count = 1; ; count++) {
+    const folder = `${ASIDE_FOLDER}/${time}${count === 1 ? '' : `-${count}`}`;
+    if ((await storage.list(folder)).length === 0) return folder;
+  }
+}
+
+/** The user's own file goes aside, so that a program which has it open goes on writing there. */
+function copyAside({ dir }: WritePlanInput, known: TreeEntry, folder: string): TreeEntry | null {
+  const { path } = known;
+  const hash = hashOfFile(dir, path);
+  if (hash === null) return null;
+  dir.write(path, dir.readPieces(path), { saveAs: `${folder}/${path}` });
+  return { ...known, hash, stamp: null };
+}
+
+function linksAt(input: WritePlanInput, path: string): readonly string[] {
+  if (statOf(input.dir, path)?.kind === 'symlink') return [path];
+  const below = catchPathFault(new Map(), path, () => input.dir.list(path)) ?? [];
+  return below.flatMap(({ name }) => linksAt(input, joinPath(path, name)));
+}
+
+/** Leaves sockets and devices, which can't be kept. */
+function moveAside(input: WritePlanInput, path: string, folder: string): void {
+  const { dir } = input;
+  const over = statOf(dir, path);
+  if (over === null || over.kind === 'other') return;
+  if (over.kind !== 'folder') return dir.remove(path, { saveAs: `${folder}/${path}`, over });
+  for (const { name, kind } of dir.list(path) ?? [])
+    if (kind !== 'other') moveAside(input, joinPath(path, name), folder);
+  dir.removeFolder(path);
+}

@@ -1,0 +1,143 @@
+/**
+ * Types the recipes of `docs/guide/settings.md` on hosts with cron, sshd and Debian's nginx. Each
+ * test goes on from the state that the previous one left.
+ */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { discard, scratch } from '../support/device.js';
+import { ROOT } from '../support/program.js';
+import { skip } from '../support/skip.js';
+import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
+import { Network } from './support/namespaces.js';
+import { guideCommands, Operator } from './support/operator.js';
+import { isRefused, isTagged, siteFiles, WebServer, whyNoNginx } from './support/webServer.js';
+
+const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/settings.md'), 'utf8');
+const SERVERS = ['web1', 'web2', 'web3'];
+const CHANGES = 50;
+
+describe('the guide to settings on servers', function () {
+  this.timeout(600_000);
+  let top: string;
+  let network: Network;
+  let hosts: ReadonlyMap<string, Host>;
+  let operator: Operator;
+  let servers: WebServer[] = [];
+  const untyped = new Set(guideCommands(GUIDE).map(({ line }) => line));
+
+  const home = (host: string, path: string): string => join(hosts.get(host)!.home, path);
+
+  /** The first block after these words. */
+  function blockAfter(words: string): string {
+    assert.ok(GUIDE.includes(words), `the page doesn’t say: ${words}`);
+    return GUIDE.slice(GUIDE.indexOf(words))
+      .split('```')[1]!
+      .replace(/^\w*\n/, '');
+  }
+
+  async function follow(words: string, on?: string, isLeftOut = /^$/): Promise<void> {
+    for (const { host, line } of guideCommands(blockAfter(words))) {
+      untyped.delete(line);
+      if (!isLeftOut.test(line)) await operator.type(on ?? host, line);
+    }
+  }
+
+  function writeSite(version: number): void {
+    for (const folder of ['conf', 'html'])
+      fs.mkdirSync(home('desk', `site/${folder}`), { recursive: true });
+    for (const [path, text] of Object.entries(siteFiles(version))) {
+      if (text === null) fs.rmSync(home('desk', `site/${path}`), { force: true });
+      else fs.writeFileSync(home('desk', `site/${path}`), text);
+    }
+  }
+
+  const allServe = (version: number) => Promise.all(servers.map((web) => web.serves(version)));
+
+  before(async function () {
+    const why = whyNoHosts() ?? whyNoNginx();
+    if (why !== null) skip(this, why);
+    [top, network] = [scratch(), new Network()];
+    hosts = createHosts(network, top, ['desk', ...SERVERS]);
+    operator = new Operator(hosts);
+    await hosts.get('desk')!.startSshd();
+  });
+
+  after(async () => {
+    await Promise.all(servers.map((web) => web.stop()));
+    network?.close();
+    if (top !== undefined) discard(top);
+  });
+
+  it('sets up three servers', async () => {
+    writeSite(0);
+    await follow('## Servers');
+    servers = SERVERS.map((name, seed) => new WebServer(hosts.get(name)!, seed + 1));
+    await Promise.all(
+      servers.map(async (web) => {
+        const { name } = web.host;
+        await web.startNginx();
+        fs.copyFileSync(home('desk', 'ticket'), home(name, 'ticket'));
+        // The first has a schedule, the second runs `wn up`, and the third does both.
+        await follow('Copy the ticket', name, name === 'web2' ? /^wn schedule/ : /^$/);
+      }),
+    );
+    await allServe(0);
+  });
+
+  it('delivers 50 changes while wn is killed, and no reader sees a mixed or refused state', async () => {
+    for (const web of servers) {
+      await web.startReader();
+      if (web.host.name !== 'web2') web.host.startCron(20);
+      if (web.host.name !== 'web1') web.keepUp();
+      web.killAtRandom();
+    }
+    const desk = hosts.get('desk')!.batch('site');
+    for (let version = 1; version <= CHANGES; version++) {
+      writeSite(version);
+      await desk.ask(`commit -m ${version}`);
+      if (!isTagged(version)) continue;
+      await desk.ask('tag --force live');
+      if (isRefused(version)) await Promise.any(servers.map((web) => web.refuses(version)));
+      else if (version % 10 === 0) await allServe(version);
+      else await Promise.any(servers.map((web) => web.serves(version)));
+      for (const web of servers) web.cancelWaits();
+    }
+    await desk.close();
+    for (const web of servers) {
+      assert.ok(web.stopKilling() > 0, `no wn was killed on ${web.host.name}`);
+      web.assertOnlyWholeStates();
+    }
+  });
+
+  it('releases, and rolls back', async () => {
+    writeSite(CHANGES + 1);
+    await follow('To release');
+    await allServe(CHANGES + 1);
+    await follow('To roll back');
+    await allServe(CHANGES);
+    for (const web of servers) {
+      await web.stop();
+      web.assertOnlyWholeStates();
+      await operator.type(web.host.name, 'wn sync && wn status --check');
+      await web.host.run('diff -r -x .wn site /srv/live');
+    }
+    const log = await operator.type('desk', 'wn status --check && wn log --json --limit 200');
+    assert.doesNotMatch(log, /autosave/, 'a server has committed files');
+    assert.equal(fs.readFileSync(home('desk', 'site/html/version'), 'utf8'), `${CHANGES + 1}\n`);
+  });
+
+  it('shares dotfiles', async () => {
+    fs.writeFileSync(home('desk', '.bashrc'), '# of the desk\n');
+    fs.writeFileSync(home('desk', '.msmtprc'), 'account work\n', { mode: 0o600 });
+    fs.writeFileSync(home('web1', '.bashrc'), '# of the laptop\n');
+    await follow('## Dotfiles');
+    await operator.type('web1', 'cd ~');
+    await follow('On each other machine', 'web1');
+    assert.equal(fs.readFileSync(home('web1', '.bashrc'), 'utf8'), '# of the desk\n');
+    assert.equal(fs.readFileSync(home('web1', '.bashrc~'), 'utf8'), '# of the laptop\n');
+    assert.equal(fs.statSync(home('web1', '.msmtprc')).mode & 0o777, 0o600);
+  });
+
+  it('has typed every command of the page', () => assert.deepEqual([...untyped], []));
+});

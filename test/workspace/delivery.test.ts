@@ -1,0 +1,186 @@
+/** Copies that follow a tag and publish by a link. The scenarios have the usual cases. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { PublishedLink } from '../../src/node/disk/publishedLink.js';
+import { Machine, workspaceOfTwo, type Json } from '../commands/machine.js';
+import { needs } from '../support/needs.js';
+
+/** Each path with its type, the mode bits that wn keeps, and its content. */
+function snapshot(folder: string, below = ''): string[] {
+  return fs.readdirSync(join(folder, below)).flatMap((name) => {
+    const path = join(below, name);
+    if (path === '.wn') return [];
+    const stat = fs.lstatSync(join(folder, path));
+    if (stat.isSymbolicLink()) return `${path} -> ${fs.readlinkSync(join(folder, path))}`;
+    const mode = `${stat.mode & 0o100 ? 'x' : ''}${stat.mode & 0o077 ? '' : 'private'}`;
+    if (stat.isDirectory()) return [`${path}/ ${mode}`, ...snapshot(folder, path)];
+    return `${path} ${mode}: ${fs.readFileSync(join(folder, path), 'latin1')}`;
+  });
+}
+
+describe('delivery to a server', function () {
+  this.timeout(120_000);
+  let desk: Machine;
+  let web: Machine;
+  let dispose: () => void;
+  let link: string;
+
+  before(function () {
+    needs(this, 'a POSIX shell', 'symlinks', 'file modes');
+  });
+  beforeEach(async () => {
+    ({
+      desk,
+      lap: web,
+      dispose,
+    } = await workspaceOfTwo({ 'a.conf': 'port 80\n', 'd/b.conf': 'b\n' }));
+    link = join(desk.root, 'live');
+    Object.assign(web.env, { OUT: desk.root, PATH: process.env['PATH'] });
+    await desk.ok('tag', 'live');
+    await web.ok('sync');
+    await web.ok('config', 'receive.tag', 'live');
+    await web.ok('config', 'publish.link', link);
+  });
+  afterEach(() => dispose());
+
+  const at = (path: string): string => join(desk.folder, path);
+  const published = (path: string): string => fs.readFileSync(join(link, path), 'utf8');
+  const kinds = async (machine: Machine): Promise<string[]> =>
+    (await machine.ok('status')).findings.map(({ kind }: Json) => kind);
+
+  async function release(files: Record<string, string | Uint8Array>): Promise<void> {
+    for (const [path, content] of Object.entries(files)) desk.write(path, content);
+    await desk.ok('commit', '--force');
+    await desk.ok('tag', '--force', 'live');
+  }
+
+  it('goes from any tagged state to any other, and commits nothing', async () => {
+    const changes: (() => void)[] = [
+      () => (desk.write('a.conf', 'port 443\n'), desk.write('d/e/t.md', '---\nn: 1\n---\nText.\n')),
+      () => (fs.renameSync(at('d'), at('moved')), fs.chmodSync(at('a.conf'), 0o755)),
+      () => fs.renameSync(at('moved/e/t.md'), at('moved/e/t.txt')),
+      () => (desk.remove('a.conf'), desk.write('a.conf/in', Uint8Array.of(0, 1))),
+      () => (fs.symlinkSync('moved/b.conf', at('l')), fs.chmodSync(at('moved'), 0o700)),
+      () => (desk.remove('moved'), desk.remove('l'), desk.write('d/b.conf', 'another b\n')),
+    ];
+    const states = [snapshot(desk.folder)];
+    await desk.ok('tag', 'v0');
+    for (const change of changes) {
+      change();
+      await desk.ok('commit', '--allow-mass-change');
+      await desk.ok('tag', `v${states.push(snapshot(desk.folder)) - 1}`);
+    }
+    for (const [step, version] of [6, 0, 3, 1, 5, 2, 4, 3, 6, 5, 0, 2].entries()) {
+      await desk.ok('tag', '--force', 'live', `v${version}`);
+      if (step === 4) await web.ok('reindex');
+      const { commit } = await web.ok('commit');
+      const { remotes } = await web.ok('sync', '--commit');
+      assert.deepEqual([commit, remotes[0].sent], [null, 0]);
+      assert.deepEqual(snapshot(web.folder), states[version], `the folder at v${version}`);
+      assert.deepEqual(snapshot(link), states[version], `the link at v${version}`);
+      assert.deepEqual(await kinds(web), []);
+    }
+    await web.ok('config', 'receive.tag', '--unset');
+    assert.deepEqual([snapshot(web.folder), snapshot(link)], [states[6], states[6]]);
+    assert.equal((await web.ok('commit')).commit, null);
+  });
+
+  it('takes no older file for an edit after the record of the folder is lost', async () => {
+    desk.remove('d');
+    desk.write('a.conf', 'port 443\n');
+    await desk.ok('commit');
+    await web.ok('sync');
+    web.remove('.wn/tree');
+    assert.deepEqual((await web.ok('status')).changes, []);
+    await web.ok('config', 'receive.tag', '--unset');
+    assert.equal((await web.ok('commit')).commit, null);
+    assert.deepEqual(snapshot(web.folder), snapshot(desk.folder));
+  });
+
+  it('locks earlier versions out for as long as it follows a tag', async () => {
+    assert.equal(web.read('.wn/format'), 'wn repository 1\nfollows a tag\n');
+    await web.ok('config', 'receive.tag', '--unset');
+    assert.equal(web.read('.wn/format'), 'wn repository 1\n');
+  });
+
+  it('keeps the link while the check refuses, and runs the hook only after a switch', async () => {
+    await web.ok('config', 'hooks.check', 'test ! -e "$OUT/strict" && ! grep broken a.conf');
+    await web.ok(
+      'config',
+      'hooks.arrived',
+      `{ tr '\\0' ' '; cat "$OUT/live/a.conf"; } >>"$OUT/runs"`,
+    );
+    await desk.ok('remote', 'add', 'web', web.folder);
+    Object.assign(desk.env, web.env);
+    await release({ 'a.conf': 'broken\n' });
+    const { exit, failure } = await web.run('sync');
+    assert.equal(exit, 3);
+    assert.match(failure!.message, /live wasn’t switched: hooks\.check refused .*: broken; /);
+    assert.deepEqual([published('a.conf'), await kinds(web)], ['port 80\n', ['unpublished']]);
+    assert.match((await desk.run('sync')).text, /at web, the new state wasn’t published/);
+
+    fs.writeFileSync(join(desk.root, 'strict'), '');
+    await release({ 'a.conf': 'port 443\n', '$(touch x)': '' });
+    assert.equal((await web.run('sync')).exit, 3);
+    fs.rmSync(join(desk.root, 'strict'));
+    await web.ok('sync');
+    assert.equal(fs.readFileSync(join(desk.root, 'runs'), 'utf8'), '$(touch x) a.conf port 443\n');
+    assert.deepEqual(
+      [fs.readdirSync(link).sort(), await kinds(web)],
+      [['$(touch x)', 'a.conf', 'd'], []],
+    );
+  });
+
+  it('clears away what a killed run has left at any step', async () => {
+    const states = `${link}.states`;
+    fs.mkdirSync(join(states, '000002-abc.new/d'), { recursive: true });
+    fs.writeFileSync(join(states, '000002-abc.json'), '[');
+    fs.symlinkSync('nowhere', join(states, '.wn-tmp-link'));
+    fs.writeFileSync(join(states, 'README'), 'Not by wn.\n');
+    web.write('.wn/published.json', '{"key');
+    await release({ 'a.conf': 'port 443\n' });
+    await web.ok('sync');
+    assert.deepEqual(snapshot(link), snapshot(desk.folder));
+    const names = fs.readdirSync(states).map((name) => name.replace(/-\w{10}/, ''));
+    assert.deepEqual(names.sort(), ['000001', '000001.json', '000002', '000002.json', 'README']);
+  });
+
+  it('sees that a process uses an old folder', async function () {
+    needs(this, 'Linux');
+    const fd = fs.openSync(join(link, 'a.conf'), 'r');
+    await release({ 'a.conf': 'port 443\n' });
+    await web.ok('sync');
+    const folders = new PublishedLink(link);
+    assert.deepEqual(folders.inUse(folders.names()), folders.names().slice(0, 1));
+    fs.closeSync(fd);
+    assert.deepEqual(folders.inUse(folders.names()), []);
+  });
+
+  it('fetches an old version of a large file that the tag names', async () => {
+    const large = (byte: number): Buffer => Buffer.alloc(1_200_000, Uint8Array.of(0, byte));
+    await release({ 'big.bin': large(1) });
+    await release({ 'big.bin': large(2) });
+    desk.write('big.bin', large(3));
+    await desk.ok('commit');
+    const [ticket, late] = [join(desk.root, 'second'), new Machine(desk.root, 'late')];
+    await desk.ok('invite', '--act', 'read', '--via', desk.folder, '--out', ticket);
+    await late.ok('join', ticket, late.folder, '--config', 'receive.tag=live');
+    const held = (): Buffer => fs.readFileSync(join(late.folder, 'big.bin'));
+    assert.ok(held().equals(large(2)));
+    await desk.ok('tag', '--force', 'live', 'live@{1}');
+    await late.ok('pull');
+    assert.ok(held().equals(large(1)));
+  });
+
+  it('takes a purged file out of all folders', async () => {
+    await release({ 'leak.conf': 'hunter2\n' });
+    await web.ok('sync');
+    await release({ 'a.conf': 'port 443\n' });
+    await web.ok('sync');
+    await desk.ok('purge', 'leak.conf', '--yes');
+    await web.ok('sync');
+    assert.deepEqual(snapshot(link), snapshot(desk.folder));
+    assert.doesNotMatch([...snapshot(`${link}.states`), ...snapshot(web.folder)].join(), /leak/);
+  });
+});
