@@ -1,4 +1,5 @@
 /** Claims a task for one owner at a time. */
+import { basename } from 'node:path';
 import {
   Args,
   Flags,
@@ -11,7 +12,7 @@ import type { ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
-import { runUnderClaim } from '../app/claims/keeper.js';
+import { runUnderClaim } from '../app/strong/runUnderClaim.js';
 import { taskDetails, taskPath, type TaskDetails } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
 
@@ -36,7 +37,11 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'error code of a failed command is always failed.\n\n' +
     'When the command ends, wn sends its commits and then releases the claim. If they can’t be ' +
     'sent, the claim stays until it expires, and wn exits with 13 even if the command succeeded. ' +
-    'Uncommitted changes aren’t sent.\n\n' +
+    'wn warns about uncommitted changes, which aren’t sent.\n\n' +
+    'With --commit, wn first commits what the command has changed, even if the command failed or ' +
+    'was interrupted. Your earlier edits of other files stay uncommitted. If wn leaves out a ' +
+    'file, such as a new one that looks like a key, it names the file and exits with 3. If it ' +
+    'can’t commit at all, the claim stays until it expires.\n\n' +
     'If wn loses the claim or can’t renew it in time, it stops the command and exits with 14. The ' +
     'command gets SIGTERM, and SIGKILL 10 s later. For a claim shorter than 40 s, SIGKILL comes ' +
     'after a quarter of its time. So the command ends before somebody else can claim the task. If ' +
@@ -59,6 +64,15 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       description: 'With --next: take the first match by path, whatever its priority.',
     }),
     show: Flags.boolean({ description: 'Also print the task’s fields and text.' }),
+    commit: Flags.boolean({
+      description: 'With -- COMMAND: commit its changes before the claim is released.',
+    }),
+    message: Flags.string({
+      char: 'm',
+      dependsOn: ['commit'],
+      helpValue: 'TEXT',
+      description: 'Describe that commit. Default: the program’s name and the claimed path.',
+    }),
     for: leaseFlag,
     wait: Flags.duration({ description: 'If the task is taken, wait this long for it.' }),
     timeout: timeoutFlag,
@@ -68,6 +82,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'wn claim tasks/7.md --for 30m',
     'wn claim --next ready --show',
     'wn claim deploy.md --wait 10m -- ./deploy.sh',
+    'wn claim main.tf --wait 10m --commit -- terraform apply',
     `wn claim --next ready -- sh -c './work.sh "$WN_TASK"'`,
   ];
   static override readonly result = '{path, owner, ownerName, token, until, fields?, body?}';
@@ -78,6 +93,11 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     if (next === undefined ? words.length !== 1 : next === '') {
       throw new WnError('usage', 'claim one path, or the next that a query finds', {
         hint: 'wn claim tasks/7.md, or wn claim --next ready',
+      });
+    }
+    if (this.flags.commit && this.trailing.length === 0) {
+      throw new WnError('usage', '--commit needs a command', {
+        hint: 'nothing was claimed; write it last: wn claim PATH --commit -- COMMAND',
       });
     }
     const repository = await this.repository();
@@ -99,7 +119,13 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       return { ...claimed, ...(shown && taskDetails(repository, shown)) };
     }
     await this.notice(`${claimed.path} token ${claimed.token}`);
-    return runUnderClaim(this.context, group, { ...terms, claimed, sinceMs }, this.trailing);
+    // Arguments may hold secrets, so they stay out of the history.
+    const {
+      commit,
+      message = `${basename(this.trailing[0] ?? '')} under the claim on ${claimed.path}`,
+    } = this.flags;
+    const held = { ...terms, claimed, sinceMs };
+    return runUnderClaim(this.context, group, held, this.trailing, commit ? message : null);
   }
 
   protected render({ path, token, fields = {}, body }: ShownClaim, out: TextOutput): void {

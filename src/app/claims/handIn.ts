@@ -108,14 +108,20 @@ export async function pushAndReleaseClaim(
 
 /**
  * The paths whose uncommitted changes the next holder won't see. Of new files, lists only those at
- * or below the claimed path, since others are often the output of a build.
+ * or below the claimed path, and those that `isOwn` accepts, since others are often unrelated.
  */
-export async function uncommittedWork({ work }: Repository, claimed: string): Promise<string[]> {
+export async function uncommittedWork(
+  { work }: Repository,
+  claimed: string,
+  isOwn: (path: string) => boolean = () => false,
+): Promise<string[]> {
   // The claim is released already, so a folder that can't be read must not fail the command.
   const status = await work.status().catch(rethrowIfBug);
   if (status instanceof WnError) return [];
   return status.changes
-    .filter(({ path, change }) => change !== 'added' || matchesPathFilter(path, [claimed]))
+    .filter(
+      ({ path, change }) => change !== 'added' || matchesPathFilter(path, [claimed]) || isOwn(path),
+    )
     .map(({ path }) => path);
 }
 

@@ -1,30 +1,20 @@
 /**
  * Keeps a claim while a command runs. Renews it after each third of the usable lease, and releases
  * it when the command ends. If the claim is lost, or can't be renewed in time, stops the command
- * before anybody else can start. `guardedCommand.ts` runs and stops the command.
+ * before anybody else can start.
  */
-import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError, toWnError } from '../workspace/failure.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { toWnError } from '../workspace/failure.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { renewClaim, type ClaimResult, type LeaseOptions } from './claims.js';
 import { entryOfToken } from '../group/requests/claimsHere.js';
 import type { ConsensusClient } from '../group/client.js';
 import { wasClaimEndedByThisDevice } from '../group/events.js';
-import {
-  hasWorkToHandIn,
-  pushAndReleaseClaim,
-  uncommittedWork,
-  uncommittedWorkText,
-} from './handIn.js';
-import { claimVariables } from './token.js';
-import { GuardedCommand } from '../workspace/guardedCommand.js';
+import { pushAndReleaseClaim } from './handIn.js';
 import { watchMachineSleep } from './machineSleep.js';
-import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 
 const RENEWALS_PER_LEASE = 3;
 /** The time for the group to confirm a claim that may have expired while this machine slept. */
@@ -36,11 +26,6 @@ const CONFIRM_AFTER_SLEEP_MS = 10_000;
 const MARGIN_SHARE = 1 / 20;
 /** The largest share of a lease that the command gets to exit between SIGTERM and SIGKILL. */
 const STOP_SHARE = 1 / 4;
-/**
- * The longest time that an interrupted `wn` needs: to end the command, finish a renewal and release
- * the claim.
- */
-const GRACE_MS = CLAIM_COMMAND_STOP_GRACE_MS + 2 * STRONG_TIMEOUT_MS;
 
 /** A claim that this process holds, with its lease options. */
 export interface ClaimWithLease extends LeaseOptions {
@@ -53,77 +38,13 @@ export interface ClaimWithLease extends LeaseOptions {
   /** The entry that made the claim. Looked up if it is missing. */
   readonly entry?: number;
   /** Replaces the plain release, for callers that write something with it. Throws `fenced`. */
-  readonly giveUp?: () => Promise<void>;
+  readonly giveUp?: (timeoutMs: number) => Promise<void>;
   /** Replaces the plain renewal. Returns the monotonic time from which the lease counts now. */
   readonly renew?: (timeoutMs: number) => Promise<number>;
 }
 
-/**
- * Returns the command's own exit code. However the command ends, its commits are sent before the
- * claim is released. Throws `fenced` if the claim was lost, and `no_quorum` if the command succeeded
- * but its commits couldn't be sent.
- */
-export async function runUnderClaim(
-  context: Context,
-  group: ConsensusClient,
-  held: ClaimWithLease,
-  command: readonly string[],
-): Promise<ResultWithExitCode<ClaimResult>> {
-  const { interruption } = context;
-  const { signal } = interruption;
-  const keeper = new LeaseKeeper(context, group, held, (inMs) => running.stop('SIGTERM', inMs));
-  if (signal.aborted || keeper.isLate) {
-    await keeper.end();
-    throw signal.aborted ? interruptedError() : tooLateToRun(held);
-  }
-  const { path, token } = held.claimed;
-  const task = relativeWithSlashes(context.cwd, join(group.repository.location.root, path));
-  const variables = { ...claimVariables(group.repository, token), WN_TASK: task };
-  const running = new GuardedCommand(context, command, variables);
-  const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
-  const forwardSignal = (): void =>
-    running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
-  signal.addEventListener('abort', forwardSignal);
-  try {
-    const exit = await running.ended().finally(() => keeper.end());
-    if (signal.aborted) throw interruptedError();
-    group.repository.replica.catchUp();
-    if (exit === 0) checkWorkHandedIn(group, held, keeper.releaseFault);
-    const uncommitted = await uncommittedWork(group.repository, held.claimed.path);
-    if (uncommitted.length > 0) await note(context, uncommittedWorkText(uncommitted));
-    return new ResultWithExitCode(held.claimed, exit, `${command[0]} ended with ${exit}`, 'failed');
-  } finally {
-    signal.removeEventListener('abort', forwardSignal);
-    forget();
-  }
-}
-
-function checkWorkHandedIn(
-  { repository }: ConsensusClient,
-  { claimed }: ClaimWithLease,
-  releaseFault: WnError | null,
-): void {
-  if (releaseFault !== null && hasWorkToHandIn(repository.replica)) {
-    const code = releaseFault.code === 'fenced' ? 'fenced' : 'no_quorum';
-    throw new WnError(code, `the command succeeded, but the next holder may not get its commits`, {
-      hint: `they are safe here; to send them while the claim lasts: wn release --token ${claimed.token}; later: wn sync`,
-      cause: releaseFault,
-    });
-  }
-}
-
-async function note({ quiet, inBatch, stderr }: Context, text: string): Promise<void> {
+export async function note({ quiet, inBatch, stderr }: Context, text: string): Promise<void> {
   if (!quiet && !inBatch) await stderr.write(`${escapeTerminal(text)}\n`);
-}
-
-function tooLateToRun({ claimed }: ClaimWithLease): WnError {
-  return new WnError(
-    'fenced',
-    `the claim on ${claimed.path} took so long that little of its time is left`,
-    {
-      hint: 'the command wasn’t run, and the claim is released; claim for longer: --for 1m',
-    },
-  );
 }
 
 export class LeaseKeeper {
@@ -271,7 +192,7 @@ export class LeaseKeeper {
     const isInterrupted = this.context.interruption.reason !== undefined;
     const waitMs = isInterrupted ? Math.min(timeoutMs, STRONG_TIMEOUT_MS) : timeoutMs;
     try {
-      await (this.held.giveUp?.() ??
+      await (this.held.giveUp?.(waitMs) ??
         pushAndReleaseClaim(this.context, this.group, claimed.token, waitMs));
     } catch (error) {
       this.fault = toWnError(error);

@@ -1,0 +1,158 @@
+/** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
+import { join } from 'node:path';
+import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { WnError } from '../../core/errors.js';
+import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import type { ConsensusClient } from '../group/client.js';
+import type { Context } from '../workspace/context.js';
+import { interruptedError, toWnError } from '../workspace/failure.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
+import type { ClaimResult } from '../claims/claims.js';
+import { CommandChanges } from './commandChanges.js';
+import { GuardedCommand } from '../workspace/guardedCommand.js';
+import {
+  hasWorkToHandIn,
+  pushAndReleaseClaim,
+  uncommittedWork,
+  uncommittedWorkText,
+} from '../claims/handIn.js';
+import { LeaseKeeper, note, type ClaimWithLease } from '../claims/keeper.js';
+import { claimVariables } from '../claims/token.js';
+
+/**
+ * The longest time that an interrupted `wn` needs: to end the command, finish a renewal, confirm the
+ * claim for a commit, and release it.
+ */
+const GRACE_MS = CLAIM_COMMAND_STOP_GRACE_MS + 3 * STRONG_TIMEOUT_MS;
+
+/**
+ * Returns the command's own exit code. However the command ends, its commits are sent before the
+ * claim is released. With a `message`, its changes are committed first. Throws `fenced` if the claim
+ * was lost. If the command succeeded, throws `no_quorum` if its commits couldn't be sent, and
+ * `partly` if some of its changes couldn't be committed.
+ */
+export async function runUnderClaim(
+  context: Context,
+  group: ConsensusClient,
+  held: ClaimWithLease,
+  command: readonly string[],
+  message: string | null,
+): Promise<ResultWithExitCode<ClaimResult>> {
+  const { interruption } = context;
+  const { signal } = interruption;
+  const { path, token } = held.claimed;
+  const changes = await CommandChanges.watch(group.repository);
+  const ending = new ClaimEnding(context, group, held, changes);
+  const keeper = new LeaseKeeper(
+    context,
+    group,
+    { ...held, giveUp: (waitMs) => ending.commitAndRelease(message, waitMs) },
+    (inMs) => running.stop('SIGTERM', inMs),
+  );
+  if (signal.aborted || keeper.isLate) {
+    await keeper.end();
+    throw signal.aborted ? interruptedError() : tooLateToRun(held);
+  }
+  const task = relativeWithSlashes(context.cwd, join(group.repository.location.root, path));
+  const variables = { ...claimVariables(group.repository, token), WN_TASK: task };
+  const running = new GuardedCommand(context, command, variables);
+  const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
+  const forwardSignal = (): void =>
+    running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
+  signal.addEventListener('abort', forwardSignal);
+  try {
+    const exit = await running
+      .ended()
+      .finally(() => keeper.end().finally(() => ending.warnOfUncommitted()));
+    if (signal.aborted) throw interruptedError();
+    if (exit === 0) ending.checkHandedIn(keeper.releaseFault);
+    return new ResultWithExitCode(held.claimed, exit, `${command[0]} ended with ${exit}`, 'failed');
+  } finally {
+    signal.removeEventListener('abort', forwardSignal);
+    forget();
+  }
+}
+
+/** What happens to the command's work once the command has ended. */
+class ClaimEnding {
+  private refused: readonly SkippedPath[] = [];
+  private commitFault: WnError | null = null;
+
+  constructor(
+    private readonly context: Context,
+    private readonly group: ConsensusClient,
+    private readonly held: ClaimWithLease,
+    private readonly changes: CommandChanges,
+  ) {}
+
+  /** If the commit fails, the claim stays: the next holder would begin with the old files. */
+  async commitAndRelease(message: string | null, timeout: number): Promise<void> {
+    const { context, group } = this;
+    const { token } = this.held.claimed;
+    try {
+      if (message !== null)
+        this.refused = await this.changes.commit(context, message, { token, timeout });
+    } catch (error) {
+      throw (this.commitFault = toWnError(error));
+    }
+    await pushAndReleaseClaim(context, group, token, timeout);
+  }
+
+  async warnOfUncommitted(): Promise<void> {
+    const { repository } = this.group;
+    repository.replica.catchUp();
+    for (const { path, why } of this.refused) await note(this.context, `left out ${path}: ${why}`);
+    const left = await uncommittedWork(repository, this.held.claimed.path, (path) =>
+      this.changes.has(path),
+    );
+    if (left.length > 0) await note(this.context, uncommittedWorkText(left));
+  }
+
+  checkHandedIn(releaseFault: WnError | null): void {
+    const { commitFault } = this;
+    const { token } = this.held.claimed;
+    const [refused] = this.refused;
+    if (commitFault !== null) {
+      const isHeld = commitFault.code !== 'fenced';
+      const next = isHeld
+        ? `while the claim lasts: wn commit --token ${token} && wn release --token ${token}; later: `
+        : 'to send them: ';
+      const message = `the command succeeded, but its changes aren’t committed: ${commitFault.message}`;
+      throw new WnError(commitFault.code, message, {
+        hint: `they are in your files; ${next}wn sync -m MESSAGE`,
+        cause: commitFault,
+      });
+    }
+    if (releaseFault !== null && hasWorkToHandIn(this.group.repository.replica)) {
+      const code = releaseFault.code === 'fenced' ? 'fenced' : 'no_quorum';
+      throw new WnError(
+        code,
+        `the command succeeded, but the next holder may not get its commits`,
+        {
+          hint: `they are safe here; to send them while the claim lasts: wn release --token ${token}; later: wn sync`,
+          cause: releaseFault,
+        },
+      );
+    }
+    if (refused === undefined) return;
+    throw new WnError(
+      'partly',
+      `the command succeeded, but the next holder won’t see ${refused.path}`,
+      {
+        hint: 'don’t repeat the command; wn status says how to commit what was left out; then run: wn sync',
+        details: { refused: this.refused },
+      },
+    );
+  }
+}
+
+function tooLateToRun({ claimed }: ClaimWithLease): WnError {
+  return new WnError(
+    'fenced',
+    `the claim on ${claimed.path} took so long that little of its time is left`,
+    {
+      hint: 'the command wasn’t run, and the claim is released; claim for longer: --for 1m',
+    },
+  );
+}
