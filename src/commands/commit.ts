@@ -62,7 +62,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     force: Flags.boolean({
       description:
         'Also commit refused new files, changes to most files, and files saved without received ' +
-        'edits. Names the secrets that it lets in.',
+        'edits. Names the secrets that it lets in. Takes the private bit of each named path as it is here.',
     }),
     'allow-mass-change': Flags.boolean({
       description:

@@ -55,9 +55,11 @@ export function unwrittenPaths(
   const isUnsynced = unsyncedTest(dir);
   for (const [node, entry] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
     const known = state.entries.get(state.pathOf(node) ?? '');
+    // After an upgrade, the modes haven't been looked at yet.
+    const hasMode = known?.privacy === undefined || isPrivacyUpToDate(replica, known);
     const isDone =
       known?.path === entry?.path &&
-      (known === undefined || (isUpToDate(replica, known) && isPrivacyUpToDate(replica, known)));
+      (known === undefined || (isUpToDate(replica, known) && hasMode));
     const path = entry?.path ?? known?.path;
     if (isDone || path === undefined) continue;
     if (

@@ -1,0 +1,87 @@
+/** Modes that only one copy has. `test/scenarios/files/private-files.txt` has the private bit itself. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { workspaceOfTwo, type Json, type Machine } from '../../commands/machine.js';
+import { needs } from '../../support/needs.js';
+
+describe('the private bit', function () {
+  this.timeout(60_000);
+  let desk: Machine;
+  let lap: Machine;
+  let dispose = (): void => undefined;
+
+  beforeEach(async function () {
+    needs(this, 'file modes');
+    ({ desk, lap, dispose } = await workspaceOfTwo({ 'a.conf': 'a\n', 'b.bin': '\0' }));
+  });
+  afterEach(() => dispose());
+
+  const chmod = (on: Machine, path: string, mode: number): void =>
+    fs.chmodSync(join(on.folder, path), mode);
+  const modes = (on: Machine, ...paths: string[]): string =>
+    paths.map((path) => (fs.statSync(join(on.folder, path)).mode & 0o777).toString(8)).join(' ');
+  const changes = async (on: Machine): Promise<string[]> =>
+    (await on.ok('status')).changes.map(({ path }: Json) => path);
+
+  it('isn’t set by the umask of a device that receives files, unless the user names them', async () => {
+    desk.write('site/index.html', 'a\n');
+    await desk.ok('commit');
+    const umask = process.umask(0o077);
+    await lap.ok('sync').finally(() => process.umask(umask));
+    assert.deepEqual([modes(lap, 'site', 'site/index.html'), await changes(lap)], ['700 600', []]);
+    lap.write('site/index.html', 'b\n');
+    fs.renameSync(join(lap.folder, 'site'), join(lap.folder, 'www'));
+    await lap.ok('sync', '-m', 'edit');
+    assert.equal((await desk.ok('show', 'www/index.html')).private, undefined);
+    assert.equal((await desk.ok('show', 'www')).private, undefined);
+    await lap.ok('commit', '--force', 'www', 'www/index.html');
+    await lap.ok('sync');
+    assert.equal(modes(desk, 'www', 'www/index.html'), '700 600');
+    assert.equal((await desk.ok('show', 'www')).private, true);
+  });
+
+  it('closes a folder that both devices have made, and opens it again', async () => {
+    for (const on of [desk, lap]) on.write(`.ssh/${on.name}`, 'a\n');
+    chmod(lap, '.ssh', 0o700);
+    await desk.ok('commit');
+    await lap.ok('sync', '-m', 'keys');
+    assert.deepEqual([modes(desk, '.ssh'), modes(lap, '.ssh')], ['700', '700']);
+    chmod(desk, '.ssh', 0o755);
+    await desk.ok('commit');
+    await lap.ok('sync');
+    for (const on of [desk, lap]) {
+      assert.equal((await on.ok('show', '.ssh')).private, undefined);
+      assert.deepEqual([modes(on, '.ssh') === '700', await changes(on)], [false, []]);
+    }
+  });
+
+  it('goes to the second file of a conflict, and with a strong commit', async () => {
+    for (const on of [desk, lap]) on.write('b.bin', `\0${on.name}`);
+    chmod(desk, 'b.bin', 0o600);
+    await desk.ok('commit');
+    await lap.ok('sync', '-m', 'edit');
+    await lap.ok('conflicts', 'b.bin', '--resolve', 'both');
+    await lap.ok('sync');
+    assert.equal(modes(desk, 'b.bin', 'b (desk).bin'), '600 600');
+    desk.write('keys/k', 'a\n');
+    for (const path of ['keys/k', 'a.conf']) chmod(desk, path, 0o600);
+    chmod(desk, 'keys', 0o700);
+    await desk.ok('commit', '--strong');
+    await lap.ok('sync');
+    assert.equal(modes(lap, 'keys', 'keys/k', 'a.conf'), '700 600 600');
+    assert.deepEqual([await changes(desk), await changes(lap)], [[], []]);
+  });
+
+  it('doesn’t change when the record of the files is lost', async () => {
+    chmod(desk, 'b.bin', 0o600);
+    await desk.ok('commit');
+    await lap.ok('sync');
+    chmod(lap, 'a.conf', 0o600);
+    fs.rmSync(join(lap.folder, '.wn/tree'), { recursive: true });
+    assert.equal((await lap.ok('commit')).commit, null);
+    assert.equal(modes(lap, 'a.conf', 'b.bin'), '600 600');
+    chmod(lap, 'b.bin', 0o644);
+    assert.deepEqual(await changes(lap), ['b.bin']);
+  });
+});
