@@ -28,16 +28,17 @@ import type { LateWorkResult } from '../app/results/lateWork.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
+import { resolveWithTool } from '../app/git/resolveWithTool.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readTypedOverConflicts, refreshConflictsFile } from '../app/trouble/conflictsFile.js';
-import { listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
+import { countConflicts, listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
 import {
   parseChoice,
   resolveConflicts,
   type ConflictChoice,
   type ResolveRequest,
 } from '../tree/conflicts/resolve.js';
-import { matchesPathFilter } from '../tree/paths/names.js';
+import { matchesPathFilter, type SkippedPath } from '../tree/paths/names.js';
 import { CONFLICTS_FILE } from '../tree/scan/ignore.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { renderCommitted, renderNotUndone } from '../cli/render/committed.js';
@@ -50,6 +51,8 @@ interface ResolvedResult extends CommitCommandResult {
   readonly remaining: number;
   /** Parts of late work that were changed again since, and stay. */
   readonly notUndone?: readonly NotUndonePartResult[];
+  /** The files that a merge tool didn't resolve, each with the reason. */
+  readonly unresolved?: readonly SkippedPath[];
 }
 
 interface ConflictList extends Page<ConflictResult> {
@@ -58,6 +61,9 @@ interface ConflictList extends Page<ConflictResult> {
 }
 
 type ConflictsResult = ConflictList | ResolvedResult;
+
+const NOT_WITH_TOOL = ['resolve', 'field', 'line', 'late'];
+const NO_COMMIT = { commit: null, ops: 0, refused: [], materialised: null };
 
 export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResult> {
   static override readonly summary = 'Show and resolve conflicts';
@@ -73,6 +79,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'Any other value replaces them; for a name conflict, it is the new name. For a ' +
     'field, ours and both are values, too, and so are kept and lost if one of the versions or ' +
     'wn.yaml has that value. With --literal, every word is a value. The conflict is then gone on every device.\n\n' +
+    'With --mergetool, each file with conflicts opens in the tool that Git’s merge.tool names, and ' +
+    'wn commits what you save. LOCAL is mine, and REMOTE is theirs. If the tool fails, saves ' +
+    'nothing or leaves conflict markers, the file stays as it is.\n\n' +
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md.\n\n' +
     'For deletes, names and moves, mine keeps the present state. The same is true if this device ' +
@@ -92,6 +101,15 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       dependsOn: ['resolve'],
       description: 'Take the word after --resolve as a value.',
     }),
+    mergetool: Flags.boolean({
+      exclusive: NOT_WITH_TOOL,
+      description: 'Resolve the conflicts in the merge tool that you have set up for Git.',
+    }),
+    tool: Flags.string({
+      exclusive: NOT_WITH_TOOL,
+      helpValue: 'NAME',
+      description: 'Like --mergetool, with this tool: meld, vimdiff, or one of mergetool.NAME.cmd.',
+    }),
     field: Flags.string({ helpValue: 'NAME', description: 'Only conflicts of this field.' }),
     line: Flags.integer({
       min: 1,
@@ -106,9 +124,10 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts',
     'wn conflicts tasks/7.md --resolve theirs --field status',
     'wn conflicts notes.md --resolve notes-lap.md',
+    'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items]}; with --resolve {commit, hlc, ops, level, resolved, remaining}';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items]}; with --resolve {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   /** Turns a path of the workspace into an argument for a command in the current folder. */
@@ -117,6 +136,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   protected async execute(): Promise<ConflictsResult | ResultWithExitCode<ConflictsResult>> {
     const repository = await this.repository();
     if (this.flags.resolve !== undefined) return this.resolve(repository, this.flags.resolve);
+    if (this.flags.mergetool || this.flags.tool !== undefined) return this.openTool(repository);
     const { replica, location } = repository;
     this.argumentOf = (path) =>
       pathAsShellArgument(relativeWithSlashes(this.context.cwd, join(location.root, path)));
@@ -176,6 +196,35 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       : { ...answered, ...counts };
   }
 
+  private async openTool(
+    repository: Repository,
+  ): Promise<ResolvedResult | ResultWithExitCode<ResolvedResult>> {
+    const { context, args, flags } = this;
+    const path = args.path === undefined ? '' : repository.path(args.path);
+    const committer = await committerOf(context, repository, flags);
+    const { committed, resolved, unresolved } = await resolveWithTool(
+      context,
+      repository,
+      committer,
+      { path, toolName: flags.tool },
+    );
+    await refreshConflictsFile(repository);
+    const answered = commitCommandResult(committed ?? NO_COMMIT);
+    const isPartly = answered instanceof ResultWithExitCode;
+    const result = {
+      ...(isPartly ? answered.result : answered),
+      resolved,
+      remaining: countConflicts(repository.replica),
+      ...(unresolved.length > 0 && { unresolved }),
+    };
+    if (unresolved.length === 0)
+      return isPartly ? new ResultWithExitCode(result, EXIT.partly, answered.message) : result;
+    const message = `the conflicts of ${countWithNoun(unresolved.length, 'file')} stay`;
+    return resolved === 0
+      ? new ResultWithExitCode(result, EXIT.failed, message, 'failed')
+      : new ResultWithExitCode(result, EXIT.partly, message);
+  }
+
   protected render(result: ConflictsResult, out: TextOutput): void {
     if ('resolved' in result) renderResolved(result, out);
     else renderList(result, out, this.argumentOf);
@@ -189,7 +238,9 @@ function keyOf({ path, kind, field, place, late }: ConflictResult): SortKey {
 }
 
 function renderResolved(result: ResolvedResult, out: TextOutput): void {
-  renderCommitted(result, out);
+  if (result.resolved > 0 || result.unresolved === undefined) renderCommitted(result, out);
+  for (const { path, why } of result.unresolved ?? [])
+    out.line`${out.style.yellow('!')} ${path}: ${why}`;
   renderNotUndone(result.notUndone ?? [], out);
   out.line`${result.resolved} resolved, ${result.remaining} left`;
 }

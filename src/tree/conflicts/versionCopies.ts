@@ -102,7 +102,7 @@ export async function writeVersionCopies(
 }
 
 /** Null if the content hasn't arrived. */
-function piecesOf({ view }: Replica, value: Value | undefined): Iterable<Uint8Array> | null {
+export function piecesOf({ view }: Replica, value: Value | undefined): Iterable<Uint8Array> | null {
   if (value instanceof Uint8Array) return [value];
   if (typeof value === 'string') return [utf8(value)];
   const ref = value === undefined ? null : decodeBlobRef(value);

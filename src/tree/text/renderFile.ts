@@ -279,7 +279,7 @@ export function fieldShown(
   return field === undefined ? undefined : asShown(field);
 }
 
-function asShown({ type, value }: Pick<ShownField, 'type' | 'value'>): FieldOrUnset {
+export function asShown({ type, value }: Pick<ShownField, 'type' | 'value'>): FieldOrUnset {
   return value === undefined ? 'unset' : ({ crdt: type.name, value: toFieldValue(value) } as Field);
 }
 
