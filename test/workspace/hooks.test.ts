@@ -237,6 +237,15 @@ describe('hooks', function () {
     assert.deepEqual([desk.has('x'), lap.has('x')], [false, false]);
   });
 
+  it('leave no output that quotes a purged file', async () => {
+    await desk.ok('config', 'hooks.check', 'cat b.conf; true');
+    await commitAtDesk({ 'a.conf': 'port 81\n' });
+    assert.match(desk.read('.wn/hooks/check.log'), /workers/);
+    await lap.ok('sync');
+    await desk.ok('purge', 'b.conf', '--yes');
+    assert.equal(desk.has('.wn/hooks/check.log'), false);
+  });
+
   it('reach no other copy by a clone, a backup or a copied folder', async () => {
     for (const name of ['hooks.check', 'hooks.arrived']) await desk.ok('config', name, RECORD);
     const [clone, restored, copied] = ['clone', 'restored', 'copied'].map((name) => {

@@ -53,7 +53,9 @@ export async function showProblemsOfRun(
     const failure = check === 'remotes' ? failureOf(subject) : undefined;
     if (check === 'remotes') note('remote', subject, failure ?? { message, hint: repair });
     else if (kind === 'left_out') note(kind, subject, { message: `left out ${line}` });
-    else if (holdsWork) note(PROBLEM_OF_KIND[kind] ?? 'files', subject, { message, hint: repair });
+    // The desktop of the other copy shows what that copy can't write.
+    else if (holdsWork && kind !== 'unwritten_elsewhere')
+      note(PROBLEM_OF_KIND[kind] ?? 'files', subject, { message, hint: repair });
   }
   if (error !== null && notified.size === 0) note('commit', '', error);
   await notifyOfProblems(context, repository, 'schedule', [...notified.values()]);
@@ -78,6 +80,7 @@ const PROBLEM_OF_KIND: Partial<Record<FindingKind, LiveProblem['kind']>> = {
   denied: 'left_out',
   needs_strong: 'left_out',
   commit_failed: 'commit',
+  check_refused: 'commit',
   clock_behind: 'commit',
   right_ended: 'commit',
 };

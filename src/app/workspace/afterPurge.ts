@@ -2,7 +2,7 @@
  * What follows a purge in a copy with files: removes the notes that quote the purged files, tells
  * the user, and reports the erasure to the other devices.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { STRONG_STAMP_AGE_MAX_MS } from '../../consensus/limits.js';
 import { utf8 } from '../../core/bytes.js';
@@ -12,6 +12,7 @@ import { hlcMs } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Path, Storage } from '../../core/ports.js';
+import { withFileErrors } from '../../node/disk/faults.js';
 import { upLogFile } from '../../node/home.js';
 import { commitsNewestFirst, frontierNow } from '../../repo/history/frontier.js';
 import { isRunner } from '../../repo/introduction.js';
@@ -20,6 +21,7 @@ import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy } from '../../repo/rights/denied.js';
 import { readJsonCache } from '../../sync/remoteFiles.js';
 import type { PurgedFiles } from '../../tree/commit/purgedFiles.js';
+import { previewFolder } from './checkPreview.js';
 import type { Context } from './context.js';
 import type { RepositoryLocation } from './location.js';
 
@@ -41,6 +43,7 @@ const NOTES_WITH_PATHS = [
   'problems-schedule.json',
   'tree/taken-in',
   'tree/saves.json',
+  'tree/unwritten',
 ];
 
 /** Runs under the lock, before the purged files leave the folder. */
@@ -56,6 +59,8 @@ export async function afterPurge(
     if (namesPurged(Buffer.from((await storage.read(file)) ?? []).toString()))
       await storage.remove(file);
   }
+  await removeHookTraces(repository);
+  for (const file of await storage.list('remotes/trouble')) await storage.remove(file);
   removeLogLines(upLogFile(context.env), namesPurged);
   const notices = noticesOf(files, (path) => join(location.data, path));
   if (notices.length > 0) {
@@ -63,6 +68,14 @@ export async function afterPurge(
     await storage.replace(NOTICES, utf8(JSON.stringify([...all])));
   }
   await reportErasure(repository);
+}
+
+/** A hook's output may quote any file, and a kill during a check leaves a copy of the files. */
+async function removeHookTraces({ replica, location }: PurgedCopy): Promise<void> {
+  for (const name of ['check.log', 'arrived.log', 'refused', 'failed'])
+    await replica.ports.storage.remove(`hooks/${name}`);
+  const preview = previewFolder(location);
+  withFileErrors(preview, () => rmSync(preview, { recursive: true, force: true }));
 }
 
 /** Writes into the same file, since `wn up` has it open. */

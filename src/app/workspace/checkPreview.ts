@@ -40,6 +40,10 @@ export function changesOfView(replica: Replica, state: TreeState): ViewChanges {
   return { byPath, files: [...files].sort() };
 }
 
+export function previewFolder({ data }: RepositoryLocation): string {
+  return join(data, 'hooks', 'preview');
+}
+
 /** Call it under the writer lock, because all processes use the same folder. */
 export async function withPreview<T>(
   location: RepositoryLocation,
@@ -47,7 +51,7 @@ export async function withPreview<T>(
   { byPath }: ViewChanges,
   use: (folder: string) => Promise<T>,
 ): Promise<T> {
-  const folder = join(location.data, 'hooks', 'preview');
+  const folder = previewFolder(location);
   const remove = (): void => fs.rmSync(folder, { recursive: true, force: true });
   try {
     withFileErrors(folder, () => {
