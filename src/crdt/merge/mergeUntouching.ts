@@ -4,13 +4,15 @@
  */
 import { diffByLine } from '../diff/lines.js';
 import { checkMerge } from './check/checkMerge.js';
-import type { MergeFault } from './check/fault.js';
+import { faultOf, type MergeFault } from './check/fault.js';
 import { joinEncoded } from './common/encoded.js';
 import { mapVersions, type TextMergeResult } from './common/merged.js';
 import { regionsOf, type LineSpan } from './common/regions.js';
 import { mergeLines } from './data/mergeData.js';
 import { asOneConflict, mergeAndCheck } from './mergeByUnits.js';
-import type { LineComparison } from './outline/comparison.js';
+import { isPlainMerge } from './mergeStructure.js';
+import { LineChanges, type LineComparison } from './outline/comparison.js';
+import { Outline } from './outline/outline.js';
 import { ConflictingRegions } from './cautious/conflictingRegions.js';
 import { isSettingsFile } from './cautious/fileKinds.js';
 
@@ -36,6 +38,7 @@ export function mergeUntouching(
   if (faults.length === 0) {
     const merged = conflicts.write();
     faults = checkMerge(comparison, merged);
+    if (faults.length === 0 && conflicts.isEmpty) faults = hiddenMoves(comparison, merged.text);
     if (faults.length === 0) return merged;
   }
   const suspects = [...regions.keys()].filter((at) => {
@@ -45,7 +48,8 @@ export function mergeUntouching(
   if (suspects.length === 0 || suspects.length === regions.length) return asOneConflict(comparison);
   conflicts.link(suspects);
   const coarser = conflicts.write();
-  return checkMerge(comparison, coarser).length === 0 ? coarser : asOneConflict(comparison);
+  const isRepaired = coarser.clashes.length > 0 && checkMerge(comparison, coarser).length === 0;
+  return isRepaired ? coarser : asOneConflict(comparison);
 }
 
 /**
@@ -57,6 +61,19 @@ function mergeAgreedWithGit(comparison: LineComparison): TextMergeResult | null 
   const text = mergeLines(base, earlier, later);
   const merged = text === null ? null : mergeAndCheck(comparison);
   return merged?.text === text && merged.clashes.length === 0 ? merged : null;
+}
+
+/**
+ * Finds the lines that the merge by units, which follows moves, would put elsewhere or leave out.
+ * Without a conflict, a block that one side deleted would come back because the other side moved it.
+ */
+function hiddenMoves(comparison: LineComparison, text: string): readonly MergeFault[] {
+  if (isPlainMerge(comparison)) return [];
+  const { syntax } = comparison.versions.base;
+  const followed = new Outline(mergeAndCheck(comparison).text, syntax);
+  const { removedLines, addedLines } = new LineChanges(new Outline(text, syntax), followed);
+  const fault = faultOf([...removedLines, ...addedLines].map((line) => line.trim()));
+  return fault === null ? [] : [fault];
 }
 
 /**

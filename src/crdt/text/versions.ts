@@ -263,7 +263,8 @@ export class TextVersions {
       );
     const hasReplaced: ReplacementTest =
       isCautious && !isNote(path)
-        ? (piece, range, ops) => this.hasHad(amidLines(merged.text, range, piece), base.text, ops)
+        ? (piece, range, ops) =>
+            ops.length > 1 && this.hasHad(amidLines(merged.text, range, piece), base.text, ops)
         : (piece, _, ops) => this.hasReplaced(piece, base.text, ops, rules);
     return { ...this.settle(merged, onlyA, onlyB, hasReplaced), base };
   }
@@ -334,7 +335,7 @@ export class TextVersions {
   /** Checks for lines that are new since `base`, in the text of one of these ops. */
   private hasHad(lines: string, base: string, ops: readonly number[]): boolean {
     const isIn = (text: string): boolean => `\n${withFinalNewline(text)}\n`.includes(lines);
-    if (ops.length < 2 || isIn(base)) return false;
+    if (isIn(base)) return false;
     return this.newestOf(ops).some((op) => isIn(this.history.letters([op])));
   }
 

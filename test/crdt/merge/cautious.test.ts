@@ -1,7 +1,11 @@
 /** Outside of notes and plain lists, changes that touch conflict unless a parser separates them. */
 import assert from 'node:assert/strict';
 import { applyTextReplacements } from '../../../src/crdt/merge/common/merged.js';
+import { isProse } from '../../../src/crdt/merge/common/units.js';
+import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
+import { Seeded } from '../../sim/random.js';
+import { ENTRY_FORMATS, newEntries, printEntries, withAdditions, withChange } from './entries.js';
 
 /** A `¶` stands for a line end. Without a result, the changes must be one side's or the other's. */
 type Example = readonly [path: string, base: string, one: string, other: string, result?: string];
@@ -95,6 +99,7 @@ describe('a conflict shows one side, and lists the other,', () => {
     ['a.json', '[{"id":1}]', '[{"id":1},{"id":2,"a":1}]', '[{"id":1},{"id":2,"b":1}]'],
     ['renamed.json', '["A=1","B=1"]', '["C=1","B=1"]', '["A=1","B=1","C=2"]'],
     added('users.csv', 'id,who¶1,Al¶2,Bo¶', '3,Cy¶', '3,Di¶'),
+    added('staff.csv', 'no,name¶7,Al¶', '9,Cy¶', '9,Di¶'),
     added('stock.tsv', 'item\tn¶nail\t1', '¶"bolt"\t2', '¶bolt\t3'),
     added('a.jsonl', '{"id":1}¶', '{"id":2,"a":1}¶', '{"id":2,"a":2}¶'),
     added('requirements.txt', 'a==1¶', 'Foo_Bar==1.26¶', 'foo-bar>=2¶'),
@@ -111,6 +116,7 @@ describe('a conflict shows one side, and lists the other,', () => {
   ]);
   conflict('for two new steps or rules at one place', [
     added('ci.yml', 'script:¶  - build¶', '  - cd docs¶', '  - make¶'),
+    added('acl.yml', 'in:¶  - do: ALLOW¶', '  - do: DROP¶', '  - port: 22¶'),
     added('fw.yml', 'rules:¶  - allow: lo¶', '  - deny: all¶', '  - allow: ssh¶'),
     ['a.json', '{"args":["a"]}', '{"args":["a","b"]}', '{"args":["a","c"]}'],
   ]);
@@ -141,4 +147,25 @@ describe('a cautious merge', () => {
     added('TODO', 'Call Al¶', 'Call Bo¶', 'Call Cy¶', 'Call Cy¶Call Bo¶'),
     added('paid.csv', 'day,sum¶2026-01-01,1¶', '2026-01-02,2¶', '2026-01-02,3¶', '2026-01-02,3¶2026-01-02,2¶'),
   ]);
+});
+
+describe('random changes of entries', () => {
+  for (const format of ENTRY_FORMATS) {
+    it(`merge in ${format.path} as under the mark before, or list each hidden line`, () => {
+      const random = new Seeded(1);
+      for (let round = 0; round < 12; round++) {
+        const old = newEntries(random, 'old', 6);
+        const base = printEntries(format, old);
+        const [ann, ben] = ['ann', 'ben'].map((author) =>
+          printEntries(format, withAdditions(random, withChange(random, old, author), author)),
+        ) as [string, string];
+        const merged = mergeFile(format.path, base, ann, ben);
+        if (isProse(format.path) || merged.clashes.length === 0)
+          assert.deepEqual(merged, mergeByUnits(format.path, base, ann, ben));
+        const all = merged.text + merged.clashes.map(({ lost }) => lost).join('');
+        for (const word of (ann + ben).match(/(?:ann|ben)\w+/g)!)
+          assert.ok(all.includes(word), `round ${round} has lost ${word}`);
+      }
+    });
+  }
 });

@@ -15,7 +15,10 @@ type Units = readonly AlignedItem[];
 type NamesOf = (item: DataItem) => readonly string[];
 
 /** In these lists the first match counts, or each element works on the result of the one before. */
-const RULES_KEY = /(?:rules|routes|acls?|middlewares?|pipeline|stages|filters|processors)$/i;
+const RULES_KEY =
+  /(?:rules|routes|acls?|middlewares?|pipeline|stages|filters|processors|ingress|redirects|rewrites)$/i;
+/** Under any key, such an element may be a rule that hides those after it. */
+const REFUSAL = /\b(?:deny|drop|reject)\b/i;
 /** The name in `LOG=debug`, `urllib3>=2`, `node@20`, `8080:80` or `--level=3`, but not in a URL. */
 const SCALAR_NAME = /^@?[\w./-]+(?=$|\s*[=<>~!]|@\W?\d|:(?!\/\/))/;
 /** The target of a volume, as in `./data:/var/lib/data:ro`. */
@@ -146,10 +149,20 @@ function onlySideOf(unit: AlignedItem): MergeSide | undefined {
   return MERGE_SIDES.find((side) => unit[otherSide(side)] === undefined);
 }
 
+/** A description may use the same words, so in an object only a whole key or value counts. */
+function isRefusal(node: DataNode): boolean {
+  if (node.kind === 'scalar') return REFUSAL.test(node.text);
+  const words = node.items.flatMap(({ key = '', value }) => [key, unquoted(value)]);
+  return words.some((word) => REFUSAL.exec(word)?.[0] === word);
+}
+
 /** Only the authors know which of two new steps, rules or arguments has to come first. */
 function withRivalStepsDisputed(units: Units, key: string): Units {
   const isArguments = ARGUMENTS_KEY.test(key);
-  if (!isArguments && !STEPS_KEY.test(key) && !RULES_KEY.test(key)) return units;
+  const isNewRefusal = (unit: AlignedItem): boolean =>
+    unit.base === undefined && isRefusal(latestVersionOfItem(unit).value);
+  const isOrdered = isArguments || STEPS_KEY.test(key) || RULES_KEY.test(key);
+  if (!isOrdered && !units.some(isNewRefusal)) return units;
   const runs: AlignedItem[][] = [[]];
   for (const unit of units) {
     if (unit.base === undefined) runs.at(-1)!.push(unit);

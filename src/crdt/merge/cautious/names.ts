@@ -8,21 +8,23 @@ const NAME =
 const TIME = /^\d{1,4}[-/.]\d\d?[-/.]\d{1,4}(?![.\d])|^\d\d?:\d\d/;
 
 /**
- * The fields whose values name records: ids and names, or else the first field. A field names
+ * The fields whose values name records: ids, names, and the first field. A field names
  * nothing if an author has repeated one of its values. `valuesOf` gives these for each version.
  */
 export function namingFields(
   fields: readonly string[],
   valuesOf: (field: string) => readonly (readonly string[])[],
 ): readonly string[] {
-  const named = fields.filter((field) => IDENTIFIER.test(field) || NAME.test(field));
-  return (named.length > 0 ? named : fields.slice(0, 1)).filter((field) =>
-    valuesOf(field).every((all) => {
-      const values = all.filter((value) => value !== '');
-      const isTime = named.length === 0 && values.some((value) => TIME.test(value));
-      return !isTime && new Set(values).size === values.length;
-    }),
-  );
+  const isNamed = (field: string): boolean => IDENTIFIER.test(field) || NAME.test(field);
+  return fields
+    .filter((field, at) => at === 0 || isNamed(field))
+    .filter((field) =>
+      valuesOf(field).every((all) => {
+        const values = all.filter((value) => value !== '');
+        const isTime = !isNamed(field) && values.some((value) => TIME.test(value));
+        return !isTime && new Set(values).size === values.length;
+      }),
+    );
 }
 
 /** For each name, the records that have it. */
