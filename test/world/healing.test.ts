@@ -57,6 +57,21 @@ async function withAnchors(world: SimWorld, count: number) {
 }
 
 describe('a damaged device', () => {
+  it('gets its file format back with the command that the error names', () =>
+    inWorld(async (world) => {
+      const ann = await found(world);
+      await ann.ok('purge', 'photo.bin', '--yes');
+      const before = ann.read('.wn/format');
+      for (const damaged of ['', 'wn repnsitory 3\n']) {
+        ann.write('.wn/format', damaged);
+        assert.match((await ann.run('status')).failure!.hint!, /: wn fsck --repair$/);
+        assert.deepEqual((await ann.ok('fsck', '--repair')).mended, ['format']);
+        assert.equal(ann.read('.wn/format'), before);
+      }
+      ann.write('.wn/format', 'wn repository 3\nof a later version\n');
+      assert.equal((await ann.run('fsck', '--repair')).failure?.code, 'unknown_format');
+    }));
+
   it('heals in its next sync, and says so once', () =>
     inWorld(async (world) => {
       const { ben } = await withBen(world);

@@ -1,11 +1,12 @@
 /** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
 import { logId, showId } from '../../core/model/ids.js';
 import { WnError } from '../../core/errors.js';
+import { FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
 import { fsck, gc, type CompactionResult } from '../../repo/upkeep/checkAndRepair.js';
 import { checkLogs, type LogProblem } from '../../repo/log/check.js';
 import { Replica, type ReplicaPorts } from '../../repo/replica.js';
-import { checkRepositoryFormat } from '../../repo/config/configFiles.js';
+import { checkRepositoryFormat, raiseRepositoryFormat } from '../../repo/config/configFiles.js';
 import { beginReconcilingFiles, endReconcilingFiles } from '../../tree/commit/adoptFiles.js';
 import { removeTreeState, TreeState } from '../../tree/snapshot/state.js';
 import { closeRepositorySession, type Context } from '../workspace/context.js';
@@ -16,9 +17,10 @@ import {
   withRepositoryAt,
   type Repository,
 } from '../workspace/repository.js';
+import { openLedger } from '../workspace/ledger.js';
 import { checkLedger } from '../workspace/ledgerCheck.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
-import { restoreInvalidConfig } from '../../repo/upkeep/healSmallFiles.js';
+import { restoreDamagedFormat, restoreInvalidConfig } from '../../repo/upkeep/healSmallFiles.js';
 import { hasDamagedOrders, removeOrders } from '../../repo/history/purgeOrders.js';
 import { removeBootId } from '../../repo/index/boot.js';
 import { withWriterLock } from '../../repo/lock.js';
@@ -92,9 +94,24 @@ async function repairBeforeOpening(
   context: Context,
   location: RepositoryLocation,
 ): Promise<readonly string[]> {
+  const { storage } = createDiskPorts(context, location);
+  const restored = (await restoreInvalidConfig(storage)) ? ['config'] : [];
+  if (await restoreDamagedFormat(storage)) restored.push('format');
+  if (hasDamagedOrders(storage)) {
+    await fetchOrdersAgain(context, location);
+    restored.push('purges');
+  }
+  if (restored.includes('format'))
+    await withRepositoryAt(context, location, async ({ replica }) => {
+      if (!replica.purges.isEmpty) await raiseRepositoryFormat(storage, FORMAT_WITH_PURGES);
+      else if ((await openLedger(replica)).lastMove() > 0)
+        await raiseRepositoryFormat(storage, FORMAT_WITH_MOVES);
+    });
+  return restored;
+}
+
+async function fetchOrdersAgain(context: Context, location: RepositoryLocation): Promise<void> {
   const ports = await unlockedPorts(context, location);
-  const restored = (await restoreInvalidConfig(ports.storage)) ? ['config'] : [];
-  if (!hasDamagedOrders(ports.storage)) return restored;
   await withWriterLock(ports, context.lockTimeoutMs, async () => {
     await removeBootId(ports);
     await removeOrders(ports.storage);
@@ -104,7 +121,6 @@ async function repairBeforeOpening(
     await finishPurges(repository.replica);
     await pullFromAll(context, repository);
   });
-  return [...restored, 'purges'];
 }
 
 async function checkAndRepairCopy(

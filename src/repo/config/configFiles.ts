@@ -89,6 +89,12 @@ export async function markFollowing(storage: Storage, follows: boolean): Promise
   await storage.replace('format', utf8(`wn repository ${version}\n${follows ? FOLLOWS_LINE : ''}`));
 }
 
+/** A later version may add lines, but keeps the first. */
+export function isFormatDamaged(storage: Storage): boolean {
+  const exists = storage.readSync('format', 0, 1) !== null;
+  return exists && !/^wn repository [1-9]\d*\n/.test(formatText(storage));
+}
+
 export function isKnownFormatLine(line: string): boolean {
   const version = versionInLine(line) ?? 0;
   return version >= 1 && version <= FORMAT_WITH_PURGES;
@@ -120,12 +126,15 @@ export async function checkRepositoryFormat(storage: Storage): Promise<void> {
   const line = Buffer.from(bytes).toString('utf8');
   if (isKnownFormatLine(line)) return;
   const version = versionInLine(line);
+  const ifDamaged = isFormatDamaged(storage) ? '; if the file is damaged: wn fsck --repair' : '';
   throw new WnError(
     'unknown_format',
     version === null
       ? 'the file format of this repository is not one that wn knows'
       : `this repository has format ${version}; this wn reads formats 1 to ${FORMAT_WITH_PURGES}`,
-    { hint: 'nothing was changed; use the version of wn that wrote it, or a newer one' },
+    {
+      hint: `nothing was changed; use the version of wn that wrote it, or a newer one${ifDamaged}`,
+    },
   );
 }
 

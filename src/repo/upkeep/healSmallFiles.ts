@@ -1,6 +1,10 @@
-/** Heals `config` and `place`, which belong to this copy alone, so that no sync can bring them back. */
+/** Heals `config`, `format` and `place`, which belong to this copy alone, so that no sync can bring them back. */
+import { utf8 } from '../../core/bytes.js';
 import type { Storage } from '../../core/ports.js';
 import {
+  isFormatDamaged,
+  markFollowing,
+  REPOSITORY_FORMAT_LINE,
   readConfigIfValid,
   readCopyIdentity,
   removeCopyIdentity,
@@ -43,6 +47,15 @@ export async function restoreInvalidConfig(storage: Storage): Promise<boolean> {
   if (invalid === null || spare === null || readConfigIfValid(storage) !== null) return false;
   await storage.replace('config-invalid', invalid);
   await writeConfigBytes(storage, spare);
+  return true;
+}
+
+/** Writes the first format, which the caller must raise to what the data needs. True if it did. */
+export async function restoreDamagedFormat(storage: Storage): Promise<boolean> {
+  const config = isFormatDamaged(storage) ? readConfigIfValid(storage) : null;
+  if (config === null) return false;
+  await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
+  await markFollowing(storage, config.settings['receive.tag'] !== undefined);
   return true;
 }
 
