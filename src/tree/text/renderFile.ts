@@ -230,7 +230,7 @@ export function olderMergeOnDisk(
   if (document === null || heads.length < 2 || involvesStrongText(replica, node, heads))
     return null;
   if (matchesEntryHash(entry, base, textAt(replica, node, heads))) return null;
-  for (let rules = MERGE_RULES.checked - 1; rules >= MERGE_RULES.characters; rules -= 1) {
+  for (let rules = MERGE_RULES.cautious - 1; rules >= MERGE_RULES.characters; rules -= 1) {
     const text = replica.fold.documents.textByRules(node, document, heads, rules);
     if (matchesEntryHash(entry, base, text)) return { text, rules };
   }
