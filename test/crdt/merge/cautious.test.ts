@@ -136,6 +136,7 @@ describe('a cautious merge', () => {
   ]);
   merge('takes neighbouring values', [
     ['package.json', '{"name":"a","d":{}}', '{"name":"b","d":{}}', '{"name":"a","d":{"x":1}}', '{"name":"b","d":{"x":1}}'],
+    ['app.yml', 'name: a¶port: 1¶', 'name: b¶port: 1¶', 'name: a¶port: 2¶', 'name: b¶port: 2¶'],
     added('a.yml', 'e:¶- A=1¶', '- B=1¶', '- C=1¶', '- C=1¶- B=1¶'),
     added('iam.yml', '- s3:List¶', '- s3:Get¶', '- s3:Put¶', '- s3:Put¶- s3:Get¶'),
     added('a.toml', 'a = 1¶', '[t.a]¶x = 1¶', '[t.b]¶x = 1¶', '[t.b]¶x = 1¶[t.a]¶x = 1¶'),

@@ -64,10 +64,9 @@ function isReplacedAndEdited(versions: ThreeWay<CollectionNode>, key: string | u
       return isEdited && ![nameOf(base), ''].includes(nameOf(versions[side]));
     });
   if (isRenamed(resourceNameOf)) return true;
-  // The name of a whole file, as in `package.json`, names no record.
-  const mayHaveName = key !== undefined || base.items.every(({ value }) => value.kind === 'scalar');
   const field = base.items.find((item) => IDENTIFIER.test(item.key ?? ''))?.key;
-  if (field === undefined && !mayHaveName) return false;
+  // The name at the top of `package.json` names no record, and a list finds its own replaced objects.
+  if (field === undefined && key === undefined) return false;
   return (
     isRenamed((map) => scalarIn(map, field ?? 'name')) &&
     mergeLines(base.text, earlier.text, later.text) === null
