@@ -52,6 +52,7 @@ const KINDS = {
   incomplete_commits: { check: 'commits', level: 'problem', holdsWork: true },
   pending: { check: 'commits', level: 'problem', holdsWork: true },
   quarantined: { check: 'commits', level: 'warning', holdsWork: false },
+  contested_tag: { check: 'commits', level: 'warning', holdsWork: false },
   future_commits: { check: 'clocks', level: 'problem', holdsWork: true },
   clock_behind: { check: 'clocks', level: 'problem', holdsWork: true },
   needs_newer_wn: { check: 'versions', level: 'problem', holdsWork: true },

@@ -7,6 +7,7 @@ import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcFromMs, hlcMs, showTime } from '../../core/model/hlc.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
 import type { Replica } from '../../repo/replica.js';
+import { contestedTags } from '../../repo/tags/moves.js';
 import { countPendingRequests, localGroupSummary, type GroupSummary } from '../group/summary.js';
 import { commitWaits, type CommitWait } from '../remotes/waitingCommits.js';
 import { shortTime } from '../results/authorship.js';
@@ -16,6 +17,7 @@ import { countWithNoun } from '../results/counted.js';
 import { damageOfCopy, damageOfStorages } from '../results/damage.js';
 import { countRecentQuarantine, quarantineText } from '../results/quarantined.js';
 import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
+import { rivalsText, tagResult } from '../results/tag.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
 
@@ -119,6 +121,10 @@ export function historyFindings(
   const quarantined = countRecentQuarantine(replica);
   if (quarantined > 0)
     found.push(findingFromText('quarantined', quarantineText(quarantined), 'wn quarantine list'));
+  for (const tag of contestedTags(replica)) {
+    const text = rivalsText(tagResult(replica, tag)) ?? '';
+    found.push(findingFromText('contested_tag', text, 'wn tag', tag.name));
+  }
   return found;
 }
 
