@@ -6,7 +6,7 @@
 import { stampedOps } from '../core/model/commit.js';
 import type { Hlc } from '../core/model/hlc.js';
 import type { NodeId } from '../core/model/ids.js';
-import type { Op } from '../core/model/op.js';
+import { isTagOp, type Op } from '../core/model/op.js';
 import { nodeAffectedByOp } from './fold/ops.js';
 import { hasOpsBeyond, OverlayFold, PastFold, PastHistory } from './pastFold.js';
 import { strongIndexSeenAt } from './fold/seen.js';
@@ -21,7 +21,6 @@ import type { CommitRef } from './history/history.js';
 import { nodesEverBelow } from './index/places.js';
 import { newestOpRefsOfNode } from './index/touches.js';
 import type { ReplicaState } from './replicaState.js';
-import { isTagOp } from './tags/format.js';
 import { View, type BeforeListing } from './view.js';
 
 /** A folded state to read from: the replica's own or an earlier one. */

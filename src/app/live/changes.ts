@@ -1,7 +1,7 @@
 /** Finds out what has changed in a replica since an earlier position. */
 import { stampedOps } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { isControlOp, type Op } from '../../core/model/op.js';
+import { isControlOp, isTagOp, type Op } from '../../core/model/op.js';
 import { nodeAffectedByOp } from '../../repo/fold/ops.js';
 import {
   commitsBeyond,
@@ -10,7 +10,6 @@ import {
   type Frontier,
 } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
-import { isTagOp } from '../../repo/tags/format.js';
 import { fileEventsFromStrongLog, type FileEventKind, type FileEvent } from '../group/events.js';
 
 /** How far a replica has come, both in the commit logs and in the strong log. */

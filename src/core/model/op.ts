@@ -67,6 +67,8 @@ export const ATTRIBUTE = {
   times: 10,
   /** True for a file or folder that only its owner may read. */
   private: 11,
+  /** Never set. An op on it, on the root, moves a tag (`repo/tags/format.ts`). */
+  tag: 12,
 } as const;
 
 /**
@@ -320,6 +322,10 @@ const CONTROL: ReadonlySet<Op['op']> = new Set([
 /** Control ops decide which other ops count. They occur only in control groups. */
 export function isControlOp({ op }: Op): boolean {
   return CONTROL.has(op);
+}
+
+export function isTagOp(op: Op | null): op is FieldOp {
+  return op?.op === 'field' && op.path[0] === ATTRIBUTE.tag;
 }
 
 /** The worknode that an op changes; null for creates, control ops and unknown ops. */

@@ -17,7 +17,7 @@ import {
 } from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
+import { ATTRIBUTE, isTagOp, type FieldPath, type Op } from '../../core/model/op.js';
 import { isTagName } from '../../core/text/tagName.js';
 import { register } from '../../crdt/register.js';
 
@@ -59,16 +59,9 @@ const MOVE = record('move of a tag', {
 });
 export type StoredMove = Decoded<typeof MOVE>;
 
-/** The first part of the op's path. No worknode ever has this attribute. */
-const TAG_ATTRIBUTE = 12;
-
 export function tagOp(root: NodeId, move: StoredMove): Op {
   const arg = MOVE.encode(move);
-  return { op: 'field', node: root, path: [TAG_ATTRIBUTE], type: register.number, arg };
-}
-
-export function isTagOp(op: Op | null): op is Extract<Op, { op: 'field' }> {
-  return op?.op === 'field' && op.path[0] === TAG_ATTRIBUTE;
+  return { op: 'field', node: root, path: [ATTRIBUTE.tag], type: register.number, arg };
 }
 
 /** Null for any other op, and for a malformed one. */
