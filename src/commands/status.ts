@@ -27,6 +27,8 @@ interface StatusResult extends FilesStatus, StoredStatus {
   /** The folders that this copy leaves out. Absent if there are none. */
   readonly without?: readonly string[];
   /** This copy's deletes and renames that other people's work undid, until the user resolves them. */
+  /** The tag of `receive.tag`. */
+  readonly follows?: string;
   readonly overridden: readonly OverriddenChangeResult[];
   readonly findings: readonly CopyFinding[];
 }
@@ -69,7 +71,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], without?: [folder], incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
   protected async execute(): Promise<StatusResult | ResultWithExitCode<StatusResult>> {
     const repository = await this.repository();
@@ -86,11 +88,13 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
         matchesPathFilter(folder, under) ||
         under?.some((path) => matchesPathFilter(path, [folder])),
     );
+    const follows = repository.work.followed.name;
     const result = {
       ...files,
       ...stored,
       frontier: replica.view.frontier().map(showId),
       ...(without.length > 0 && { without }),
+      ...(follows !== null && { follows }),
       overridden: stored.conflicts === 0 ? [] : listOverriddenChanges(this.context, repository),
       findings,
     };
@@ -112,6 +116,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     renderIgnored(result, out);
     if (result.without)
       out.line`this copy leaves out ${result.without.join(', ')}; see: wn config ${WITHOUT}`;
+    if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}`;
     renderOverriddenChanges(result.overridden, out);
     renderFindingsAndRemotes(result, nowMs, out);
     renderBackground(result, nowMs, out);

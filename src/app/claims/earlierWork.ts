@@ -9,6 +9,7 @@ import { opRefsOfNode } from '../../repo/index/touches.js';
 import type { Replica } from '../../repo/replica.js';
 import { NOTHING_MATERIALISED, type MaterialiseResult } from '../../tree/write/materialise.js';
 import type { ConsensusClient } from '../group/client.js';
+import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Warn } from './findCurrent.js';
 
 /**
@@ -95,6 +96,7 @@ async function writeEarlierWork(
   const update = async (): Promise<MaterialiseResult> =>
     replica.dirtyNodes().length === 0 ? NOTHING_MATERIALISED : group.updateFiles();
   let files = await update();
+  await checkTagShowsWork(group, node);
   const behind = [files.incomplete, files.waiting, files.unwritten, files.withheld];
   if (behind.every(({ length }) => length === 0)) return;
   const holders = await earlierHolders(group, node);
@@ -120,6 +122,22 @@ async function writeEarlierWork(
       hint: 'fix that, then claim again',
     });
   }
+}
+
+/** The folder of a copy that follows a tag lacks all that was handed in after the tagged state. */
+async function checkTagShowsWork(group: ConsensusClient, node: NodeId): Promise<void> {
+  const { replica, work } = group.repository;
+  const tag = work.followed.name;
+  if (tag === null) return;
+  const holders = await earlierHolders(group, node);
+  const untagged = await group.write(async () =>
+    unwrittenPaths(replica, await work.treeState(), work.dir),
+  );
+  const path = untagged.find((each) => wasHandedInBy(replica, holders, each));
+  if (path === undefined) return;
+  throw new WnError('failed', `${path} can’t show ${WORK}: this copy follows the tag ${tag}`, {
+    hint: 'claim in another copy, or move the tag first',
+  });
 }
 
 const WORK = 'the work of an earlier holder';

@@ -134,13 +134,9 @@ export class LinkPublisher implements Publisher {
   private prepare(link: PublishedLink): Prepared | null {
     const { replica, followed } = this.work;
     if (isDistrusted(replica.config, 'hooks.check')) {
-      throw new WnError(
-        'check_failed',
-        'hooks.check is off since this copy was copied or restored',
-        {
-          hint: 'set it again, or drop it: wn config hooks.check --unset',
-        },
-      );
+      throw new WnError('failed', 'hooks.check is off since this copy was copied or restored', {
+        hint: 'set it again, or drop it: wn config hooks.check --unset',
+      });
     }
     const tagged = followed.name === null ? null : followed.open();
     if (tagged instanceof WnError) throw tagged;
@@ -251,8 +247,10 @@ function notPublishedError(
   link: PublishedLink,
   { code, message, hint, details }: WnError,
 ): WnError {
+  const next = code === 'check_failed' ? 'correct the files or roll back, then run: wn sync' : [];
+  const hints = [hint ?? [], next].flat();
   return new WnError(code, `${link.path} wasn’t switched: ${message}`, {
-    ...(hint !== undefined && { hint }),
+    ...(hints.length > 0 && { hint: hints.join('; ') }),
     details,
   });
 }
