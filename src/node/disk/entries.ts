@@ -6,6 +6,7 @@ import { TEMP_PREFIX } from './durable.js';
 
 const { S_IFDIR, S_IFLNK, S_IFMT, S_IFREG } = fs.constants;
 const OWNER_MAY_RUN = 0o100;
+const OWNER_MAY_READ = 0o400;
 const ALL_MAY_READ = 0o004;
 export const GROUP_AND_OTHERS = 0o077;
 
@@ -49,7 +50,8 @@ export function isExecutableMode(mode: number): boolean {
 
 /** See `FileStat.isPrivate`. */
 export function isPrivateMode(mode: number): boolean | undefined {
-  if ((mode & S_IFMT) === S_IFLNK) return undefined;
+  // A mode such as 000 locks a path for a while, and says nothing about who it is for.
+  if ((mode & S_IFMT) === S_IFLNK || (mode & OWNER_MAY_READ) === 0) return undefined;
   if ((mode & GROUP_AND_OTHERS) === 0) return true;
   return (mode & ALL_MAY_READ) === 0 ? undefined : false;
 }

@@ -83,5 +83,7 @@ describe('the private bit', function () {
     assert.equal(modes(lap, 'a.conf', 'b.bin'), '600 600');
     chmod(lap, 'b.bin', 0o644);
     assert.deepEqual(await changes(lap), ['b.bin']);
+    chmod(desk, 'a.conf', 0);
+    assert.deepEqual(await changes(desk), []);
   });
 });
