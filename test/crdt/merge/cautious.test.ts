@@ -69,6 +69,8 @@ describe('a conflict shows one side, and lists the other,', () => {
   conflict('for changes of neighbouring lines', [
     ['a.sh', 'cd tmp¶ls¶', 'cd /¶ls¶', 'cd tmp¶rm -r .¶'],
     ['a.py', 'a()¶b()¶', 'a()¶c()¶b()¶', 'if x:¶  a()¶  b()¶'],
+    ['a.yml', 'x: 1¶y: 2¶', 'prod:¶  x: 1¶  y: 2¶', 'x: 1¶z: 3¶y: 2¶'],
+    ['play.yml', '- apt: a¶', '- block:¶  - apt: a¶  when: p¶', '- apt: a¶- apt: b¶'],
     ['a.js', 'f() {¶ a¶}¶', 'f() {¶ a¶}¶¶g() {¶}¶', 'f() {¶ a¶}¶¶h() {¶}¶'],
   ]);
   conflict('for all parts of one change', [
@@ -89,6 +91,7 @@ describe('a conflict shows one side, and lists the other,', () => {
   ]);
   conflict('for two new records with one name', [
     added('compose.yml', 'env:¶  - A=1¶', '  - LOG=debug¶', '  - LOG=warn¶'),
+    added('pip.yml', 'p:¶  - a¶', '  - b==1¶', '  - b[x]>=2¶'),
     added('ports.yml', 'ports:¶  - "1:1"¶', '  - "80:81"¶', '  - "80:82"¶'),
     added('volumes.yml', 'v:¶  - a:/a¶', '  - ./b:/data¶', '  - ./c:/data:ro¶'),
     added('pod.yaml', 'env:¶  - name: A¶    value: a¶', '  - name: L¶    value: b¶', '  - name: L¶    value: c¶'),

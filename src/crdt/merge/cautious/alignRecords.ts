@@ -1,7 +1,7 @@
 /**
  * Aligns the items of a list or map, and disputes those that the parser can't show to be
- * independent: two new records with one name, a replaced record that the other side has edited, and
- * two additions at one place of a list whose order matters.
+ * independent: two new records with one name, a replaced record that the other side has edited, an
+ * addition beside items that got a new parent, and two additions at one place of an ordered list.
  */
 import { MERGE_SIDES, otherSide, type MergeSide, type ThreeWay } from '../common/merged.js';
 import { IDENTIFIER } from '../common/records.js';
@@ -20,7 +20,7 @@ const RULES_KEY =
 /** Under any key, such an element may be a rule that hides those after it. */
 const REFUSAL = /\b(?:deny|drop|reject)\b/i;
 /** The name in `LOG=debug`, `urllib3>=2`, `node@20`, `8080:80` or `--level=3`, but not in a URL. */
-const SCALAR_NAME = /^@?[\w./-]+(?=$|\s*[=<>~!]|@\W?\d|:(?!\/\/))/;
+const SCALAR_NAME = /^@?[\w./-]+(?=$|\s*[=<>~![]|@\W?\d|:(?!\/\/))/;
 /** The target of a volume, as in `./data:/var/lib/data:ro`. */
 const MOUNT_POINT = /:\/(?!\/)[^:]*/;
 /** Only this many fields of the objects in a list are searched for their names. */
@@ -31,6 +31,7 @@ export const alignRecords: ItemAligner = (versions, key) => {
   if (isMap && isReplacedAndEdited(versions, key)) return {};
   const order = alignCollection(versions, key);
   if (!('units' in order)) return order;
+  if (isWrappedAndExtended(order.units, versions)) return {};
   const dispute = (units: Units): Units | null => {
     const paired = isMap ? units : withNamesakesPaired(units, versions);
     if (paired === null) return null;
@@ -69,6 +70,31 @@ function isReplacedAndEdited(versions: ThreeWay<CollectionNode>, key: string | u
   if (field === undefined && key === undefined) return false;
   return (
     isRenamed((map) => scalarIn(map, field ?? 'name')) &&
+    mergeLines(base.text, earlier.text, later.text) === null
+  );
+}
+
+/**
+ * Checks for items that one side has moved into a new item, as by indenting them below a new key,
+ * while the other side added an item beside them. Nothing says whether that belongs inside, too.
+ */
+function isWrappedAndExtended(
+  units: Units,
+  { base, earlier, later }: ThreeWay<CollectionNode>,
+): boolean {
+  const addedBy = (side: MergeSide): Units => units.filter((unit) => onlySideOf(unit) === side);
+  const labelOf = ({ key = '', value }: DataItem): string => `${key} ${value.id}`;
+  const isWrappedBy = (side: MergeSide): boolean => {
+    const kept = new Set({ earlier, later }[side].items.map(labelOf));
+    const gone = new Set(base.items.map(labelOf).filter((label) => !kept.has(label)));
+    const hasGone = (node: DataNode): boolean =>
+      node.kind !== 'scalar' &&
+      node.items.some((item) => gone.has(labelOf(item)) || hasGone(item.value));
+    return gone.size > 0 && addedBy(side).some((unit) => hasGone(unit[side]!.value));
+  };
+  return (
+    MERGE_SIDES.every((side) => addedBy(side).length > 0) &&
+    MERGE_SIDES.some(isWrappedBy) &&
     mergeLines(base.text, earlier.text, later.text) === null
   );
 }
