@@ -50,6 +50,9 @@ export class FileGate<Change extends { readonly path: string; readonly change: s
     live.files.schedule();
     await live.files.drain();
     if (!this.holds) return [];
-    return live.write(async () => unwrittenPaths(replica, await work.treeState(), work.dir));
+    return live.write(async () => {
+      const state = await work.treeState();
+      return unwrittenPaths(work.shown, state, work.dir);
+    });
   }
 }

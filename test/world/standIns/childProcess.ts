@@ -53,7 +53,7 @@ export function spawn(line: string, words: readonly string[] | { shell: true }):
       Object.assign(child, { exitCode: code, signalCode: signal });
       if (program === 'echo') child.stdout.emit('data', Buffer.from(`${args.join(' ')}\n`));
       child.emit('exit', code, signal);
-      child.emit('close');
+      child.emit('close', code, signal);
     });
   };
   const lastsMs = program === 'sleep' ? Number(args[0]) * 1_000 : 1;
