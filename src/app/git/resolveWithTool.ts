@@ -62,6 +62,7 @@ export async function resolveWithTool(
   { path, toolName }: { readonly path: string; readonly toolName: string | undefined },
 ): Promise<ToolOutcome> {
   const { replica, location } = repository;
+  repository.work.followed.refuseOtherVersions();
   const all = listConflicts(replica, [path]);
   const inContent = all.filter((conflict) => isContentConflict(replica, conflict));
   if (inContent.length === 0) {
