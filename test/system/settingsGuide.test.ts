@@ -139,5 +139,38 @@ describe('the guide to settings on servers', function () {
     assert.equal(fs.statSync(home('web1', '.msmtprc')).mode & 0o777, 0o600);
   });
 
+  it('runs a cron job on one of three hosts', async () => {
+    const install = (name: string, script: string): void =>
+      fs.writeFileSync(join(top, 'bin', name), script, { mode: 0o755 });
+    // With a fixed day, the test also passes at midnight.
+    install('nightly', blockAfter('## A cron job').replaceAll('date +%F', 'echo today'));
+    install('make-report', `#!/bin/sh\nhostname >> ${top}/reports\n`);
+    const line = /^0 3 \* \* \* (.*)$/m.exec(GUIDE)![1]!.replace('/usr/local/bin/', '');
+    const desk = hosts.get('desk')!;
+    await desk.run('mkdir ops; cd ops; touch nightly.last; wn init; wn commit -m start');
+    const all = SERVERS.map((name) => hosts.get(name)!);
+    await Promise.all(all.map((host) => host.run('wn clone desk:ops --grant')));
+    await Promise.all(all.map((host) => host.run(line)));
+    assert.match(fs.readFileSync(join(top, 'reports'), 'utf8'), /^web\d\n$/);
+  });
+
+  it('hands Terraform’s state from one holder of the claim to the next', async () => {
+    // Stands in for Terraform, which reads its state and writes it with the next serial number.
+    const apply = `#!/bin/sh
+serial=$(tr -dc 0-9 < terraform.tfstate)
+cp terraform.tfstate terraform.tfstate.backup
+echo "{\\"serial\\": $((serial + 1))}" > terraform.tfstate\n`;
+    fs.writeFileSync(join(top, 'bin/terraform'), apply, { mode: 0o755 });
+    fs.mkdirSync(home('desk', 'infra'));
+    await follow('## Terraform');
+    const claim = guideCommands(blockAfter('## Terraform')).at(-1)!.line;
+    await hosts.get('web1')!.run(`wn clone desk:infra --grant; cd infra; ${claim}`);
+    await operator.type('desk', claim);
+    assert.equal(
+      fs.readFileSync(home('desk', 'infra/terraform.tfstate'), 'utf8'),
+      '{"serial": 3}\n',
+    );
+  });
+
   it('has typed every command of the page', () => assert.deepEqual([...untyped], []));
 });
