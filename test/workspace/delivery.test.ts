@@ -98,6 +98,13 @@ describe('delivery to a server', function () {
     assert.deepEqual(snapshot(web.folder), snapshot(desk.folder));
   });
 
+  it('suggests no commit for a local edit', async () => {
+    web.write('a.conf', 'by hand\n');
+    const { text } = await web.run('doctor');
+    assert.match(text, /1 change not committed/);
+    assert.doesNotMatch(text, /sync --commit/);
+  });
+
   it('locks earlier versions out for as long as it follows a tag', async () => {
     assert.equal(web.read('.wn/format'), 'wn repository 1\nfollows a tag\n');
     await web.ok('config', 'receive.tag', '--unset');
@@ -134,8 +141,8 @@ describe('delivery to a server', function () {
 
   it('clears away what a killed run has left at any step', async () => {
     const states = `${link}.states`;
-    fs.mkdirSync(join(states, '000002-abc.new/d'), { recursive: true });
-    fs.writeFileSync(join(states, '000002-abc.json'), '[');
+    fs.mkdirSync(join(states, '000002-abcdefghij.new/d'), { recursive: true });
+    fs.writeFileSync(join(states, '000002-abcdefghij.json'), '[');
     fs.symlinkSync('nowhere', join(states, '.wn-tmp-link'));
     fs.writeFileSync(join(states, 'README'), 'Not by wn.\n');
     web.write('.wn/published.json', '{"key');
@@ -144,6 +151,28 @@ describe('delivery to a server', function () {
     assert.deepEqual(snapshot(link), snapshot(desk.folder));
     const names = fs.readdirSync(states).map((name) => name.replace(/-\w{10}/, ''));
     assert.deepEqual(names.sort(), ['000001', '000001.json', '000002', '000002.json', 'README']);
+  });
+
+  it('publishes nothing that the check has changed', async () => {
+    await web.ok('config', 'hooks.check', 'echo more >> a.conf');
+    await release({ 'a.conf': 'port 443\n' });
+    const { exit, failure } = await web.run('sync');
+    assert.deepEqual([exit, published('a.conf')], [3, 'port 80\n']);
+    assert.match(failure!.message, /a\.conf was changed while hooks\.check ran/);
+    await web.ok('config', 'hooks.check', 'touch new.pid');
+    assert.equal(published('a.conf'), 'port 443\n');
+  });
+
+  it('runs the hook after a switch that changes only a folder, and names a file that became one', async () => {
+    await web.ok('config', 'hooks.arrived', 'cat >>"$OUT/runs"');
+    fs.chmodSync(at('d'), 0o700);
+    await release({});
+    await web.ok('sync');
+    assert.equal(fs.readFileSync(join(desk.root, 'runs'), 'utf8'), 'd\0');
+    desk.remove('a.conf');
+    await release({ 'a.conf/in': 'port 80\n' });
+    await web.ok('sync');
+    assert.equal(fs.readFileSync(join(desk.root, 'runs'), 'utf8'), 'd\0a.conf\0a.conf/in\0');
   });
 
   it('sees that a process uses an old folder', async function () {
@@ -171,6 +200,25 @@ describe('delivery to a server', function () {
     await desk.ok('tag', '--force', 'live', 'live@{1}');
     await late.ok('pull');
     assert.ok(held().equals(large(1)));
+  });
+
+  it('deletes no file of the user with the old folders, and no purged file stays', async () => {
+    const first = fs.realpathSync(link);
+    fs.mkdirSync(`${link}.states/000001-backup`);
+    fs.writeFileSync(join(first, 'early'), 'before the switch');
+    await release({ 'leak.conf': 'hunter2\n' });
+    await web.ok('sync');
+    fs.writeFileSync(join(first, 'late'), 'after the switch');
+    await web.ok('config', 'hooks.check', 'false');
+    await desk.ok('purge', 'leak.conf', '--yes');
+    assert.equal((await web.run('sync')).exit, 3);
+    await web.ok('config', 'hooks.check', '--unset');
+    const aside = snapshot(join(web.folder, '.wn/aside')).flatMap(
+      (line) => line.split(': ')[1] ?? [],
+    );
+    assert.deepEqual(aside.sort(), ['after the switch', 'before the switch']);
+    assert.deepEqual([first, `${link}.states/000001-backup`].map(fs.existsSync), [false, true]);
+    assert.doesNotMatch(snapshot(`${link}.states`).join(), /leak/);
   });
 
   it('takes a purged file out of all folders', async () => {

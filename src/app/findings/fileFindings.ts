@@ -81,7 +81,7 @@ export function fileFindings(
     return replica.author.mayChange ? 'wn commit tries again' : discardHint(path, false);
   };
   return [
-    ...(changes.length > 0 ? changeFindings(files) : []),
+    ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
     ...(hasRight ? denied : []).map(({ path, why }) =>
       findingFromText('denied', `${path} can’t be committed: ${why}`, 'wn request', path),
@@ -121,10 +121,14 @@ function failedCommitFinding(failure: string): CopyFinding {
   return finding('commit_failed', { message, repair });
 }
 
-function changeFindings({ changes, heldBack }: FilesStatus): readonly CopyFinding[] {
+function changeFindings(
+  { changes, heldBack }: FilesStatus,
+  canCommit: boolean,
+): readonly CopyFinding[] {
+  const toCommit = canCommit ? '; to commit and send them: wn sync --commit' : '';
   const uncommitted = finding('uncommitted', {
     message: `${countWithNoun(changes.length, 'change')} not committed`,
-    repair: 'to see the changes: wn status; to commit and send them: wn sync --commit',
+    repair: `to see the changes: wn status${toCommit}`,
     line: null,
   });
   if (heldBack === undefined) return [uncommitted];

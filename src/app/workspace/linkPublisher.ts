@@ -5,6 +5,7 @@
  * The link is the truth. The record in `.wn/published.json` only saves work, and keeps the reason
  * for the list of findings.
  */
+import type { Stats } from 'node:fs';
 import { join } from 'node:path';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { WnError } from '../../core/errors.js';
@@ -23,7 +24,7 @@ import type { Context } from './context.js';
 import { rethrowIfBug } from './failure.js';
 import type { Arrivals, Exclusive, Publisher } from './arrivals.js';
 import { runCheck } from './checkHook.js';
-import type { CopyWithHooks } from './runHook.js';
+import { hasHook, type CopyWithHooks } from './runHook.js';
 import {
   changedPaths,
   checkChangesAreWhole,
@@ -54,7 +55,7 @@ interface Prepared {
   readonly draft: DraftFolder;
   /** The folder that was published last. */
   readonly before: string | undefined;
-  /** The changed paths, without folders. */
+  /** The changed files. If only folders have changed, those, so that the hook runs after each switch. */
   readonly paths: readonly string[];
 }
 
@@ -121,9 +122,15 @@ export class LinkPublisher implements Publisher {
       rethrowIfBug(toFileError(error, link.folders)),
     );
     if (error?.code === 'interrupted') throw error;
-    const failure = error === undefined ? null : notPublishedError(link, error);
+    const failure =
+      error === undefined ? null : notPublishedError(link, this.work.followed.name, error);
     const problem = failure && { message: failure.message, hint: failure.hint };
-    const record = { key, folder: link.current(), problem, ...this.cleanUp(link) };
+    const record = {
+      key,
+      folder: link.current(),
+      problem,
+      ...(await this.cleanUp(link, failure === null)),
+    };
     await replica.ports.storage
       .replace(RECORD, encodeCheckedJson(record), false)
       .catch(rethrowIfBug);
@@ -147,7 +154,7 @@ export class LinkPublisher implements Publisher {
     const list = before === null ? null : link.listOf(before);
     const changed = changedPaths(files, list ?? new Map());
     if (list !== null && changed.length === 0) return null;
-    const draft = link.draft(showId(tagged?.id ?? hashOfFiles(files)).slice(0, 10));
+    const draft = link.draft(showId(tagged?.id ?? hashOfFiles(files)));
     const old = { folder: link.pathOf(before ?? ''), list: list ?? new Map() };
     try {
       fillDraft(draft, state, files, old);
@@ -155,9 +162,10 @@ export class LinkPublisher implements Publisher {
       draft.discard();
       throw error;
     }
-    const paths = changed.flatMap(({ path, version }) =>
-      version.startsWith('folder') ? [] : path,
+    const changedFiles = changed.filter(({ path, version }) =>
+      [version, list?.get(path)?.version].some((each) => each?.startsWith('folder') === false),
     );
+    const paths = (changedFiles.length > 0 ? changedFiles : changed).map(({ path }) => path);
     return { draft, before: before ?? link.names().at(-1), paths };
   }
 
@@ -173,10 +181,16 @@ export class LinkPublisher implements Publisher {
       paths,
     });
     if (refusal !== null) throw refusal;
+    const changed = hasHook(copy, 'check') ? draft.changedFile() : undefined;
+    if (changed !== undefined) {
+      throw new WnError('failed', `${changed} was changed while hooks.check ran`, {
+        hint: 'the check must not change files while WN_CHECK is publish; correct it, then run: wn sync',
+      });
+    }
     await draft.seal();
     // Under the writer lock, no process can run the hook between the note and the switch.
     const switchLink = async (): Promise<void> => {
-      await this.putEditsAside(link, before);
+      if (before !== undefined) await this.putEditsAside(link, before, link.editedIn(before));
       await this.arrivals.note(paths);
       await link.switchTo(draft.name);
     };
@@ -184,19 +198,36 @@ export class LinkPublisher implements Publisher {
   }
 
   /** Somebody may have edited a file through the link. The clean-up would delete that edit. */
-  private async putEditsAside(link: PublishedLink, name: string | undefined): Promise<void> {
-    if (name === undefined) return;
-    const [folder, paths] = [link.pathOf(name), link.editedIn(name)];
+  private async putEditsAside(
+    link: PublishedLink,
+    name: string,
+    edits: ReadonlyMap<string, Stats>,
+  ): Promise<void> {
+    const [folder, paths] = [link.pathOf(name), [...edits.keys()]];
     if (paths.length === 0) return;
     const { replica, onAside } = this.work;
     const aside = await newAsideFolder(replica.ports.storage, this.context.clock.wallMs());
     for (const path of paths)
       await copyFileDurably(join(folder, path), join(this.copy.location.data, aside, path));
     onAside(paths, aside);
+    await link.noteSaved(name, edits);
+  }
+
+  /** A service may have written into the folder after the switch. False if the folder stays. */
+  private async removeFolder(link: PublishedLink, name: string): Promise<boolean> {
+    // A file with another hard link lives on in a newer folder.
+    const edits = new Map([...link.editedIn(name)].filter(([, { nlink }]) => nlink === 1));
+    const error = await this.putEditsAside(link, name, edits).catch((error: unknown) =>
+      rethrowIfBug(toFileError(error, link.folders)),
+    );
+    return error === undefined && link.remove(name);
   }
 
   /** Removes the old folders that no reader can need. After a purge, removes all old folders. */
-  private cleanUp(link: PublishedLink): Pick<PublishRecord, 'retired' | 'purges'> {
+  private async cleanUp(
+    link: PublishedLink,
+    isPublished: boolean,
+  ): Promise<Pick<PublishRecord, 'retired' | 'purges'>> {
     const record = this.readRecord();
     const [nowMs, current] = [this.context.clock.wallMs(), link.current()];
     const old = link.names().filter((name) => name !== current);
@@ -207,10 +238,11 @@ export class LinkPublisher implements Publisher {
     const isPurged = purges > (record?.purges ?? 0);
     for (const name of isPurged ? old : expired) {
       if (!isPurged && inUse.includes(name)) retired[name] = nowMs;
-      else if (link.remove(name)) delete retired[name];
+      else if (await this.removeFolder(link, name)) delete retired[name];
       else retired[name] = nowMs;
     }
-    return { retired, purges };
+    // Until a switch succeeds, the current folder still has the purged file.
+    return { retired, purges: isPublished ? purges : (record?.purges ?? 0) };
   }
 
   /** The newest of the old folders stays, and all do until the hook has reloaded the service. */
@@ -245,9 +277,14 @@ export class LinkPublisher implements Publisher {
 
 function notPublishedError(
   link: PublishedLink,
+  tag: string | null,
   { code, message, hint, details }: WnError,
 ): WnError {
-  const next = code === 'check_failed' ? 'correct the files or roll back, then run: wn sync' : [];
+  const remedy =
+    tag === null
+      ? 'correct the files or roll back, then run: wn sync'
+      : `move the tag ${tag} to a state that passes, then run: wn sync`;
+  const next = code === 'check_failed' ? remedy : [];
   const hints = [hint ?? [], next].flat();
   return new WnError(code, `${link.path} wasn’t switched: ${message}`, {
     ...(hints.length > 0 && { hint: hints.join('; ') }),

@@ -24,8 +24,9 @@ import {
 import { ignoringSystemErrors } from './faults.js';
 import { readText, withOpenFile } from './readFile.js';
 
-/** A running number, and the beginning of the state's hash. */
-const FOLDER_NAME = /^(\d{6,})-([0-9a-z]+)$/;
+const HASH_CHARS = 10;
+/** A running number, and the beginning of the state's hash. Other names are the user's, and stay. */
+const FOLDER_NAME = new RegExp(`^\\d{6,}-[0-9a-z]{${HASH_CHARS}}$`);
 const DRAFT_ENDING = '.new';
 const LIST_ENDING = '.json';
 const FSYNCS_AT_ONCE = 16;
@@ -35,6 +36,8 @@ export interface ListedPath {
   readonly version?: string;
   /** Size, time and mode of a file, which show that nobody has edited it since. */
   readonly stamp?: string;
+  /** The stamp of an edit that has been copied aside. */
+  readonly savedStamp?: string;
 }
 
 export type FolderList = ReadonlyMap<string, ListedPath>;
@@ -84,14 +87,24 @@ export class PublishedLink {
     }
   }
 
-  /** The files that somebody has edited in a folder, or added to it. */
-  editedIn(name: string): readonly string[] {
+  /** The files that somebody has edited in a folder or added to it, unless `noteSaved` has them. */
+  editedIn(name: string): ReadonlyMap<string, fs.Stats> {
     const list = this.listOf(name);
-    return [...walk(this.pathOf(name))].flatMap(([path, stat]) => {
-      const listed = list?.get(path);
-      const isOurs = listed !== undefined && (listed.stamp ?? stampOf(stat)) === stampOf(stat);
-      return stat.isFile() && !isOurs ? [path] : [];
+    const edited = [...walk(this.pathOf(name))].filter(([path, stat]) => {
+      const [listed, stamp] = [list?.get(path), stampOf(stat)];
+      if (listed === undefined) return stat.isFile();
+      const known = [listed.stamp, listed.savedStamp].filter((each) => each !== undefined);
+      return stat.isFile() && known.length > 0 && !known.includes(stamp);
     });
+    return new Map(edited);
+  }
+
+  /** Records that these results of `editedIn` have a copy elsewhere. */
+  async noteSaved(name: string, edits: ReadonlyMap<string, fs.Stats>): Promise<void> {
+    const list = new Map(this.listOf(name));
+    for (const [path, stat] of edits)
+      list.set(path, { ...list.get(path), savedStamp: stampOf(stat) });
+    await writeList(this.pathOf(name), list);
   }
 
   /** Call this before `draft`. Only one process may have a draft at a time. */
@@ -103,7 +116,7 @@ export class PublishedLink {
 
   draft(hash: string): DraftFolder {
     const number = parseInt(this.names().at(-1) ?? '0') + 1;
-    const name = `${String(number).padStart(6, '0')}-${hash}`;
+    const name = `${String(number).padStart(6, '0')}-${hash.slice(0, HASH_CHARS)}`;
     return new DraftFolder(name, this.pathOf(name));
   }
 
@@ -191,6 +204,14 @@ export class DraftFolder {
     return isShared === true;
   }
 
+  /** A file that has been changed or removed since it was added. */
+  changedFile(): string | undefined {
+    return [...this.list].find(([path, { stamp }]) => {
+      const stat = ignoringSystemErrors(() => fs.lstatSync(join(this.path, path)));
+      return stat === undefined || (stamp !== undefined && stamp !== stampOf(stat));
+    })?.[0];
+  }
+
   async seal(): Promise<void> {
     await mapConcurrent(FSYNCS_AT_ONCE, this.written, async (path) => {
       const fd = fs.openSync(join(this.path, path), SYSTEM.files.hasModes ? 'r' : 'r+');
@@ -198,7 +219,7 @@ export class DraftFolder {
     });
     await mapConcurrent(FSYNCS_AT_ONCE, this.folders, (path) => fsyncFolder(join(this.path, path)));
     for (const [path] of walk(this.path)) if (!this.list.has(path)) this.list.set(path, {});
-    await replaceFileAtomically(this.finalPath + LIST_ENDING, utf8(JSON.stringify([...this.list])));
+    await writeList(this.finalPath, this.list);
     fs.renameSync(this.path, this.finalPath);
     await fsyncFolder(dirname(this.finalPath));
   }
@@ -207,6 +228,10 @@ export class DraftFolder {
   discard(): void {
     removeIfPossible(this.path);
   }
+}
+
+async function writeList(folder: string, list: FolderList): Promise<void> {
+  await replaceFileAtomically(folder + LIST_ENDING, utf8(JSON.stringify([...list])));
 }
 
 /** Without the ctime, which each new hard link changes. */
