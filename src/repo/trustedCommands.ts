@@ -20,6 +20,15 @@ export function isDistrusted({ settings }: Config, setting: string): boolean {
   return settings[distrustMarkOf(setting)] === true;
 }
 
+/** Reports a setting that `isDistrusted`. */
+export function distrustText(setting: string): { message: string; repair: string } {
+  const value = setting === 'publish.link' ? 'PATH' : 'COMMAND';
+  return {
+    message: `${setting} is off, because it was set before this copy was copied or restored`,
+    repair: `set it again: wn config ${setting} ${value}; or drop it: wn config ${setting} --unset`,
+  };
+}
+
 /**
  * Removes the configured commands, unless they were set in this very folder and the current user
  * owns it.

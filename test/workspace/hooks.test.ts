@@ -261,11 +261,12 @@ describe('hooks', function () {
     await lap.ok('new', 'other.md');
     for (const machine of [clone, restored, copied]) {
       await machine.ok('remote', 'add', 'lap', lap.folder);
-      await machine.ok('pull', 'lap');
+      assert.equal((await machine.run('pull', 'lap')).exit, machine === clone ? 0 : 3);
       await machine.ok('new', `${machine.name}.md`);
     }
     assert.deepEqual(runs(), []);
     assert.deepEqual([await kinds(clone), await kinds(copied)], [[], ['hook_off', 'hook_off']]);
+    assert.deepEqual(await kinds(restored), ['hook_off', 'hook_off']);
     await copied.ok('config', 'hooks.check', RECORD);
     await copied.ok('config', 'hooks.arrived', '--unset');
     await copied.ok('new', 'checked.md');

@@ -1,5 +1,5 @@
 /** What the hooks of this copy refuse, or haven't done yet. */
-import { isDistrusted, REPORTED_WHEN_OFF } from '../../repo/trustedCommands.js';
+import { distrustText, isDistrusted, REPORTED_WHEN_OFF } from '../../repo/trustedCommands.js';
 import { COMMIT_UNCHECKED, readRefusal } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, type CopyFinding } from './finding.js';
@@ -8,12 +8,7 @@ import { finding, type CopyFinding } from './finding.js';
 export function hookFindings(repository: Repository, isRefusing: boolean): readonly CopyFinding[] {
   const { replica, arrivals } = repository;
   const off = REPORTED_WHEN_OFF.filter((name) => isDistrusted(replica.config, name));
-  const found = off.map((subject) => {
-    const value = subject === 'publish.link' ? 'PATH' : 'COMMAND';
-    const message = `${subject} is off, because it was set before this copy was copied or restored`;
-    const repair = `set it again: wn config ${subject} ${value}; or drop it: wn config ${subject} --unset`;
-    return finding('hook_off', { subject, message, repair });
-  });
+  const found = off.map((subject) => finding('hook_off', { subject, ...distrustText(subject) }));
   const refusal = isRefusing ? readRefusal(repository) : null;
   if (refusal !== null) {
     const repair = `correct the files, then run: wn commit; to drop an edit: wn restore PATH --discard; to skip the check: ${COMMIT_UNCHECKED} wn commit`;

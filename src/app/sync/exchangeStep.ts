@@ -76,7 +76,8 @@ export async function exchangeInRounds(
     exchanged: await withDamageReport(context, repository, { ...last, notes }),
     committed: regained ?? committed,
     received,
-    arrivalFailure: await repository.arrivals.settle().catch(rethrowIfBug),
+    arrivalFailure:
+      (await repository.arrivals.settle().catch(rethrowIfBug)) ?? repository.arrivals.offError,
   };
 }
 

@@ -13,6 +13,7 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Context } from './context.js';
@@ -85,6 +86,15 @@ export class Arrivals {
   get failure(): string | null {
     const bytes = this.isDue ? this.storage.readSync(FAILED) : null;
     return bytes && Buffer.from(bytes).toString('utf8');
+  }
+
+  /** Not null in a restored copy, whose syncs would otherwise succeed without delivering anything. */
+  get offError(): WnError | null {
+    const { config } = this.copy.replica;
+    const name = ['publish.link', 'hooks.arrived'].find((each) => isDistrusted(config, each));
+    if (name === undefined) return null;
+    const { message, repair } = distrustText(name);
+    return new WnError('failed', message, { hint: repair });
   }
 
   /** Call it under the writer lock, before these files change. Durable once resolved. */
