@@ -24,7 +24,7 @@ export function isDistrusted({ settings }: Config, setting: string): boolean {
 export function distrustText(setting: string): { message: string; repair: string } {
   const value = setting === 'publish.link' ? 'PATH' : 'COMMAND';
   return {
-    message: `${setting} is off, because it was set before this copy was copied or restored`,
+    message: `wn doesn’t use ${setting} since this folder was copied or restored`,
     repair: `set it again: wn config ${setting} ${value}; or drop it: wn config ${setting} --unset`,
   };
 }

@@ -11,6 +11,7 @@ import { distrustMarkOf } from '../../repo/trustedCommands.js';
 import type { SettingName, SettingValue } from '../../repo/config/setting.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { fetchTaggedBlobs } from '../remotes/oldVersions.js';
+import { unwrittenText } from '../results/committed.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
@@ -24,7 +25,7 @@ export interface Delivery {
 
 /** Null if all is done. */
 export function undeliveredText({ unwritten: [first], failure }: Delivery): string | null {
-  if (first !== undefined) return `${first.path} can’t be updated yet: ${first.why}`;
+  if (first !== undefined) return unwrittenText(first);
   return failure && [failure.message, failure.hint ?? []].flat().join('; ');
 }
 

@@ -190,3 +190,8 @@ export function undoCommandResult(
 export function notUndonePartResult({ path, field, why }: NotUndonePart): NotUndonePartResult {
   return { path, ...(field && { field: fieldName(field) }), why };
 }
+
+/** The path `.` stands for all files. */
+export function unwrittenText({ path, why }: SkippedPath): string {
+  return `${path === '.' ? 'the files' : path} can’t be updated yet: ${why}`;
+}

@@ -17,7 +17,7 @@ import { waitForLock } from '../../repo/lock.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { tryCatchUp } from '../../repo/openIndex.js';
 import type { FoldedState } from '../../repo/past.js';
-import { isDistrusted } from '../../repo/trustedCommands.js';
+import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { newAsideFolder } from '../../tree/write/editsInTheWay.js';
 import type { Context } from './context.js';
@@ -141,9 +141,8 @@ export class LinkPublisher implements Publisher {
   private prepare(link: PublishedLink): Prepared | null {
     const { replica, followed } = this.work;
     if (isDistrusted(replica.config, 'hooks.check')) {
-      throw new WnError('failed', 'hooks.check is off since this copy was copied or restored', {
-        hint: 'set it again, or drop it: wn config hooks.check --unset',
-      });
+      const { message, repair } = distrustText('hooks.check');
+      throw new WnError('failed', message, { hint: repair });
     }
     const tagged = followed.name === null ? null : followed.open();
     if (tagged instanceof WnError) throw tagged;

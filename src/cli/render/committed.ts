@@ -7,10 +7,11 @@ import { renderCommittedFiles } from './committedFiles.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
-import type {
-  CommitCommandResult,
-  NotUndonePartResult,
-  UndoCommandResult,
+import {
+  unwrittenText,
+  type CommitCommandResult,
+  type NotUndonePartResult,
+  type UndoCommandResult,
 } from '../../app/results/committed.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import type { OverriddenChangeResult } from '../../app/results/overridden.js';
@@ -81,9 +82,8 @@ export function renderUnwrittenPaths(
   paths: readonly SkippedPath[] | undefined,
   out: TextOutput,
 ): void {
-  for (const { path, why } of paths ?? []) {
-    out.line`${out.style.yellow('!')} ${path} can’t be updated yet: ${why}; each commit or pull tries again`;
-  }
+  for (const path of paths ?? [])
+    out.line`${out.style.yellow('!')} ${unwrittenText(path)}; each commit or pull tries again`;
 }
 
 export function renderUnsyncedPaths(paths: readonly string[] | undefined, out: TextOutput): void {
