@@ -128,7 +128,7 @@ export function replicaShowing(replica: Replica, tagged: StateAtMoment): Replica
   };
   return new Proxy(replica, {
     get(target, name: keyof Replica) {
-      const value: unknown = overrides[name] ?? target[name];
+      const value: unknown = Reflect.get(overrides, name) ?? Reflect.get(target, name);
       return typeof value === 'function' ? (value.bind(target) as unknown) : value;
     },
   });

@@ -417,6 +417,12 @@ function isSameChange(
   return isExact || !schema.isLog(arrived.path) || showsOwnStrongContent(replica, sent, arrived);
 }
 
+function isFolderThere({ dir }: PlanState, { path }: TreeEntry, known: TreeEntry | null): boolean {
+  // A disk that ignores case finds the folder under its old name, too.
+  const isOldName = known !== null && isSameNameOnDisk(dir, known.path, path);
+  return statOf(dir, path)?.kind === 'folder' && !isOldName;
+}
+
 function stepTo(
   planning: PlanState,
   entry: TreeEntry,
@@ -424,7 +430,7 @@ function stepTo(
   known: TreeEntry | null,
   seen: DiskComparison | null,
 ): Omit<WriteStep, 'over'> {
-  const { replica, dir, schema, sent } = planning;
+  const { replica, schema, sent } = planning;
   const step = {
     entry,
     shown,
@@ -435,12 +441,8 @@ function stepTo(
     merged: false,
     executable: false,
   };
-  if (shown.type !== 'file') {
-    const there = shown.type === 'folder' && statOf(dir, entry.path)?.kind === 'folder';
-    // A disk that ignores case finds the folder under its old name, too.
-    const isOldName = known !== null && isSameNameOnDisk(dir, known.path, entry.path);
-    return { ...step, writes: !there || isOldName };
-  }
+  if (shown.type !== 'file')
+    return { ...step, writes: shown.type !== 'folder' || !isFolderThere(planning, entry, known) };
   const { executable } = shown;
   if (known === null || seen?.is !== 'edited') {
     const same = known?.path === entry.path && known.hash === entry.hash;

@@ -90,7 +90,10 @@ export class Host {
         const answer = String((await answers.next()).value);
         if (!answer.startsWith('{"ok":true')) throw new Error(`${this.name}: ${line}\n${answer}`);
       },
-      close: async () => void (await Promise.all([once(child, 'close'), child.stdin.end()])),
+      close: async () => {
+        child.stdin.end();
+        await once(child, 'close');
+      },
     };
   }
 
