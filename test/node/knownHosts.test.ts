@@ -104,7 +104,7 @@ describe('known hosts', () => {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') skip(this, 'no ssh-keygen here');
         throw error;
       }
-      assert.doesNotMatch(readFileSync(file, 'utf8'), /desk|lap/);
+      assert.match(readFileSync(file, 'utf8'), /^(\|1\|.*\n){3}$/);
       const known = readKnownHosts(folder);
       assert.equal(checkHostKey(known, '[desk]:2222', OLD), 'known');
       assert.equal(checkHostKey(known, '[desk]:2222', NEW), 'changed');
