@@ -45,6 +45,8 @@ function expected(one: Act, other: Act): readonly [files: string, conflicts: str
     return TOUCHES.includes(second) ? ['a', 'delete'] : ['', ''];
   }
   if (first === 'deletes a') return TOUCHES.includes(second) ? ['ab', 'delete'] : ['b', ''];
+  // The file is no note, so two additions at its end are a conflict.
+  if (pair.every((act) => act === 'edits a')) return ['ab', 'text'];
   const isMovedTwice =
     pair.every((act) => PLACES.includes(act)) || pair.every((act) => act === 'renames d');
   return ['ab', isMovedTwice ? 'move' : ''];
@@ -95,7 +97,8 @@ describe('two who change the same files and folders', () => {
         // Of two moves, the later one stands, and its author isn't told.
         const isAnns = inVain(one) || (!inVain(other) && toAnn !== '');
         const [loser, winner] = isAnns ? [toAnn, toBea] : [toBea, toAnn];
-        assert.deepEqual([loser, winner], [conflicts.join(), ''], `told: ${what}`);
+        const ofTree = conflicts.filter((kind) => kind !== 'text');
+        assert.deepEqual([loser, winner], [ofTree.join(), ''], `told: ${what}`);
       }
     });
   }
