@@ -216,6 +216,8 @@ describe('the strong log beside an exchange', () => {
     assert.equal(far.error?.code, 'disk_full');
     assert.match(String(near.error), /its disk is full/);
     assert.doesNotMatch(String(near.error), /bob/);
+    theirs.fault = new WnError('unreadable', 'the disk failed');
+    assert.match(String((await exchange(a, b, 'push')).near.error), /its store failed/);
   });
 
   it('waits until there is a history to check it by', async () => {

@@ -33,6 +33,7 @@ const ENDS_SESSION: readonly ErrorCode[] = [
   'invalid',
   'damage',
   'failed',
+  'unreadable',
   'disk_full',
   'read_only',
 ];
