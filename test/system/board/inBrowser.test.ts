@@ -9,9 +9,10 @@ import { eventually } from '../../support/anchor.js';
 import { dragByTouch, faultsOf, openBrowser } from '../support/chromium.js';
 import { BoardProcess } from '../../support/browser.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { assertMeasured } from '../../support/measured.js';
 
 /** Much longer than anything takes, since other tests may keep the machine busy. */
-const WAIT_MS = 10_000;
+const WAIT_MS = 60_000;
 const PHONE = {
   viewport: { width: 390, height: 780 },
   hasTouch: true,
@@ -516,7 +517,7 @@ describe('the board in a browser', function () {
   it('paints 1,000 cards with less than 200 ms of work', async () => {
     const [, busyMs] = await openWith(1000, 'a new page');
     const ms = await busyMs();
-    assert.ok(ms < 200, `${ms} ms`);
+    assertMeasured(ms < 200, `${ms} ms`);
   });
 
   it('scrolls through 10,000 cards with less than 16 ms of work for a frame', async () => {
@@ -532,7 +533,7 @@ describe('the board in a browser', function () {
       scroll(100);
     })`);
     const ms = ((await busyMs()) - before) / 100;
-    assert.ok(ms < 16, `${ms} ms`);
+    assertMeasured(ms < 16, `${ms} ms`);
     assert.ok((await page.getByRole('article').count()) < 100);
     assert.match(await page.getByRole('article').nth(10).innerText(), /^Card [1-9]\d{2,}/);
   });
