@@ -52,7 +52,6 @@ async function faultIn(named: string, rest: string): Promise<string | null> {
 }
 
 describe('cli: commands named in messages', function () {
-  this.timeout(60_000);
   const files = (folder: string, ending: string): readonly string[] =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith(ending))

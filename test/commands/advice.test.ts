@@ -6,7 +6,6 @@ import { needs } from '../support/needs.js';
 const note = (fields: string): string => `---\n${fields}\n---\nText.\n`;
 
 describe('wn stats --advice', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

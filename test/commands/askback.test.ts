@@ -5,8 +5,6 @@ import { openingNoneTwice } from '../support/openonce.js';
 import { Machine, workspaceOfTwo } from './machine.js';
 
 describe('a group that only folders could lead to', function () {
-  this.timeout(60_000);
-
   it('is looked for in each of them once, and none is opened by who it asks', async () => {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': '# A\n' });
     const ticket = join(desk.root, 'second');

@@ -18,7 +18,6 @@ import { Device } from '../support/device.js';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
 
 describe('wn audit', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -19,7 +19,6 @@ describe('a link with an impossible target', function () {
     needs(this, 'symlinks');
   });
 
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

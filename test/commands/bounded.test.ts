@@ -13,7 +13,6 @@ const FILES = {
 };
 
 describe('changes beyond the rights of a device', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let one: Machine;
   let dispose = (): void => undefined;

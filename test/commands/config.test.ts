@@ -3,7 +3,6 @@ import { SETTING_CHARS_MAX } from '../../src/core/limits.js';
 import { workspaceOfOne, type Json, type Machine } from './machine.js';
 
 describe('wn config', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

@@ -17,7 +17,6 @@ const FILES = {
 };
 
 describe('wn conflicts', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

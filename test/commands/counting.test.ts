@@ -12,7 +12,6 @@ async function openFields(machine: Machine): Promise<readonly string[]> {
 }
 
 describe('wn set, of a value that was there before it was counted', function () {
-  this.timeout(60_000);
   let dispose = (): void => undefined;
   afterEach(() => dispose());
 

@@ -26,7 +26,6 @@ function firstLog(folder: string): { dev: string; epoch: string } {
 }
 
 describe('a copy with a damaged commit that its own log goes on from', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 
@@ -76,8 +75,6 @@ describe('a copy with a damaged commit that its own log goes on from', function 
 });
 
 describe('a damaged record of the working directory', function () {
-  this.timeout(60_000);
-
   it('is made anew from the files, and no edit is lost', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'one\n', 'b.md': 'two\n' });
     try {

@@ -7,7 +7,6 @@ import { sharedClock } from './clock.js';
 const DAY_MS = 86_400_000;
 
 describe('wn device', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -19,7 +19,6 @@ const only = (result: Json): Json => {
 };
 
 describe('wn diff', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

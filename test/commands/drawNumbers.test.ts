@@ -23,8 +23,6 @@ async function runners(world: SimWorld, count: number): Promise<SimMachine[]> {
 }
 
 describe('counting through the group', function () {
-  this.timeout(60_000);
-
   it('gives each of five callers at once its own number', () =>
     inWorld(async (world) => {
       const all = await runners(world, 5);

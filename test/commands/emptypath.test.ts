@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { workspaceOfOne, type Machine } from './machine.js';
 
 describe('an empty path', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

@@ -12,7 +12,6 @@ import { sharedClock } from './clock.js';
 const HOUR_MS = 3_600_000;
 
 describe('ending rights further', function () {
-  this.timeout(120_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -190,8 +189,6 @@ describe('ending rights further', function () {
 });
 
 describe('an administrator who turned on the others', function () {
-  this.timeout(60_000);
-
   it('is ended from before that on, and whom he had thrown out is back', async () => {
     const { root, desk, lap, key } = await recoverable('write,delegate,admin');
     try {
@@ -223,8 +220,6 @@ describe('an administrator who turned on the others', function () {
 });
 
 describe('the device that decides claims', function () {
-  this.timeout(60_000);
-
   it('isn’t ended unasked, and wn recover says the name of the one that it gives rights', async () => {
     const { root, desk, lap, key } = await recoverable('write,strong');
     try {
@@ -245,8 +240,6 @@ describe('the device that decides claims', function () {
 });
 
 describe('who was let in again', function () {
-  this.timeout(60_000);
-
   for (const ending of ['revoke', 'leave'] as const) {
     for (const way of ['grant', 'ticket'] as const) {
       it(`syncs from the copy that it has, after ${ending} and a new ${way}`, async () => {

@@ -7,8 +7,6 @@ import { Machine, workspaceOfOne } from './machine.js';
 const TASK = '---\nstatus: todo\n---\nBody.\n';
 
 describe('a claim that is over', function () {
-  this.timeout(60_000);
-
   it('refuses every command that commits, and what they would have committed stays here', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': TASK, 'b.md': TASK });
     try {
@@ -50,7 +48,6 @@ describe('a claim that is over', function () {
 });
 
 describe('a claim that holds', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
   let token: readonly string[];
@@ -78,7 +75,6 @@ describe('a claim that holds', function () {
 });
 
 describe('the token of a claim', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
   beforeEach(async () => {

@@ -5,7 +5,6 @@ import { parseDate } from '../../src/tree/fields/dates.js';
 import { workspaceOfTwo, type Machine } from './machine.js';
 
 describe('finding the past', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
   const listed = async (...words: string[]): Promise<string[]> =>

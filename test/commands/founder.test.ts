@@ -11,7 +11,6 @@ import { recoverable } from './recoverable.js';
 const HERE = '127.0.0.1:0';
 
 describe('a founder that decides', function () {
-  this.timeout(60_000);
   let root: string;
   let desk: Machine;
   let lap: Machine;
@@ -83,8 +82,6 @@ describe('a founder that decides', function () {
 });
 
 describe('a founder that leaves before any strong commit', function () {
-  this.timeout(60_000);
-
   it('leaves in a script, with a warning', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' });
     try {

@@ -11,7 +11,6 @@ function rename(machine: Machine, from: string, to: string): void {
 }
 
 describe('front matter, where a file gets another ending', function () {
-  this.timeout(60_000);
   const typed = DRAFT.replace('draft', 'Typed here');
 
   for (const [from, to] of [
@@ -136,8 +135,6 @@ describe('front matter, where a file gets another ending', function () {
 });
 
 describe('fields of a file that shows none', function () {
-  this.timeout(60_000);
-
   it('are told nowhere, and make no task of it', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'n.md': '---\nstatus: todo\n---\nbody\n' });
     try {
@@ -156,7 +153,6 @@ describe('fields of a file that shows none', function () {
 });
 
 describe('a commit of front matter', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 
@@ -191,8 +187,6 @@ describe('a commit of front matter', function () {
 });
 
 describe('numbers in front matter', function () {
-  this.timeout(60_000);
-
   it('stay as they were typed, whoever wins, is undone or sets them', async () => {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'n.md': '---\nver: 1.0\n---\n' });
     try {
@@ -214,7 +208,6 @@ describe('numbers in front matter', function () {
 });
 
 describe('front matter that two people change in one place', function () {
-  this.timeout(120_000);
   const list = (...items: string[]): string => items.map((item) => `  - ${item}\n`).join('');
   const note = (matter: string): string => `---\n${matter}---\nText\n`;
 
@@ -288,7 +281,6 @@ describe('front matter that two people change in one place', function () {
 });
 
 describe('a note as people and their editors save it', function () {
-  this.timeout(60_000);
   const clean = '---\ntitle: Cake\nstatus: todo\n---\nBody.\n';
   const forms: Readonly<Record<string, (text: string) => string>> = {
     lf: (text) => text,
@@ -319,8 +311,6 @@ describe('a note as people and their editors save it', function () {
 });
 
 describe('front matter that ends with three dots', function () {
-  this.timeout(60_000);
-
   it('stays as it is, is reported with its line, and has fields once that line is mended', async () => {
     const files = {
       'plain.md': '---\ntitle: A\nb: 1\n...\nBody\n',

@@ -57,7 +57,6 @@ describe('a copy on a stick with a FUSE driver', function () {
     needs(this, 'POSIX paths');
   });
 
-  this.timeout(60_000);
   let desk: Machine;
   let dispose: () => void;
   let stick: string;

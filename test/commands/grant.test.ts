@@ -9,7 +9,6 @@ import { shellQuoteIfNeeded } from '../../src/core/text/shellQuote.js';
 const DAY_MS = 86_400_000;
 
 describe('wn request and wn cap grant', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -103,8 +102,6 @@ describe('wn request and wn cap grant', function () {
 });
 
 describe('wn cap grant to a member', function () {
-  this.timeout(60_000);
-
   it('gives more, or again what has ended, in the copy that it has', async () => {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'a\n' });
     try {

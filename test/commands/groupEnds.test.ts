@@ -31,8 +31,6 @@ describe('a group with an anchor that can’t vote yet', () => {
 });
 
 describe('a new anchor that says nothing', function () {
-  this.timeout(60_000);
-
   it('delays a strong commit by little', async () => {
     const { desk, dispose } = await workspaceOfTwo({ 'a.md': 'a\n' });
     const silent = createServer().listen(0, '127.0.0.1');

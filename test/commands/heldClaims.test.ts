@@ -7,8 +7,6 @@ import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';
 
 describe('the claims of a worker that is gone', function () {
-  this.timeout(60_000);
-
   it('are found once by one beside it, which writes nothing more', async () => {
     const { desk, dispose } = await workspaceOfTwo({ 'a.md': 'a\n' });
     try {

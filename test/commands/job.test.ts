@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { workspaceOfOne, type Machine } from './machine.js';
 
 describe('wn job show', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 
@@ -20,8 +19,6 @@ describe('wn job show', function () {
 });
 
 describe('wn job submit', function () {
-  this.timeout(60_000);
-
   it('says that other machines lack the job until the next sync', async () => {
     const { desk, dispose } = await workspaceOfOne({});
     try {

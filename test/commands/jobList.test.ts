@@ -7,8 +7,6 @@ import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';
 
 describe('the jobs that a worker knows', function () {
-  this.timeout(60_000);
-
   it('include an ended one only as long as another waits for it', async () => {
     const { desk, dispose } = await workspaceOfTwo({ 'a.md': 'a\n' });
     try {

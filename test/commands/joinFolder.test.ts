@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
 
 describe('wn join in a folder with files', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
   beforeEach(async () => {

@@ -10,7 +10,6 @@ const ARRIVED = 'A paragraph of the other device.\n';
 const open = ({ folder, home }: Machine) => openCopy({ root: folder, home });
 
 describe('a file that is saved after a pull', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -29,7 +29,6 @@ const FILES = {
 const paths = ({ items }: Json): readonly string[] => items.map((item: Json) => item.path);
 
 describe('wn list', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

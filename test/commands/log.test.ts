@@ -6,7 +6,6 @@ const messages = ({ items }: Json): readonly (string | null)[] =>
   items.map((item: Json) => item.msg);
 
 describe('wn log', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -127,8 +126,6 @@ describe('wn log', function () {
 });
 
 describe('wn log of a path that was left', function () {
-  this.timeout(60_000);
-
   it('tells what was there until it, or a folder above it, was renamed', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'notes/n.md': 'n\n', 'notes/o.md': 'o\n' });
     try {

@@ -5,8 +5,6 @@ import { Machine, workspaceOfOne } from './machine.js';
 const fields = (count: number): string[] => Array.from({ length: count }, (_, n) => `k${n}=1`);
 
 describe('a request with many writes', function () {
-  this.timeout(60_000);
-
   it('is seen by the next writer, or refused if its marks have no room', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'A.\n', 'b.md': 'B.\n' });
     try {

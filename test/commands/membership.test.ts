@@ -8,7 +8,6 @@ import { sharedClock } from './clock.js';
 const WEEK_MS = 7 * 86_400_000;
 
 describe('a new ticket for a copy that is there', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

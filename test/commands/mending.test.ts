@@ -11,7 +11,6 @@ import { workspaceOfTwo, type Machine } from './machine.js';
 const PHOTO = seededRng(3).bytes(50_000);
 
 describe('a damaged copy whose remote is no folder here', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

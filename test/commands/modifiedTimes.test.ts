@@ -21,7 +21,6 @@ function timeOf({ folder }: Machine, path: string): number {
 }
 
 describe('modification times', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -26,8 +26,6 @@ describe('a folder that is renamed on disk', () => {
 });
 
 describe('wn mv', function () {
-  this.timeout(60_000);
-
   it('moves nothing into a folder that is gone from the disk, but not committed so', async () => {
     for (const takeAway of [
       (folder: string): void => renameSync(join(folder, 't'), join(folder, 'thing')),

@@ -14,7 +14,6 @@ import { memoryContext, type MemoryContext } from '../cli/memory.js';
 import { Machine, workspaceOfOne } from './machine.js';
 
 describe('an offer', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose: () => void;
   const contexts: MemoryContext[] = [];

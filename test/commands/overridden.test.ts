@@ -6,7 +6,6 @@ import { workspaceOfTwo, type Answer, type Json, type Machine } from './machine.
 const FILES = { 'a.txt': 'a\n', 'my notes/b.txt': 'b\n', 'my notes/c.txt': 'c\n' };
 
 describe('a delete or a rename that did not stand', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -20,7 +20,6 @@ const FILES = {
 };
 
 describe('wn quarantine', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

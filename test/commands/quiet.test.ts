@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { workspaceOfOne, type Machine } from './machine.js';
 
 describe('--quiet', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

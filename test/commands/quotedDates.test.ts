@@ -11,7 +11,6 @@ function typed(machine: Machine, path: string): unknown {
 }
 
 describe('a date in quotes', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose: () => void;

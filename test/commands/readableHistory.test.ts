@@ -9,7 +9,6 @@ import { workspaceOfTwo, type Json, type Machine } from './machine.js';
 const NOTE = '---\nstatus: todo\n---\nOne is red. Two is blue.\n\nThree.\n\nFour.\n';
 
 describe('the changes in the history', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -6,7 +6,6 @@ import { expectFollowed } from './followHints.js';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
 
 describe('a device that may only read', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let reader: Machine;
   let ticket: string;

@@ -10,7 +10,6 @@ const task = (status: string, blockedBy = ''): string =>
   `---\nstatus: ${status}\n${blockedBy && `blocked_by: [${blockedBy}]\n`}---\n`;
 
 describe('a ready task', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

@@ -8,7 +8,6 @@ import { Machine } from './machine.js';
 import { recoverable } from './recoverable.js';
 
 describe('wn anchors recover', function () {
-  this.timeout(120_000);
   let root: string;
   let desk: Machine;
   let lap: Machine;

@@ -44,7 +44,6 @@ const portsAt = (folder: string): ReplicaPorts =>
   createDiskPorts(realWorld, { root: folder, data: join(folder, '.wn') });
 
 describe('a recovery that takes entries away', function () {
-  this.timeout(120_000);
   let root: string;
   let lap: Machine;
   /** A copy with entries that the recovery lacked. */

@@ -10,7 +10,6 @@ import { sharedClock } from './clock.js';
 const WEEK_MS = 7 * 86_400_000;
 
 describe('wn recover', function () {
-  this.timeout(120_000);
   let root: string;
   let desk: Machine;
   let lap: Machine;

@@ -71,7 +71,6 @@ async function until(done: () => boolean): Promise<void> {
 }
 
 describe('several remotes', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -230,7 +229,6 @@ describe('several remotes', function () {
 });
 
 describe('status of remotes', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

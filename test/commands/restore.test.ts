@@ -9,7 +9,6 @@ const NOTE = '---\nstatus: todo\n---\nOne.\n\nTwo.\n';
 const FILES = { 'note.md': NOTE, 'drafts/a.md': 'a\n', 'drafts/b.md': 'b\n' };
 
 describe('wn restore', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let then: string;
   let dispose = (): void => undefined;

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { Machine, workspaceOfTwo, type Json } from './machine.js';
 
 describe('ending rights', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

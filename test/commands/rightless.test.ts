@@ -12,7 +12,6 @@ import { workspaceOfOne, type Machine } from './machine.js';
 const LEASE_MS = 1_000;
 
 describe('a voter without a right', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
   let repository: Repository;

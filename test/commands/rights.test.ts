@@ -15,7 +15,6 @@ import { sharedClock } from './clock.js';
 const TASK = '---\nstatus: todo\n---\nBody.\n';
 
 describe('a device with several rights', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -251,5 +250,5 @@ describe('the first commit of a device that has joined', () => {
     } finally {
       dispose();
     }
-  }).timeout(60_000);
+  });
 });

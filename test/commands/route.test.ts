@@ -34,8 +34,6 @@ async function annAndBen(world: SimWorld): Promise<readonly [SimMachine, SimMach
 }
 
 describe('the route to the group', function () {
-  this.timeout(60_000);
-
   it('lets a lone voter add an anchor for another device, and keeps its claims', () =>
     inWorld(async (world) => {
       const [ann, ben] = await annAndBen(world);

@@ -7,7 +7,6 @@ const FILES = {
 };
 
 describe('wn set, of what only stands in the text', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 
@@ -161,7 +160,6 @@ describe('wn set, of what only stands in the text', function () {
 });
 
 describe('wn set, of a value that no field can hold', function () {
-  this.timeout(60_000);
   const TEMPLATE = `---
 created: {{date}}
 size: !!str 5

@@ -6,7 +6,6 @@ import { Machine, workspaceOfOne } from './machine.js';
 import { sharedClock } from './clock.js';
 
 describe('a repository that was set back in place', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

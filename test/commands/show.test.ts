@@ -4,7 +4,6 @@ import { workspaceOfTwo, type Machine } from './machine.js';
 const TASK = '---\nstatus: todo\nowner: ann\n---\nRotate the keys.\n';
 
 describe('wn show', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

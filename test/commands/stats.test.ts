@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { workspaceOfTwo, type Machine } from './machine.js';
 
 describe('wn stats', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

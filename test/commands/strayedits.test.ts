@@ -7,7 +7,6 @@ import { sharedClock } from './clock.js';
 const DAY_MS = 86_400_000;
 
 describe('an edit that this device may not commit', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -118,8 +117,6 @@ describe('an edit that this device may not commit', function () {
 });
 
 describe('a device that is refused', function () {
-  this.timeout(60_000);
-
   it('learns so from wn status, until it is let in again', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' });
     try {

@@ -9,7 +9,6 @@ const TASK = '---\nstatus: todo\n---\nBody.\n';
 const FILES = { 'tasks/1.md': TASK, 'tasks/2.md': TASK, 'notes.md': 'one\n' };
 
 describe('strong commits and claims', function () {
-  this.timeout(120_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -13,7 +13,6 @@ function textWith(edits: Readonly<Record<number, string>>): string {
 }
 
 describe('long texts that the group decides over', function () {
-  this.timeout(120_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -5,7 +5,6 @@ import { workspaceOfOne, type Json, type Machine } from './machine.js';
 const NOTE = '---\ns: none\n---\nOne.\n';
 
 describe('the past of strong commits', function () {
-  this.timeout(120_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

@@ -10,7 +10,6 @@ const TASK = '---\nstatus: todo\n---\nBody.\n';
 const FILES = { 'a.md': TASK, 'tasks/1.md': TASK, 'tasks/2.md': TASK };
 
 describe('what a group refuses', function () {
-  this.timeout(120_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

@@ -18,7 +18,6 @@ function forgetVersions(work: WorkCopy): Promise<void> {
 }
 
 describe('text in files that the group decides over', function () {
-  this.timeout(120_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -18,7 +18,6 @@ async function listed(machine: Machine, query: string, field?: string): Promise<
 }
 
 describe('tasks', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -10,7 +10,6 @@ const whys = ({ notUndone }: Json): readonly unknown[] =>
   notUndone.map(({ path, field, why }: Json) => [path, field, why]);
 
 describe('wn undo, alone', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 
@@ -132,7 +131,6 @@ describe('wn undo, alone', function () {
 });
 
 describe('wn undo, among others', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

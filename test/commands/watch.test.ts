@@ -5,7 +5,6 @@ const task = (status: string): string => `---\nstatus: ${status}\n---\n`;
 const SOON = ['--once', '--timeout', '2s'];
 
 describe('a file or folder that is called like a query', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
   before(async () => {
@@ -46,8 +45,6 @@ describe('a file or folder that is called like a query', function () {
 });
 
 describe('wn watch --exec', function () {
-  this.timeout(60_000);
-
   it('tells of a command that failed, and fails with it where that was all', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': task('todo') });
     try {

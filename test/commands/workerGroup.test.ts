@@ -60,8 +60,6 @@ async function working(count: number) {
 }
 
 describe('the result of an attempt', function () {
-  this.timeout(120_000);
-
   it('can’t let a job go on that was cancelled just before', async () => {
     const { desk, group, jobs, end } = await working(1);
     try {
@@ -81,8 +79,6 @@ describe('the result of an attempt', function () {
 });
 
 describe('the steps that a worker records', function () {
-  this.timeout(120_000);
-
   it('share an entry, and each job finds only its own', async () => {
     const { desk, group, jobs, entries, end } = await working(4);
     try {

@@ -16,8 +16,6 @@ import { removeFolder, tempFolder } from '../conform/tempdir.js';
 const HOUR_MS = 3_600_000;
 
 describe('a workspace that was made while the clock was ahead', function () {
-  this.timeout(60_000);
-
   it('says so at join, sync and commit, and both ways out work', async () => {
     const desk = new Machine(tempFolder(), 'desk');
     try {
@@ -60,7 +58,6 @@ describe('a workspace that was made while the clock was ahead', function () {
 });
 
 describe('a lease that began after a clock was ahead', function () {
-  this.timeout(60_000);
   const task = '---\nstatus: todo\n---\n';
 
   async function expectReady(other: string, earlyMs: number, total: number): Promise<void> {
@@ -85,8 +82,6 @@ describe('a lease that began after a clock was ahead', function () {
 });
 
 describe('what was committed while a clock was ahead', function () {
-  this.timeout(60_000);
-
   it('is handed on once its time has come, though nobody brings anything', async () => {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'one\n' });
     try {
@@ -260,7 +255,6 @@ describe('what was committed while a clock was ahead', function () {
 });
 
 describe('two clocks that were ahead, once one is corrected', function () {
-  this.timeout(60_000);
   const MINUTE_MS = 60_000;
   let dispose = (): void => undefined;
   afterEach(() => dispose());

@@ -24,7 +24,6 @@ const FILES = {
 
 for (const [name, openDoor] of Object.entries(DOORS)) {
   describe(`the rules at the door ${name}`, function () {
-    this.timeout(60_000);
     /** Decides the claims. The door is opened on `bot`. */
     let desk: Machine;
     let bot: Machine;
@@ -198,8 +197,6 @@ for (const [name, openDoor] of Object.entries(DOORS)) {
 }
 
 describe('the arguments of the library', function () {
-  this.timeout(60_000);
-
   it('mean what those of commands mean, with paths from the root', async () => {
     const { desk, dispose } = await workspaceOfOne(FILES);
     const workspace = await openWorkspace(join(desk.folder, 'tasks'), { env: desk.context().env });
@@ -220,8 +217,6 @@ describe('the arguments of the library', function () {
 });
 
 describe('the results of wn mcp', function () {
-  this.timeout(60_000);
-
   it('have what commands print as warnings', async () => {
     const { desk, dispose } = await workspaceOfOne(FILES);
     const box = join(desk.root, 'box');
@@ -246,7 +241,6 @@ describe('the results of wn mcp', function () {
 });
 
 describe('a task list in a Git checkout', function () {
-  this.timeout(60_000);
   let desk: Machine;
   /** The same device, in a second worktree. */
   let side: Machine;

@@ -64,7 +64,6 @@ async function live(
 }
 
 describe('a replay', function () {
-  this.timeout(120_000);
   let engine: Engine;
 
   before(async () => {

@@ -23,7 +23,6 @@ function errorOf(turn: ExecutionState): { readonly name: string; readonly messag
 }
 
 describe('a compiled module', function () {
-  this.timeout(120_000);
   let engine: Engine;
 
   const start = (program: Program, more: object = {}) =>

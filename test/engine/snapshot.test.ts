@@ -14,8 +14,6 @@ const source = `
   return seen`;
 
 describe('a snapshot', function () {
-  this.timeout(60_000);
-
   it('goes on as the script would have, with its open steps', async () => {
     const engine = await createScriptEngine();
     const execution = await engine.start(startOf(source));

@@ -9,7 +9,6 @@ import { appendingModule, moduleOf } from '../engine/modules.js';
 import { Seeded, SimRng } from '../sim/random.js';
 
 describe('a job with a compiled module', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let dispose = (): void => undefined;
 

@@ -195,7 +195,6 @@ const MEANWHILE: readonly Row[] = [
 ];
 
 describe('a hint on a disk', function () {
-  this.timeout(20_000);
   afterEach(() => {
     heal();
     process.geteuid = geteuid!;

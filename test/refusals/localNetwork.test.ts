@@ -9,7 +9,6 @@ import { workspaceOfTwo, type Machine, type Server } from '../commands/machine.j
 const HERE = '[::ffff:127.0.0.1]:0';
 
 describe('a hint on the local network', function () {
-  this.timeout(60_000);
   const { networkInterfaces } = os;
   let real: LocalNetwork;
   let network: LocalNetwork;

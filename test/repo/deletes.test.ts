@@ -76,8 +76,6 @@ async function keptFolder(): Promise<readonly [World, Device, Device]> {
 }
 
 describe('deletes of folders', function () {
-  this.timeout(120_000);
-
   it('leave what was in a folder where it has gone since', async () => {
     const [world, ann, bea] = await keptFolder();
     bea.files.move('e/a', 'a');

@@ -17,7 +17,6 @@ const MIB = 2 ** 20;
 const HOUR_MS = 3_600_000;
 
 describe('repo, flooded by a member', function () {
-  this.timeout(60_000);
   let hostile: Hostile;
 
   beforeEach(async () => {

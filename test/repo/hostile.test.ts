@@ -93,7 +93,6 @@ class Inventor {
 }
 
 describe('repo, told what no honest program says', function () {
-  this.timeout(120_000);
   const came = { added: 0, pending: 0, rejected: 0 };
 
   for (let seed = 1; seed <= HISTORIES; seed++) {

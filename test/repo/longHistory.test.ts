@@ -76,8 +76,6 @@ function assertAsWholeHistory(device: Device): void {
 }
 
 describe('a file with a long history', function () {
-  this.timeout(60_000);
-
   it('reads few commits for an edit, an arrival and a merge', async () => {
     const world = await begin();
     const [ann, ben] = [world.device(0), world.device(1)];

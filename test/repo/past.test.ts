@@ -44,8 +44,6 @@ function remember(snapshots: Snapshot[], { name, replica }: Device): void {
 }
 
 describe('repo/past', function () {
-  this.timeout(120_000);
-
   for (const seed of SEEDS) {
     it(`shows what every device saw at every moment, on every device (seed ${seed})`, async () => {
       const { world, snapshots } = await liveThrough(seed);

@@ -70,8 +70,6 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a +
 const shownAt = ({ files, replica }: Device) => [treeOf(files), listConflicts(replica)];
 
 describe('the deps of runners', function () {
-  this.timeout(120_000);
-
   for (let seed = SEED; seed < SEED + rounds(2); seed++) {
     it(`give the files, conflicts and pasts that all deps would give, seed ${seed}`, async () => {
       const [all, few] = [await work(seed, false), await work(seed, true)];

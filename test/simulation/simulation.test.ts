@@ -13,8 +13,6 @@ import { runVerdicts } from './verdicts.js';
 import { firstSeeds, SEED } from '../support/seed.js';
 
 describe('simulation', function () {
-  this.timeout(120_000);
-
   for (const seed of firstSeeds([SEED, 1, 2, 3])) {
     it(`three devices that edit apart end with equal trees and views (seed ${seed})`, () =>
       runShrinking((at, steps, story) => runHistory(at, { steps }, story), seed, 30));

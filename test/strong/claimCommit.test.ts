@@ -15,7 +15,6 @@ function writing(files: Record<string, string>, exit = 0): string[] {
 }
 
 describe('wn claim --commit', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

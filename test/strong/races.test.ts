@@ -75,8 +75,6 @@ async function race(world: SimWorld, order: string, save: (machine: SimMachine) 
 }
 
 describe('a race of strong commits under wn up', function () {
-  this.timeout(120_000);
-
   for (const [kind, [what, { ending, content, start }]] of Object.entries(THINGS).entries()) {
     it(`for ${what} has one winner, and both choices of the loser work`, () =>
       inWorld(async (world) => {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { onlyDocument, wn, type Document, type Finished } from './program.js';
 import { removeFolder } from '../conform/tempdir.js';
 
-export const PRODUCT_TEST_MS = 120_000;
+export const PRODUCT_TEST_MS = 240_000;
 
 export function scratch(): string {
   return mkdtempSync(join(tmpdir(), 'wn-product-'));

@@ -87,8 +87,6 @@ const heads = (replica: Replica): readonly string[] =>
     .sort();
 
 describe('many sessions over one replica', function () {
-  this.timeout(60_000);
-
   for (const seed of firstSeeds([1, 2, 3, 4, 5, 6, 7, 8])) {
     it(`take in all that each remote holds (seed ${seed})`, async () => {
       const { world, near, reports } = await meetAll(seed, 0);

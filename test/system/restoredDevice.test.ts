@@ -51,8 +51,6 @@ async function forked(world: SimWorld, way: Way, commitsSince = 2, others: SimMa
 const BOTH = ['Last week', 'At the desk', 'Today'];
 
 describe('a device that was rolled back', function () {
-  this.timeout(120_000);
-
   // Which side notices the fork depends on which branch is longer.
   for (const [index, way] of WAYS.entries()) {
     const commits = [3, 1, 2][index % 3]!;
@@ -153,8 +151,6 @@ describe('a device that was rolled back', function () {
 });
 
 describe('a cloned device', function () {
-  this.timeout(120_000);
-
   it('works beside its original, without more and more logs', () =>
     inWorld(async (world) => {
       const { lap, image } = await start(world, 'bucket');
@@ -174,8 +170,6 @@ describe('a cloned device', function () {
 });
 
 describe('a new installation without the key', function () {
-  this.timeout(120_000);
-
   for (const way of ['anchor', 'bucket'] as const) {
     it(`takes the old folder in with one wn join, by ${way}`, () =>
       inWorld(async (world) => {

@@ -82,8 +82,6 @@ async function loseWork(seed: number, alone = true): Promise<{ world: World; has
 }
 
 describe('tree/adopt, on histories at random', function () {
-  this.timeout(120_000);
-
   for (const seed of SEEDS) {
     it(`brings all back at once (seed ${seed})`, async () => {
       const { world, hashes } = await loseWork(seed);

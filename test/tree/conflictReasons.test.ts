@@ -37,8 +37,6 @@ function reasons({ replica }: Device): string {
 }
 
 describe('the reason of a conflict', function () {
-  this.timeout(60_000);
-
   it('names the size above which a file doesn’t merge', async () => {
     const ann = await afterMerge('a\n', 'b\n', `a\n${'x'.repeat(TEXT_BYTES_MAX)}`);
     assert.equal(reasons(ann), 'a file above 4 MiB doesn’t merge');

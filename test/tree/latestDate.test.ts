@@ -31,7 +31,6 @@ function conflicts({ replica }: Device): readonly (string | null)[] {
 }
 
 describe('tree/latestDate', function () {
-  this.timeout(60_000);
   let world: World;
   let ann: Device;
   let bea: Device;

@@ -75,7 +75,6 @@ const ACTS: Readonly<Record<string, Act>> = {
 };
 
 describe('tree/conflicts: a field in conflict', function () {
-  this.timeout(60_000);
   for (const [what, act] of Object.entries(ACTS)) {
     for (const who of [0, 1, 2]) {
       it(`stays so after ${what}, by ${['the winner', 'the loser', 'another'][who]}`, async () => {

@@ -28,7 +28,6 @@ async function withConflicts(seed: number): Promise<World> {
 const everything = { path: '', matches: () => true };
 
 describe('tree/conflicts, on histories at random', function () {
-  this.timeout(120_000);
   const kinds = new Set<string>();
 
   for (const seed of SEEDS) {

@@ -216,5 +216,5 @@ describe('tree/scan, of more files than one thread looks at', () => {
     } finally {
       removeFolder(root);
     }
-  }).timeout(60_000);
+  });
 });

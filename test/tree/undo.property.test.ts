@@ -28,8 +28,6 @@ function commitsOf({ replica }: Device): number {
 const hashOf = ({ replica }: Device): string => replica.view.hash();
 
 describe('tree/undo, on histories at random', function () {
-  this.timeout(120_000);
-
   for (const seed of SEEDS) {
     it(`of the last commit restores what was before, and redo what was then (seed ${seed})`, async () => {
       const { world, users } = await begin(seed);

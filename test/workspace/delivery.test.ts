@@ -20,7 +20,6 @@ function snapshot(folder: string, below = ''): string[] {
 }
 
 describe('delivery to a server', function () {
-  this.timeout(120_000);
   let desk: Machine;
   let web: Machine;
   let dispose: () => void;

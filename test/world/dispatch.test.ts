@@ -27,8 +27,6 @@ const fleet = (world: SimWorld, anchors: number, workers: number) =>
 const has = ({ folder }: SimMachine, path: string): boolean => existsSync(join(folder, path));
 
 describe('workers of an anchor', function () {
-  this.timeout(60_000);
-
   it('run jobs without fetching them, and hand in their output over one connection', () =>
     inWorld(async (world) => {
       const { ann, workers, count, submit, until } = await fleet(world, 1, 2);

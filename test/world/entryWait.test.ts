@@ -34,8 +34,6 @@ const shown = (machine: SimMachine): { note: boolean; decision: boolean } => ({
 });
 
 describe('a commit whose author had seen a decision', function () {
-  this.timeout(60_000);
-
   it('shows only together with the decision, also after the index was rebuilt', () =>
     inWorld(async (world) => {
       const { ann } = await setUp(world);

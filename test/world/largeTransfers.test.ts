@@ -48,8 +48,6 @@ async function commitVideo(one: SimMachine): Promise<void> {
 }
 
 describe('a large file', function () {
-  this.timeout(120_000);
-
   it('goes up once and down once with three anchors, and reaches them all', () =>
     inWorld(async (world) => {
       const { ann, ben } = await setUp(world, 3);

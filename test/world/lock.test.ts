@@ -47,8 +47,6 @@ async function raise(runner: SimMachine, ...flags: string[]): Promise<number> {
 }
 
 describe('a claim as a lock', function () {
-  this.timeout(60_000);
-
   it('gives ten waiters their turn and their own number, while leaders are killed', () =>
     inWorld(async (world) => {
       const { desk, anchors, startAnchor, runners } = await setUp(world, 10);

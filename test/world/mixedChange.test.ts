@@ -35,8 +35,6 @@ async function afterFirstAnswer(world: SimWorld, machine: SimMachine, ...line: s
 }
 
 describe('a mixed change under a claim', function () {
-  this.timeout(60_000);
-
   it('reaches the group whole, and leaves nothing uncommitted', () =>
     inWorld(async (world) => {
       const { ann, ben, token } = await setUp(world);

@@ -130,8 +130,6 @@ async function checkMove(world: SimWorld, from: Kind, to: Kind): Promise<void> {
 }
 
 describe('a move of the decisions', function () {
-  this.timeout(120_000);
-
   for (const [from, to] of KINDS.flatMap((one) => KINDS.map((other) => [one, other] as const))) {
     if (process.env['ALL_ROUNDS'] !== '1' && !USUAL_MOVES.includes(`${from} to ${to}`)) continue;
     it(`lets members, old tickets and new devices go on: ${from} to ${to}`, () =>

@@ -25,8 +25,6 @@ const copyOf = (machine: SimMachine) =>
   indexFiles(machine).find(([path]) => path.includes('copy-'))!;
 
 describe('a reboot', function () {
-  this.timeout(60_000);
-
   it('uses an intact copy of the index, and replaces a damaged one', () =>
     inWorld(async (world) => {
       const ann = await setUp(world);

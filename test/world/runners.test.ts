@@ -41,8 +41,6 @@ function write(machine: SimMachine, name: string): Promise<{ note?: string }> {
 const runsAt = ({ folder }: SimMachine): number => readdirSync(join(folder, 'runs')).length;
 
 describe('runners', function () {
-  this.timeout(60_000);
-
   for (const [act, ...flags] of [['read'], ['write', '--as', 'ci']] as const) {
     it(`write nothing while they only read, with the right ${[act, ...flags].join(' ')}`, () =>
       inWorld(async (world) => {

@@ -82,8 +82,6 @@ async function setUp(world: SimWorld, place: (typeof PLACES)[number], ownerSyncs
 
 for (const place of PLACES) {
   describe(`a starting point at ${place === 'anchor' ? 'an anchor' : 'a bucket'}`, function () {
-    this.timeout(120_000);
-
     it('gives runners the state of a full fold, and only runners', () =>
       inWorld(async (world) => {
         const { desk, build, joined } = await setUp(world, place);
@@ -236,5 +234,5 @@ describe('a runner that is killed while it loads a starting point', () => {
       await joined('second');
       assert.equal(runner.read('long.txt'), desk.read('long.txt'));
       await assertCopiesAgree(desk, runner);
-    })).timeout(120_000);
+    }));
 });

@@ -70,8 +70,6 @@ async function checkIdleRequests(
 }
 
 describe('a storage that decides', function () {
-  this.timeout(60_000);
-
   it('gives each waiter its turn and its number, while requests get lost and holders die', () =>
     inWorld(async (world) => {
       const { others } = await setUp(world, ['r1', 'r2', 'r3', 'r4']);

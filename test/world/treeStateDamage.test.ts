@@ -72,8 +72,6 @@ const FAULTS: Record<string, (tree: string, older: string, ben: SimMachine) => u
 };
 
 describe('a record of the working directory that', function () {
-  this.timeout(120_000);
-
   for (const [name, damage] of Object.entries(FAULTS)) {
     it(`${name} doubles and loses no line`, () =>
       inWorld(async (world) => {

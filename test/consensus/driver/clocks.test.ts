@@ -20,8 +20,6 @@ async function assertDecides(cluster: Cluster, at: number): Promise<void> {
 }
 
 describe('a group with a wrong clock', function () {
-  this.timeout(60_000);
-
   for (const [way, offMs] of Object.entries({ ahead: HOUR_MS, behind: -HOUR_MS })) {
     it(`gets another leader if the leader’s clock is ${way}, and loses no request`, async () => {
       const cluster = await group(3);

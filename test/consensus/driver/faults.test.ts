@@ -8,8 +8,6 @@ import { A, add, ALICE, B, CREATOR, memberOf, set } from '../strong/fixtures.js'
 import { Cluster } from './cluster.js';
 
 describe('a group with a fault', function () {
-  this.timeout(60_000);
-
   it('whose leader has a disk that hangs gets another; the old one follows when it is back', async () => {
     const cluster = await Cluster.begin(1, 3);
     await cluster.clock.advance(1_000);

@@ -17,8 +17,6 @@ function logOf(value: string): TestLog {
 }
 
 describe('a hint of the consensus group', function () {
-  this.timeout(60_000);
-
   it('leads to a request that counts, once the clock is set', async () => {
     const cluster = await Cluster.begin(1, 1);
     const nowMs = cluster.clock.wallMs();

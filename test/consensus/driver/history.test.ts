@@ -3,8 +3,6 @@ import { runHistory } from './history.js';
 import { SEED } from '../../support/seed.js';
 
 describe('a consensus group', function () {
-  this.timeout(120_000);
-
   for (const [seed, nodes] of [
     [1, 3],
     [2, 5],

@@ -6,8 +6,6 @@ import { A, CREATOR, GENESIS, set } from '../strong/fixtures.js';
 import { Cluster } from './cluster.js';
 
 describe('a member of a group', function () {
-  this.timeout(60_000);
-
   it('decides alone at once, and proves it', async () => {
     const cluster = await Cluster.begin(1, 1);
     const settled = await cluster.done(1, [set(A, 'doing')]);

@@ -17,8 +17,6 @@ const isolate = ({ network }: Cluster, id: number): void => {
 };
 
 describe('a member that has lost its votes', function () {
-  this.timeout(60_000);
-
   /** Members 1 and 2 have committed an entry that is in no ledger yet, and that member 3 lacks. */
   async function withEntryOnTwoDisks() {
     const cluster = await Cluster.begin(1, 3);

@@ -50,8 +50,6 @@ function byDevice(ops: readonly TextOp[]): TextOp[] {
 }
 
 describe('editing traces', function () {
-  this.timeout(120_000);
-
   it('the walker merges a text as long as a recorded paper', () => {
     const paper = Array.from({ length: 20_000 }, (_, line) => `${line}\n`).join('');
     const txns = [

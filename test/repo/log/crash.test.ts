@@ -124,8 +124,6 @@ class History {
 }
 
 describe('log store: crashes', function () {
-  this.timeout(60_000);
-
   it('keeps what was acknowledged, and calls nothing damaged that a crash tore', async () => {
     const plan = fc.array(PLANNED, { minLength: 1, maxLength: 12 });
     await fc.assert(

@@ -123,8 +123,6 @@ const isDamaged = (seen: Seen, _at: number, where: string): void => {
 };
 
 describe('log store: damage', function () {
-  this.timeout(60_000);
-
   it('notices every flipped byte of a tail whose commits were acknowledged', async () => {
     const log = await tail();
     await forEachFlip(log, lastEnd(log.positions), isDamaged);

@@ -15,7 +15,6 @@ import { noise } from '../../support/noise.js';
 const NO_TROUBLES = { gone: 0, damaged: 0, late: 0, locked: 0 };
 
 describe('an exchange with a storage', function () {
-  this.timeout(60_000);
   let world: World;
   let bucket: SimBucket;
   let ann: Device;

@@ -14,7 +14,6 @@ import { World } from '../../simulation/world.js';
 const YEAR_MS = 365 * 86_400_000;
 
 describe('writers that are gone', function () {
-  this.timeout(60_000);
   let world: World;
   let bucket: SimBucket;
   let merger: Device;

@@ -87,8 +87,6 @@ function faults(all: readonly Manifest[]): readonly string[] {
 }
 
 describe('deploy/k8s', function () {
-  this.timeout(60_000);
-
   it('is what the types of Kubernetes allow', () => {
     assert.deepEqual(faults(manifests()), []);
   });

@@ -17,7 +17,6 @@ wn_jobs_running{workspace="one456789012",queue="default"} 4
 
 describe('the scripts in deploy', () => {
   it('run lines that wn takes', async function () {
-    this.timeout(60_000);
     for (const path of ['slurm/wn-worker.sbatch', 'microvm/init']) {
       const text = readFileSync(join(ROOT, 'deploy', path), 'utf8').replaceAll('\\\n', '');
       const lines = [...text.matchAll(/^ *(?:as_)?wn (.*)$/gm)].map(([, line = '']) => line);

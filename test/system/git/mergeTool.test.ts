@@ -10,7 +10,6 @@ const conf = (port: number, user: string): string =>
   `listen ${port};\nroot /srv;\nindex a.html;\ngzip off;\nuser ${user};\n`;
 
 describe('a merge tool', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -14,7 +14,6 @@ import { skip } from '../../support/skip.js';
 import { answer, play, startOf, stepsOf } from '../../engine/scripts.js';
 
 describe('an engine process', function () {
-  this.timeout(120_000);
   let processes: EngineProcess[];
   let engine: RemoteEngine;
 

@@ -29,7 +29,6 @@ const FILES = [
 ];
 
 describe('node/gitrules', function () {
-  this.timeout(120_000);
   let root: string;
   let repo: string;
   let env: Readonly<Record<string, string>>;

@@ -347,7 +347,7 @@ describe('the settings of Git', () => {
     execFileSync('ssh-keygen', ['-H', '-f', join(home, 'sshd/known_hosts')], { stdio: 'ignore' });
     env['GIT_SSH_COMMAND'] = `ssh -F '${write('ssh_config', `Include ${home}/hosts\n`)}'`;
     await worksAsInGit(`inner:${home}/notes.git`);
-  }).timeout(30_000);
+  });
 
   describe('on the host', () => {
     const there = (...args: string[]): string => git('-C', join(home, 'server/notes.git'), ...args);

@@ -5,7 +5,6 @@ import type { Engine } from '../../../src/jobs/engine/engine.js';
 import { answer, endOf, startOf, stepsOf } from '../../engine/scripts.js';
 
 describe('a hostile script', function () {
-  this.timeout(120_000);
   let engine: Engine;
 
   before(async () => {

@@ -13,7 +13,6 @@ describeLan('in memory', () => ({
 }));
 
 describe('multicast DNS on this machine', function () {
-  this.timeout(30_000);
   before(function () {
     const infos = Object.values(networkInterfaces()).flatMap((each = []) => each);
     if (infos.some(({ family, internal }) => family === 'IPv4' && !internal)) return;

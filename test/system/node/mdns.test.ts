@@ -85,7 +85,6 @@ describe('packets of multicast DNS', () => {
 });
 
 describe('the local network under fire', function () {
-  this.timeout(60_000);
   const [own] = Object.values(networkInterfaces())
     .flatMap((infos = []) => infos)
     .filter(({ family, internal }) => family === 'IPv4' && !internal);

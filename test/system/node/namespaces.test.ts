@@ -16,7 +16,6 @@ const CALL = `
 `;
 
 describe('networks of namespaces', function () {
-  this.timeout(60_000);
   let network: Network | undefined;
   before(function () {
     const why = whyNoNamespaces();

@@ -26,7 +26,6 @@ function open(env: Env, folder: string): FileStorage {
 }
 
 describe('an S3 server', function () {
-  this.timeout(60_000);
   let folder: string;
   let server: S3Server | undefined;
   let count = 0;

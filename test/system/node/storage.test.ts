@@ -190,7 +190,7 @@ describe('storage on a real disk', () => {
       for (const path of await storage.list('')) await storage.remove(path);
       storage.close();
     }
-  }).timeout(30_000);
+  });
 
   describe('whose system calls fail', () => {
     const outcomes = async (calls: string, how: string): Promise<unknown[]> => {
@@ -217,18 +217,18 @@ describe('storage on a real disk', () => {
         { code: 'failed' },
         { value: 'whole' },
       ]);
-    }).timeout(30_000);
+    });
 
     it('writes nothing more after a failed fsync', async () => {
       const said = await outcomes('fsync', 'error=EIO');
       assert.deepEqual(said, [...Array<unknown>(4).fill({ code: 'failed' }), { value: '' }]);
       assert.deepEqual(fs.readdirSync(root), [], 'nor leaves a temporary file');
-    }).timeout(30_000);
+    });
 
     it('creates without hard links where there are none', async () => {
       const said = await outcomes('link,linkat', 'error=EPERM');
       assert.deepEqual(said.slice(0, 2), [{ value: true }, { value: null }]);
       assert.deepEqual(said.at(4), { value: 'whole' });
-    }).timeout(30_000);
+    });
   });
 });

@@ -11,7 +11,6 @@ import { skip } from '../../support/skip.js';
 const WN = join(import.meta.dirname, '../../../bin/wn.js');
 
 describe('the task list of a Git checkout', function () {
-  this.timeout(60_000);
   let root: string;
   let app: Machine;
 

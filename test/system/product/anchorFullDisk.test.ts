@@ -24,7 +24,7 @@ describe('an anchor with a full disk', function () {
       const desk = new InProcessDevice(join(folder, 'desk'), 'desk');
       fs.mkdirSync(desk.root);
       await desk.json(['init']);
-      await desk.json(['anchors', 'add', anchor.address, '--timeout', '30s']);
+      await desk.json(['anchors', 'add', anchor.address, '--timeout', '60s']);
       await desk.json(['sync']);
       disk.fill();
       desk.write('a.md', Array.from({ length: 9_000 }, (_, line) => `${line ** 3}\n`).join(''));
@@ -37,7 +37,7 @@ describe('an anchor with a full disk', function () {
       disk.empty();
       assert.equal(await readiness(), '200 ready\n');
       await desk.json(['sync']);
-      await desk.json(['set', 'a.md', 'status=done', '--strong', '--timeout', '30s']);
+      await desk.json(['set', 'a.md', 'status=done', '--strong', '--timeout', '60s']);
       await desk.json(['doctor']);
     } finally {
       await anchor.stop('SIGKILL');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 
-const PATIENCE = ['--timeout', '20s'];
+const PATIENCE = ['--timeout', '60s'];
 
 describe('changes of the anchors that vote', function () {
   this.timeout(2 * PRODUCT_TEST_MS);

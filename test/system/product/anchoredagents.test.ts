@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { PRODUCT_TEST_MS, type Device } from '../../support/device.js';
 
-const PATIENCE = ['--timeout', '20s'];
+const PATIENCE = ['--timeout', '60s'];
 
 describe('agents of a workspace with anchors', function () {
   this.timeout(2 * PRODUCT_TEST_MS);

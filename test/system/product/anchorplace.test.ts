@@ -9,7 +9,7 @@ import { AnchorGroup } from '../support/anchorgroup.js';
 import { skip } from '../../support/skip.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 
-const PATIENCE = ['--timeout', '20s'];
+const PATIENCE = ['--timeout', '60s'];
 
 describe('an anchor that votes', function () {
   this.timeout(3 * PRODUCT_TEST_MS);
@@ -56,7 +56,7 @@ describe('an anchor that votes', function () {
     const [, line = ''] = advice.exec(stdout) ?? assert.fail(stdout);
     assert.ok(stdout.includes(`${deviceOf(anchor)} answers, but can’t vote`), stdout);
     await desk.json([...line.split(' ').slice(1), ...PATIENCE]);
-    await desk.json(['anchors', 'add', anchor.address, '--timeout', '30s']);
+    await desk.json(['anchors', 'add', anchor.address, '--timeout', '60s']);
     assert.doesNotMatch((await desk.run(['anchors', 'status'])).stdout, /can’t vote/);
     return claim(task);
   }

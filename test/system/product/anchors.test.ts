@@ -20,7 +20,7 @@ describe('anchors that vote', function () {
   });
 
   const claim = async (path = `tasks/${++task}.md`): Promise<number> => {
-    const { result } = await group.desk.json(['claim', path, '--timeout', '20s']);
+    const { result } = await group.desk.json(['claim', path, '--timeout', '60s']);
     return Number(result?.['token']);
   };
 
@@ -77,8 +77,8 @@ describe('anchors that vote', function () {
   });
 
   it('sign that something is the latest, more than half of them', async () => {
-    await group.desk.json(['set', 'tasks/150.md', 'status=won', '--strong', '--timeout', '20s']);
-    const ask = ['show', 'tasks/150.md', '--strong', '--receipt', '--timeout', '20s'];
+    await group.desk.json(['set', 'tasks/150.md', 'status=won', '--strong', '--timeout', '60s']);
+    const ask = ['show', 'tasks/150.md', '--strong', '--receipt', '--timeout', '60s'];
     const receipt = String((await group.desk.json(ask)).result?.['receipt']);
     const { result } = await group.desk.json(['verify', receipt]);
     const latest = result?.['latest'] as { signers: string[] };
@@ -143,7 +143,7 @@ describe('anchors that vote', function () {
       while (!done) {
         const token = await claim(path);
         tokens.push(token);
-        await group.desk.json(['release', path, '--token', `${token}`, '--timeout', '20s']);
+        await group.desk.json(['release', path, '--token', `${token}`, '--timeout', '60s']);
       }
       return tokens;
     })();

@@ -45,8 +45,6 @@ async function drawAsRunner(runner: SimMachine): Promise<number> {
 }
 
 describe('every anchor serves a copy or a ticket', function () {
-  this.timeout(120_000);
-
   it('goes on while each of three is wiped and replaced at its address', () =>
     inWorld(async (world) => {
       const { ann, ben, anchors } = await team(world, 'a1', 'a2', 'a3');

@@ -8,7 +8,6 @@ import { skip } from '../../support/skip.js';
 import { Machine } from '../../commands/machine.js';
 
 describe('in a Git work tree', function () {
-  this.timeout(60_000);
   let root: string;
   let desk: Machine;
 

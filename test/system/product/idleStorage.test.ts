@@ -22,5 +22,5 @@ describe('an idle bucket', () => {
       const { clean, remotes } = await desk.ok('status');
       assert.deepEqual([clean, remotes[0].ahead], [true, 0]);
       for (const command of [worker, up]) await command.stop();
-    })).timeout(60_000);
+    }));
 });

@@ -24,7 +24,6 @@ import { daemon, type Daemon } from './relayed.js';
 const FAKES = 100;
 
 describe('devices in one local network', function () {
-  this.timeout(180_000);
   let folder: string;
   let network: Network;
   let desk: Device;

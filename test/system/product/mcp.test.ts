@@ -18,7 +18,6 @@ for (const [revision, mode] of [
   ['2026-07-28', { pin: '2026-07-28' }],
 ] as const) {
   describe(`wn mcp, in the revision ${revision}`, function () {
-    this.timeout(90_000);
     let root: string;
     let clients: Client[];
 

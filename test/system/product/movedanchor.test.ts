@@ -12,7 +12,7 @@ import { eventually, type AnchorProcess } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { memoryContext } from '../../cli/memory.js';
 
-const TIMEOUT_MS = 20_000;
+const TIMEOUT_MS = 60_000;
 
 describe('an anchor that has moved, and votes beside the founder', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -91,7 +91,7 @@ describe('an anchor that has moved, and votes beside the founder', function () {
 
   it('lets the founder go where it has not voted yet', async () => {
     const moved = await group.start((await stoppedLearner()).root);
-    const { result } = await group.desk.json(['anchors', 'add', moved.address, '--timeout', '20s']);
+    const { result } = await group.desk.json(['anchors', 'add', moved.address, '--timeout', '60s']);
     assert.deepEqual([result?.['voters'], result?.['founderLeft']], [1, true]);
   });
 

@@ -12,7 +12,6 @@ import { Network, whyNoNamespaces, type Node } from '../support/namespaces.js';
 import { daemon, type Daemon } from './relayed.js';
 
 describe('pairing by four words', function () {
-  this.timeout(90_000);
   let folder: string;
   let network: Network;
   let nodes: { readonly desk: Node; readonly lap: Node; readonly hub: Node };

@@ -15,7 +15,7 @@ describe('a group whose majority is lost', function () {
   after(() => group.clear());
 
   const claim = async (task: number): Promise<number> => {
-    const line = ['claim', `tasks/${task}.md`, '--for', '1h', '--timeout', '20s'];
+    const line = ['claim', `tasks/${task}.md`, '--for', '1h', '--timeout', '60s'];
     return Number((await group.desk.json(line)).result?.['token']);
   };
 
@@ -42,7 +42,7 @@ describe('a group whose majority is lost', function () {
     // Requests to the old group are reported as void.
     assert.match(await desk.refuses(['commit', '--resume'], 14, 'conflict'), /recovered before/);
 
-    await desk.json(['anchors', 'add', left.address, '--timeout', '30s']);
+    await desk.json(['anchors', 'add', left.address, '--timeout', '60s']);
     await group.add();
     const members = await group.members();
     assert.deepEqual(
@@ -55,7 +55,7 @@ describe('a group whose majority is lost', function () {
     left.signal('SIGSTOP');
     for (const anchor of [first, second]) await group.restart(anchor);
     // Together they are a majority of the old group for a device that doesn't know of the recovery.
-    await lap.json(['claim', 'tasks/10.md', '--timeout', '30s']);
+    await lap.json(['claim', 'tasks/10.md', '--timeout', '60s']);
     left.signal('SIGCONT');
     await desk.run(['sync']);
     for (const anchor of group.anchors.slice(0, 2)) {

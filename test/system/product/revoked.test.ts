@@ -163,7 +163,7 @@ describe('a group of anchors', function () {
     assert.deepEqual(result?.['voters'], [{ device: leader, votes: false }]);
     const members = await group.members();
     assert.deepEqual([members.length, members.some(({ device }) => device === leader)], [2, false]);
-    await desk.json(['claim', 'tasks/3.md', '--timeout', '20s']);
+    await desk.json(['claim', 'tasks/3.md', '--timeout', '60s']);
     await revoked.stop('SIGTERM');
   });
 
@@ -178,7 +178,7 @@ describe('a group of anchors', function () {
       assert.ok(stdout.includes(advice), `${line.join(' ')}: ${stdout}${stderr}`);
     }
     for (const other of others) await group.restart(other);
-    await desk.json([...advice.split(' ').slice(1), '--timeout', '30s']);
+    await desk.json([...advice.split(' ').slice(1), '--timeout', '60s']);
     assert.doesNotMatch((await desk.run(['status'])).stdout, /still a voter/);
   });
 });

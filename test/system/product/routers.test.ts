@@ -32,7 +32,6 @@ async function runWithoutYes(): Promise<void> {
 }
 
 describe('two devices behind routers', function () {
-  this.timeout(180_000);
   const runs: Record<string, () => Promise<unknown>> = {
     'send no packet beyond their home without the user’s yes': runWithoutYes,
   };

@@ -153,8 +153,6 @@ describe('the units of a timer', () => {
 });
 
 describe('wn schedule', function () {
-  this.timeout(90_000);
-
   it('puts one line into the crontab, replaces it, and takes it out; other bytes stay', () =>
     withBox(async (box) => {
       box.has('crontab', CRONTAB);
@@ -328,8 +326,6 @@ describe('wn schedule', function () {
 });
 
 describe('wn schedule run', function () {
-  this.timeout(90_000);
-
   it('does nothing while another run holds the lock, and tells of one that works for long', () =>
     withBox(async (box) => {
       const release = await openDiskStorage(join(box.folder, '.wn')).lock('schedule.lock');

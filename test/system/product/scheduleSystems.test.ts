@@ -30,7 +30,6 @@ esac`,
 };
 
 describe('wn schedule on each system', function () {
-  this.timeout(90_000);
   let root = '';
   let folder = '';
 

@@ -29,7 +29,6 @@ if (isFirst) process.kill(process.pid, 'SIGKILL');`;
 const TWO_STARTS = 'up --service\nup --service\n';
 
 describe('the service of wn up', function () {
-  this.timeout(30_000);
   const script = process.argv[1]!;
   let [root, home] = ['', ''];
 

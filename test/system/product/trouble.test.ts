@@ -10,8 +10,6 @@ import { wn } from '../../support/program.js';
 const FILE = 'WN-CONFLICTS.md';
 
 describe('trouble under wn up', function () {
-  this.timeout(60_000);
-
   it('shows in wn status, on the desktop and in the folder, and a crash doesn’t end that', async () => {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'We meet at noon.\n' });
     const script = '#!/bin/sh\nprintf "%s\\n" "$4" >> "$WN_HOME/shown"\n';

@@ -56,7 +56,6 @@ async function sshHost(hostKey: string, user: string, home: string): Promise<Hos
 }
 
 describe('a hint on a host', function () {
-  this.timeout(20_000);
   let desk: Machine;
   let dispose = (): void => undefined;
   beforeEach(async () => {

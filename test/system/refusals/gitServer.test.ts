@@ -29,8 +29,6 @@ const sends =
   };
 
 describe('a hint on a Git server', function () {
-  this.timeout(20_000);
-
   it('leads to a server that answers', async function () {
     const why = whyNoGitServer();
     if (why !== null) skip(this, why);

@@ -61,7 +61,6 @@ async function way(port: number) {
 }
 
 describe('a hint on a relay', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

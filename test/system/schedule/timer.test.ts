@@ -19,7 +19,6 @@ for last; do :; done; WN_HOME=~/server-device exec sh -c "$last"`,
 };
 
 describe('a schedule by systemd', function () {
-  this.timeout(120_000);
   let root = '';
   const variables = () => ({
     HOME: root,

@@ -21,8 +21,6 @@ const RELAY_KILLS = 2;
 const SHARE = 0.005;
 
 describe('soak', function () {
-  this.timeout(120_000);
-
   it(`processes killed at a random moment lose and break nothing (seeds from ${SEED})`, async () => {
     const run = runKills();
     try {

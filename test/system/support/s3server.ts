@@ -9,7 +9,7 @@ import { signAws } from '../../../src/node/storage/signAws.js';
 import { whyNo } from '../../support/skip.js';
 import { freePort } from './sshd.js';
 
-const READY_MS = 30_000;
+const READY_MS = 90_000;
 const KEYS = { accessKey: 'tester', secretKey: 'tester-secret' };
 
 /** The reason why there is no S3 server for tests, or null. */

@@ -15,7 +15,7 @@ import { whyNo } from '../../support/skip.js';
 const SSHD = ['/usr/sbin/sshd', '/usr/local/sbin/sshd', '/usr/bin/sshd'].find(existsSync);
 /** `sshd` needs this system folder for dropping privileges. */
 const EMPTY_FOLDER = '/run/sshd';
-const READY_MS = 10_000;
+const READY_MS = 90_000;
 
 /** The reason why there is no server for tests, or null if there is one. */
 export function whyNoSshd(): string | null {

@@ -6,7 +6,6 @@ import { workspaceOfTwo, type Json, type Machine } from '../../commands/machine.
 import { needs } from '../../support/needs.js';
 
 describe('the private bit', function () {
-  this.timeout(60_000);
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;

@@ -27,8 +27,6 @@ function change(ann: SimMachine, file: string, edit: (text: string) => string, t
 }
 
 describe('a damaged small file', function () {
-  this.timeout(60_000);
-
   it('config: is restored if flipped, cut or gone, and an edit of one bit stays', () =>
     inWorld(async (world) => {
       const ann = await setUp(world);

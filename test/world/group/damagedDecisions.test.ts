@@ -24,8 +24,6 @@ const FAULTS: Record<string, Fault> = {
 };
 
 describe('damaged decisions', function () {
-  this.timeout(120_000);
-
   it('come back to the only voter from its remote, before it decides again', () =>
     inWorld(async (world) => {
       const ann = world.machine('ann');

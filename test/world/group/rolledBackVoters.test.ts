@@ -20,8 +20,6 @@ function snapshot(folder: string): () => void {
 }
 
 describe('a rollback', function () {
-  this.timeout(120_000);
-
   it('of two anchors stops all three once the third is back, and no number comes again', () =>
     inWorld(async (world) => {
       const { ann, draw, machines, addressOf, start, kill, assertAllVote } =

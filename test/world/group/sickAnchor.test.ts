@@ -94,8 +94,6 @@ const DISKS: readonly (readonly [DiskFault, role: string, first: string, named: 
 ];
 
 describe('one sick anchor of three', function () {
-  this.timeout(120_000);
-
   for (const [fault, role, first, named] of DISKS) {
     it(`stops nobody: ${fault} at the ${role}, first in a ${first}`, () =>
       inWorld(async (world) => {

@@ -36,8 +36,6 @@ async function changeAtRandom(machine: SimMachine, random: Seeded, step: number)
 }
 
 describe('the files of a tag', function () {
-  this.timeout(180_000);
-
   for (const seed of [1, 2]) {
     it(`survive merges and a revocation that reaches back (seed ${seed})`, () =>
       inWorld(async (world) => {

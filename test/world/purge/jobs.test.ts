@@ -11,8 +11,6 @@ const SCRIPTS = {
 };
 
 describe('wn purge of a job', function () {
-  this.timeout(60_000);
-
   it('stops it, and erases its steps and output in one round', () =>
     inWorld(async (world) => {
       const { ann, workers, submit, until } = await startSimFleet(world, 1, 1, SCRIPTS);

@@ -20,8 +20,6 @@ const wordsIn = (places: readonly string[]): string[] =>
   [...new Set(places.map((place) => place.split(': SECRET-')[1]!))].sort();
 
 describe('wn purge', function () {
-  this.timeout(60_000);
-
   for (const decider of ['three anchors', 'a bucket']) {
     it(`leaves no secret anywhere, if ${decider} decide`, () =>
       inWorld(async (world) => {

@@ -56,8 +56,6 @@ async function count(machine: SimMachine): Promise<number> {
 }
 
 describe('a storage with a bad file', function () {
-  this.timeout(120_000);
-
   for (const [kind, pattern] of Object.entries({ segment: /0{8}-0{8}$/, 'keys file': /keys$/ })) {
     for (const fault of ['flipped', 'cut', 'missing'] as const) {
       it(`is healed by the next sync after a ${fault} ${kind} has stopped a new device`, () =>

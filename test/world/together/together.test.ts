@@ -3,8 +3,6 @@ import { SEED } from '../../support/seed.js';
 import { runTogether, settingOf } from './run.js';
 
 describe('people’s commands', function () {
-  this.timeout(120_000);
-
   // Between them, these have each feature and each way. `npm run soak -- together` has each pair.
   for (const seed of [0, 2, 4, 6, 8].map((offset) => SEED * 55 + offset)) {
     const { way, features } = settingOf(seed);
