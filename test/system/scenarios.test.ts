@@ -1,15 +1,18 @@
 /**
  * Repeats scenarios with a process for each command. `npm test` runs them all within one process.
- * That takes a fraction of the time, so only every third runs here, unless ALL_SCENARIOS is set.
+ * That takes a fraction of the time, so only a third runs here, unless ALL_SCENARIOS is set.
  */
+import { crc32 } from 'node:zlib';
+
 import { runWithBuiltProgram } from '../scenarios/runner/built.js';
 import { needsSimulation, scenariosIn } from '../scenarios/runner/run.js';
 
-const EVERY = process.env['ALL_SCENARIOS'] === undefined ? 3 : 1;
+/** By name, so that a new scenario doesn't change which others run. */
+const isChosen = (path: string): boolean =>
+  process.env['ALL_SCENARIOS'] !== undefined || crc32(path) % 3 === 0;
 
 describe('the built program in the scenario', () => {
-  const paths = scenariosIn('.').filter((each) => !needsSimulation(each));
-  for (const path of paths.filter((_, at) => at % EVERY === 0)) {
+  for (const path of scenariosIn('.').filter((each) => isChosen(each) && !needsSimulation(each))) {
     it(path, () => runWithBuiltProgram(path));
   }
 });
