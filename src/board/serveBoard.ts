@@ -27,9 +27,9 @@ import { deviceKey, openCurrentRepository, type Repository } from '../app/worksp
 import { WnError } from '../core/errors.js';
 import { showId } from '../core/model/ids.js';
 import { BOARD_PORT_MIN, BOARD_PORTS, GROUP_POLL_INTERVAL_MS } from '../core/limits.js';
+import { interfaceAddresses, INTERFACES_HIDDEN } from '../node/net/interfaces.js';
 import { BoardServer, type WorkspaceSite, type TlsCertAndKey } from './server.js';
 import { BrowserSessions } from './signIn.js';
-import { networkInterfaces } from 'node:os';
 
 const LOOPBACK = '127.0.0.1';
 /** The time for sending the last changes after Ctrl-C. */
@@ -199,10 +199,14 @@ const PRIVATE = /^(192\.168\.|10\.|172\.(1[6-9]|2\d|3[01])\.)/;
 
 /** This machine's address in the local network. Throws `unreachable` if it is in none. */
 function localAddress(): string {
-  const found = Object.entries(networkInterfaces())
-    .filter(([name]) => !VIRTUAL.test(name))
-    .flatMap(([, addresses = []]) => addresses)
-    .filter(({ internal, family }) => !internal && family === 'IPv4')
+  const all = interfaceAddresses();
+  if (all === null) {
+    throw new WnError('unreachable', INTERFACES_HIDDEN, {
+      hint: 'nothing is served; name this machine’s address: --host ADDRESS',
+    });
+  }
+  const found = all
+    .filter(({ name, internal, family }) => !VIRTUAL.test(name) && !internal && family === 'IPv4')
     .map(({ address }) => address);
   const address = found.find((one) => PRIVATE.test(one)) ?? found[0];
   if (address !== undefined) return address;

@@ -127,6 +127,21 @@ describe('a hint on the board', () => {
             return 'status';
           },
         ],
+        async () => {
+          await close();
+          os.networkInterfaces = () => assert.fail('the system forbids it');
+          syncBuiltinESMExports();
+        },
+        [
+          'board --phone',
+          'unreachable',
+          /name this machine’s address: --host ADDRESS/,
+          async () => {
+            await open('--phone', '--host', '127.0.0.1');
+            await Browser.signedIn(board?.phone ?? '');
+            return 'status';
+          },
+        ],
         [
           'board --at anchor.example',
           'usage',

@@ -8,6 +8,10 @@ import { workspaceOfTwo, type Machine, type Server } from '../commands/machine.j
 /** An address of this machine alone that isn't called so. */
 const HERE = '[::ffff:127.0.0.1]:0';
 
+function forbidden(): never {
+  throw new Error('uv_interface_addresses returned Unknown system error 97');
+}
+
 describe('a hint on the local network', function () {
   const { networkInterfaces } = os;
   let real: LocalNetwork;
@@ -61,6 +65,22 @@ describe('a hint on the local network', function () {
     reach(() => ({}));
     await expectFollowed(lap, [
       ['remote remove origin'],
+      () => reach(forbidden),
+      [
+        'sync --lan',
+        'unreachable',
+        /in a systemd unit add AF_NETLINK to RestrictAddressFamilies/,
+        () => {
+          Object.assign(network, connected);
+          return serve();
+        },
+      ],
+      stop,
+      () => {
+        heard = [];
+        Object.assign(network, real);
+        reach(() => ({}));
+      },
       [
         'sync --lan',
         'unreachable',

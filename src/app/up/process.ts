@@ -2,7 +2,6 @@
  * The background process: one for each device's home. It keeps the registered workspaces open, and
  * opens one again after it has failed or vanished. One workspace's trouble doesn't stop the others.
  */
-import { networkInterfaces } from 'node:os';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
@@ -11,6 +10,7 @@ import type { SecureChannel } from '../../core/ports.js';
 import { backOffMs, retry, type BackOff } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import type { Listener } from '../../node/net/tcp.js';
+import { interfaceAddresses } from '../../node/net/interfaces.js';
 import { denyAndClose, readGreeting } from '../../sync/session/readHello.js';
 import { showWnAddress } from '../remotes/connect/address.js';
 import { parseListenAddress } from '../servers/listen.js';
@@ -333,15 +333,10 @@ function storedFailure({ code, message, hint }: WnError): StoredFailure {
   return { code, message, ...(hint !== undefined && { hint }) };
 }
 
+/** Empty if the system hides them. A dead connection then ends by its time-out. */
 function machineAddresses(): string {
-  try {
-    const all = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
-    return all
-      .map(({ address }) => address)
-      .sort()
-      .join();
-  } catch {
-    // Some sandboxes don't reveal them. A dead connection then ends by its time-out.
-    return '';
-  }
+  return (interfaceAddresses() ?? [])
+    .map(({ address }) => address)
+    .sort()
+    .join();
 }

@@ -1,10 +1,11 @@
 /** Asks the router to pass a UDP port on to this machine, by UPnP or NAT-PMP. */
 import type { RemoteInfo } from 'node:dgram';
 import { EventEmitter } from 'node:events';
-import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
+import type { NetworkInterfaceInfo } from 'node:os';
 import type { Gateway } from '@achingbrain/nat-port-mapper';
 import { waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
+import { interfaceAddresses } from '../net/interfaces.js';
 import { isPrivateIpv4 } from '../net/listen.js';
 
 /** The router closes the port after this time, also if `wn` was killed. */
@@ -29,7 +30,7 @@ export class PortMapping {
    * the router in the background if the network has changed, or if the lease needs a renewal.
    */
   publicPort(publicHost: string, port: number): number | null {
-    const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+    const own = interfaceAddresses() ?? [];
     if (own.some(({ address }) => address === publicHost)) return null;
     const homes = own.filter(({ address }) => isPrivateIpv4(address));
     const network = [publicHost, ...homes.map(({ address }) => address)].join(' ');

@@ -5,9 +5,9 @@
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import HyperDht from 'hyperdht';
 import { WnError } from '../../core/errors.js';
+import { interfaceAddresses } from '../net/interfaces.js';
 import { ALL_INTERFACES_HOST } from '../net/listen.js';
 import type { HostPort } from '../net/tcp.js';
 import { PING_DELAY_MS_MAX } from './dhtNode.js';
@@ -64,9 +64,9 @@ async function ipv4Of(host: string): Promise<string> {
 }
 
 function onlyOwnAddress(): string {
-  const [only, other] = Object.values(networkInterfaces())
-    .flatMap((addresses) => addresses ?? [])
-    .filter(({ family, internal }) => family === 'IPv4' && !internal);
+  const [only, other] = (interfaceAddresses() ?? []).filter(
+    ({ family, internal }) => family === 'IPv4' && !internal,
+  );
   if (only !== undefined && other === undefined) return only.address;
   throw new WnError('usage', 'wn can’t tell at which address devices reach this machine', {
     hint: 'nothing is served; name it: --public-host HOST',

@@ -7,13 +7,13 @@
  * - Its browser's time grows with the square of a packet's content, so packets are read here.
  */
 import { BlockList, isIPv4 } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import type Bonjour from 'bonjour-service';
 import { WnError } from '../../core/errors.js';
 import { MDNS_RECORDS_MAX } from '../../core/limits.js';
 import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../core/ports.js';
 import { errnoOf } from '../disk/faults.js';
 import { SYSTEM } from '../system/current.js';
+import { interfaceAddresses, INTERFACES_HIDDEN, type InterfaceAddress } from './interfaces.js';
 
 /** Strings in one TXT record that are read. */
 const MDNS_STRINGS_MAX = 8;
@@ -79,8 +79,8 @@ export const localNetwork: LocalNetwork = {
   },
 
   async browse(seen) {
-    const sockets = await open(ownAddresses());
     const links = ownLinks();
+    const sockets = await open(ownAddresses());
     const ask = (): void => {
       for (const { mdns } of sockets) mdns.query(SERVICE, 'PTR');
     };
@@ -253,12 +253,21 @@ function tagIn(strings: unknown): string {
   return '';
 }
 
+/** Throws `unreachable` if the system hides them, because the library needs the list, too. */
+function listInterfaces(): readonly InterfaceAddress[] {
+  const all = interfaceAddresses();
+  if (all !== null) return all;
+  throw new WnError('unreachable', `${INTERFACES_HIDDEN}, so it can’t search the local network`, {
+    hint: 'nothing was exchanged over it; use an address (wn serve --listen), or in a systemd unit add AF_NETLINK to RestrictAddressFamilies',
+    details: { reason: 'no_connection' },
+  });
+}
+
 /** Returns one IPv4 address of each network interface, except loopback. */
 function ownAddresses(): readonly string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((infos = []) =>
-      infos.filter(({ family, internal }) => family === 'IPv4' && !internal).slice(0, 1),
-    )
+  return listInterfaces()
+    .filter(({ family, internal }) => family === 'IPv4' && !internal)
+    .filter(({ name }, at, all) => name !== all[at - 1]?.name)
     .map(({ address }) => address)
     .slice(0, MDNS_INTERFACES_MAX);
 }
@@ -266,7 +275,7 @@ function ownAddresses(): readonly string[] {
 /** The subnets of this machine. Packets from other senders are ignored (RFC 6762, 11). */
 function ownLinks(): BlockList {
   const links = new BlockList();
-  for (const info of Object.values(networkInterfaces()).flatMap((infos = []) => infos)) {
+  for (const info of listInterfaces()) {
     const prefix = Number(info.cidr?.split('/')[1]);
     if (info.family === 'IPv4' && prefix > 0) links.addSubnet(info.address, prefix, 'ipv4');
   }
