@@ -23,7 +23,7 @@ const OFFSET_DIGITS = 7;
 async function run() {
   const builtCache = path.join(DIST, CACHE_NAME);
   const isBuilt = fs.existsSync(builtCache);
-  const cacheFile = isBuilt ? builtCache : userCacheFile();
+  const cacheFile = isBuilt ? builtCache : (unpackedCacheFile() ?? userCacheFile());
   const bundle = new Bundle(BUNDLE, cacheFile);
   await bundle.load(0).main(process.argv.slice(2));
   if (bundle.cacheMisses > 0 && !isBuilt && cacheFile !== undefined)
@@ -102,12 +102,11 @@ class Bundle {
     }
   }
 
-  /** Returns the exports of the module with this index, or of a module outside the bundle by name. */
+  /** Returns the exports of the module with this index, or of one of Node's modules by name. */
   load = (id) => {
     let exports = this.#modules.get(id);
     if (exports === undefined) {
       this.usedModules.push(id);
-      // This file's `require` finds the same packages as one for the bundle would.
       exports = typeof id === 'string' ? require(id) : this.#evaluate(id);
       this.#modules.set(id, exports);
     }
@@ -153,6 +152,14 @@ class Bundle {
   }
 }
 
+/** The standalone file has no cache. Its unpacked folder is private, and may be the only writable one. */
+function unpackedCacheFile() {
+  const folder = path.join(DIST, 'standalone');
+  return fs.existsSync(path.join(folder, 'unpacked.txt'))
+    ? path.join(folder, CACHE_NAME)
+    : undefined;
+}
+
 /**
  * The path of the user's cache. Undefined if others can write to its folder, because they could then
  * run code as this user. The name identifies the build, since V8 compares only the source's length.
@@ -182,7 +189,7 @@ function isPrivate({ uid, mode }) {
   return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
 }
 
-/** Also removes the caches of other builds. Ignores failures, which only slow the next start. */
+/** Also removes the user's caches of other builds. Ignores failures, which only slow the next start. */
 function replaceCache(file, bundle) {
   const folder = path.dirname(file);
   const temporary = `${file}.${process.pid}`;
@@ -190,7 +197,7 @@ function replaceCache(file, bundle) {
     fs.writeFileSync(temporary, bundle.createCache(), { flag: 'wx', mode: 0o600 });
     bundle.close();
     for (const name of fs.readdirSync(folder)) {
-      if (name.endsWith('.cache') && !name.startsWith(buildId()))
+      if (name.endsWith('.cache') && !name.startsWith('wn-') && !name.startsWith(buildId()))
         fs.rmSync(path.join(folder, name));
     }
     fs.renameSync(temporary, file);

@@ -1,9 +1,11 @@
 /**
  * Builds `dist`: the bundle of the program, its V8 code cache (`bin/load.js`), the library, the page
- * of `wn board`, the licences of the bundled packages, and oclif's manifest.
+ * of `wn board`, the addons, the licences, the standalone file, and oclif's manifest. Nothing in
+ * `dist` loads a package from `node_modules`.
  */
 import {
   chmodSync,
+  copyFileSync,
   existsSync,
   mkdtempSync,
   readFileSync,
@@ -18,48 +20,22 @@ import { basename, dirname, join, sep } from 'node:path';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
 import ts from 'typescript';
 
-import { LIBRARY_PLUGINS, PACKAGE_PLUGINS } from './bundlePlugins.js';
+import { copyAddons } from './addons.js';
+import {
+  BESIDE_LIBRARY,
+  fileBesideLibrary,
+  LIBRARY_PLUGINS,
+  PACKAGE_PLUGINS,
+} from './bundlePlugins.js';
 import { OUTPUT_OPTIONS, plainConstantIn, toLazyModule } from './lazyModule.js';
 import { licensesText } from './licenses.js';
 import { bundlePage } from './page.js';
+import { writeStandalone } from './standalone.js';
 import { writeTable } from './table.js';
 import { writeProgram, type Module } from './writeProgram.js';
 
 const ROOT = join(import.meta.dirname, '..');
 const DIST = join(ROOT, 'dist');
-/** Packages that are loaded from `node_modules` on first use. */
-const EXTERNAL = [
-  '@modelcontextprotocol/server',
-  'bonjour-service',
-  'diamond-types-node',
-  'hyperdht',
-  'jsonc-parser',
-  'prom-client',
-  'sodium-universal',
-  'ssh2',
-  'ws',
-  // Parts of oclif for plugins, prompts, templates and its own help, which we never use.
-  '@oclif/core/config',
-  '@oclif/core/help',
-  '@oclif/core/performance',
-  '@oclif/core/ux',
-  'ansi-escapes',
-  'ansis',
-  'clean-stack',
-  'cli-spinners',
-  'debug',
-  'ejs',
-  'indent-string',
-  'lilconfig',
-  'minimatch',
-  'string-width',
-  'supports-color',
-  'tinyglobby',
-  'typescript',
-  'widest-line',
-  'wrap-ansi',
-  'wsl-utils',
-];
 
 interface Program {
   readonly describeAll: () => Promise<readonly unknown[]>;
@@ -77,9 +53,10 @@ const BUNDLE_OPTIONS = {
   metafile: true,
   platform: 'node',
   format: 'cjs',
-  external: EXTERNAL,
   // Some packages only have ES modules, even for `require`.
   conditions: ['import'],
+  // Its default entry hides its `require` calls from esbuild.
+  alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
   // Turns `import()` of external packages into `require`, because vm.Script has no module loader.
   supported: { 'dynamic-import': false },
   define: { 'import.meta.dirname': '__dirname', 'import.meta.url': '__filename' },
@@ -112,7 +89,7 @@ async function compileProgram(): Promise<{ modules: readonly Module[]; metafile:
   const link = (importer: string, specifier: string): string => {
     if (specifier.startsWith('.')) return `$load(${indexOf(fileOf(importer, specifier))})`;
     const name = packageOf(specifier);
-    if (isBuiltin(specifier) || EXTERNAL.includes(name)) return `$load("${specifier}")`;
+    if (isBuiltin(specifier)) return `$load("${specifier}")`;
     specifiersByPackage.set(
       name,
       (specifiersByPackage.get(name) ?? new Set<string>()).add(specifier),
@@ -186,14 +163,20 @@ async function bundleLibrary(outdir: string): Promise<Metafile> {
     ...BUNDLE_OPTIONS,
     entryPoints: [join(folder, 'openWorkspace.ts')],
     outfile: join(outdir, 'library.cjs'),
-    // The library never listens, so it opens no port at the router.
-    external: [...EXTERNAL, '@achingbrain/nat-port-mapper'],
     plugins: [...LIBRARY_PLUGINS],
   });
   const { outputText } = ts.transpileDeclaration(readFileSync(join(folder, 'api.ts'), 'utf8'), {});
   const types = `${outputText}export declare const openWorkspace: OpenWorkspace;\n`;
   writeFileSync(join(outdir, 'library.d.cts'), types);
   return metafile;
+}
+
+/** The library takes these packages as the program has bundled them. */
+function writeBesideLibrary(outdir: string, modules: readonly Module[]): void {
+  for (const { name, code } of modules.filter(({ name }) => BESIDE_LIBRARY.includes(name))) {
+    const text = `${code}\nmodule.exports = exports['${name}']();\n`;
+    writeFileSync(join(outdir, fileBesideLibrary(name)), text);
+  }
 }
 
 async function writeManifest(outdir: string): Promise<void> {
@@ -224,6 +207,8 @@ function replaceDist(built: string): void {
 const startedMs = performance.now();
 const built = mkdtempSync(join(ROOT, 'node_modules/.wn-build-'));
 writeTable();
+copyAddons(ROOT, built);
+copyFileSync(join(ROOT, 'node_modules/quickjs-wasi/quickjs.wasm'), join(built, 'quickjs.wasm'));
 const [program, library, page, lookThread] = await Promise.all([
   compileProgram(),
   bundleLibrary(built),
@@ -236,8 +221,10 @@ const [program, library, page, lookThread] = await Promise.all([
 ]);
 const metafiles = [program.metafile, library, page, lookThread.metafile];
 writeFileSync(join(built, 'THIRD-PARTY-LICENSES.txt'), licensesText(ROOT, metafiles));
+writeBesideLibrary(built, program.modules);
 await writeProgram(built, program.modules);
 await writeManifest(built);
+await writeStandalone(ROOT, built);
 replaceDist(built);
 const kib = Math.round(statSync(join(DIST, 'wn.cjs')).size / 1024);
 console.log(`built dist/wn.cjs (${kib} KiB) in ${Math.round(performance.now() - startedMs)} ms`);

@@ -3,17 +3,27 @@
  * where a module is loaded, but not its behaviour. A pattern that no longer matches fails the build.
  */
 import { readFileSync } from 'node:fs';
-import { join, sep } from 'node:path';
+import { basename, dirname, join, sep } from 'node:path';
 
 import type { Plugin, PluginBuild } from 'esbuild';
 
+import { ADDON_PACKAGES, addonLoader } from './addons.js';
 import { REQUIRE_ON_DEMAND } from './lazyModule.js';
 
 /** Throws if nothing matches, so that an upgraded package can't silently turn an edit off. */
-function replaceOrFail(source: string, pattern: string | RegExp, text: string): string {
+export function replaceOrFail(source: string, pattern: string | RegExp, text: string): string {
   const replaced = source.replaceAll(pattern, text);
   if (replaced === source) throw new Error(`the pattern ${String(pattern)} no longer matches`);
   return replaced;
+}
+
+function editedSource(
+  path: string,
+  edits: readonly (readonly [pattern: string | RegExp, text: string])[],
+): string {
+  let source = readFileSync(path, 'utf8');
+  for (const [pattern, text] of edits) source = replaceOrFail(source, pattern, text);
+  return source;
 }
 
 /** Fails the build if one of the plugin's hooks has never changed anything. */
@@ -53,6 +63,43 @@ function inPackage(pattern: string): RegExp {
   return new RegExp(`node_modules/${pattern}$`.replaceAll('/', '[\\\\/]'));
 }
 
+/** The namespace of modules that throw when they are loaded. */
+const LEFT_OUT = 'left-out';
+
+/**
+ * Replaces packages by modules that throw, as missing packages do. An external package wouldn't do:
+ * Node.js would look for it in each folder above `dist`, and could run anybody's code from `/tmp`.
+ */
+function leaveOut(...names: readonly string[]): Plugin {
+  return {
+    name: 'left-out',
+    setup(builder) {
+      builder.onResolve({ filter: new RegExp(`^(${names.join('|')})$`) }, ({ path }) => ({
+        path,
+        namespace: LEFT_OUT,
+      }));
+      builder.onLoad({ filter: /./, namespace: LEFT_OUT }, ({ path }) => ({
+        contents: `module.exports = {}; throw new Error('${path} is not part of wn');`,
+      }));
+    },
+  };
+}
+
+/** Packages use these if they are installed, and work without them. */
+const OPTIONAL_PARTS = ['.*/sshcrypto.node', 'bufferutil', 'cpu-features', 'utf-8-validate'];
+/** oclif uses these for plugins, prompts, templates and its own help, which we never use. */
+const UNUSED_BY_OCLIF = [
+  'ansi-escapes',
+  'cli-spinners',
+  'ejs',
+  'lilconfig',
+  'minimatch',
+  'tinyglobby',
+  'typescript',
+  'widest-line',
+  'wsl-utils',
+];
+
 /**
  * Delays the top-level `require`s of one of oclif's modules until their first use, like Babel's `lazy`
  * option. TypeScript has compiled these modules.
@@ -81,14 +128,14 @@ function requireOnUse(compiled: string): string {
 const lazyOclif: Plugin = {
   name: 'lazy-oclif',
   setup(builder) {
-    // Parts that oclif also exports by name can be external, like packages (`EXTERNAL` in
-    // build.ts).
     builder.onResolve(
       { filter: /^\.{1,2}\/(config|help|performance|ux)\b/ },
       ({ path, resolveDir }) => {
         const target = join(resolveDir, path).replaceAll(sep, '/');
         const part = /@oclif\/core\/lib\/(config|help|performance|ux)(\/index)?$/.exec(target)?.[1];
-        return part === undefined ? undefined : { path: `@oclif/core/${part}`, external: true };
+        return part === undefined
+          ? undefined
+          : { path: `@oclif/core/${part}`, namespace: LEFT_OUT };
       },
     );
     builder.onLoad({ filter: inPackage('@oclif/core/lib/command.js') }, ({ path }) => {
@@ -119,32 +166,27 @@ const bundledRequires: Plugin = {
   },
 };
 
-/**
- * Finds the native part of fs-native-extensions directly, which saves a millisecond. The package's
- * own search supports many runtimes, but on Node.js it always ends at this file. It still runs if
- * there is no such file.
- */
-const bundledLocks: Plugin = {
-  name: 'bundled-locks',
+/** Takes each addon from `dist`, instead of searching its package. */
+const bundledAddons: Plugin = {
+  name: 'bundled-addons',
   setup(builder) {
-    builder.onLoad({ filter: inPackage('fs-native-extensions/binding.js') }, () => ({
-      contents: `
-        const { existsSync } = require('node:fs');
-        const path = require('node:path');
-        const { resolve } = require;
-        const NAME = 'node_modules/fs-native-extensions/prebuilds/' +
-          process.platform + '-' + process.arch + '/fs-native-extensions.node';
-        let folder = __dirname;
-        while (!existsSync(path.join(folder, NAME)) && folder !== path.dirname(folder))
-          folder = path.dirname(folder);
-        const file = path.join(folder, NAME);
-        if (existsSync(file)) process.dlopen(module, file);
-        else {
-          const original = path.join(path.dirname(resolve('fs-native-extensions')), 'binding.js');
-          module.exports = require(original);
-        }`,
-      loader: 'js',
-    }));
+    const filter = inPackage(`(${ADDON_PACKAGES.join('|')})/binding.js`);
+    builder.onLoad({ filter }, ({ path }) => ({ contents: addonLoader(basename(dirname(path))) }));
+  },
+};
+
+/** diamond-types reads its WebAssembly from beside itself, and calls `module.require`. */
+const bundledDiamond: Plugin = {
+  name: 'bundled-diamond',
+  setup(builder) {
+    builder.onLoad({ filter: inPackage('diamond-types-node/dt.js') }, ({ path }) => {
+      const wasm = readFileSync(join(dirname(path), 'dt_bg.wasm'), 'base64');
+      const edits = [
+        ["require('fs').readFileSync(path)", `Buffer.from('${wasm}', 'base64')`],
+        ['getObject(arg0).require(getStringFromWasm0(arg1, arg2))', "require('node:crypto')"],
+      ] as const;
+      return { contents: editedSource(path, edits) };
+    });
   },
 };
 
@@ -181,18 +223,49 @@ const nativeGit: Plugin = {
           "var $1 = new Proxy({}, { get: (_, name) => require('$2')[name] });",
         ],
       ] as const;
-      let contents = readFileSync(path, 'utf8');
-      for (const [pattern, text] of edits) contents = replaceOrFail(contents, pattern, text);
-      return { contents };
+      return { contents: editedSource(path, edits) };
     });
   },
 };
 
-const NATIVE_PLUGINS = [bundledLocks, nativeGit];
+/** Large packages that few programs need. In the library's own file, they would slow each import. */
+export const BESIDE_LIBRARY: readonly string[] = [
+  'diamond-types-node',
+  'hyperdht',
+  'sodium-universal',
+  'ssh2',
+  'ws',
+];
 
-export const PACKAGE_PLUGINS: readonly Plugin[] = [lazyOclif, bundledSsdp, ...NATIVE_PLUGINS].map(
-  mustApply,
-);
-export const LIBRARY_PLUGINS: readonly Plugin[] = [bundledRequires, ...NATIVE_PLUGINS].map(
-  mustApply,
-);
+export function fileBesideLibrary(name: string): string {
+  return `./library.${name}.cjs`;
+}
+
+const besideLibrary: Plugin = {
+  name: 'beside-library',
+  setup(builder) {
+    for (const name of BESIDE_LIBRARY) {
+      builder.onResolve({ filter: new RegExp(`^${name}$`) }, () => ({
+        path: fileBesideLibrary(name),
+        external: true,
+      }));
+    }
+  },
+};
+
+export const PACKAGE_PLUGINS: readonly Plugin[] = [
+  leaveOut(...OPTIONAL_PARTS, ...UNUSED_BY_OCLIF),
+  lazyOclif,
+  bundledAddons,
+  bundledDiamond,
+  bundledSsdp,
+  nativeGit,
+].map(mustApply);
+export const LIBRARY_PLUGINS: readonly Plugin[] = [
+  // The library never listens, so it opens no port at the router.
+  leaveOut('@achingbrain/nat-port-mapper'),
+  besideLibrary,
+  bundledAddons,
+  bundledRequires,
+  nativeGit,
+].map(mustApply);

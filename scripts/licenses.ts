@@ -12,12 +12,21 @@ export function licensesText(root: string, metafiles: readonly Metafile[]): stri
   const folders = inputs.flatMap(
     (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
   );
-  const sections = [...new Set(folders)].sort().map((folder) => section(join(root, folder)));
+  /** Many packages have the same text, which is given once, with the titles of all. */
+  const sections = new Map<string, { titles: string[]; text: string }>();
+  for (const folder of [...new Set(folders)].sort()) {
+    const { title, text } = licenseOf(join(root, folder));
+    const words = text.replace(/\s+/g, ' ');
+    sections.set(words, { titles: [...(sections.get(words)?.titles ?? []), title], text });
+  }
+  const texts = [...sections.values()].map(
+    ({ titles, text }) => `${titles.join('\n')}\n\n${text}\n`,
+  );
   const head = 'The files in this folder include code of the following packages.\n';
-  return [head, ...sections].join(`\n${'='.repeat(80)}\n`);
+  return [head, ...texts].join(`\n${'='.repeat(80)}\n`);
 }
 
-function section(folder: string): string {
+function licenseOf(folder: string): { title: string; text: string } {
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim();
   const { name, version, license, author } = JSON.parse(read('package.json')) as {
     readonly name: string;
@@ -26,10 +35,11 @@ function section(folder: string): string {
     readonly author?: unknown;
   };
   const files = readdirSync(folder).filter((file) => LICENSE_FILE.test(file));
-  if (license === undefined) throw new Error(`the bundled package ${name} names no licence`);
+  if (license === undefined && files.length === 0)
+    throw new Error(`the bundled package ${name} names no licence`);
   const texts =
     files.length > 0
       ? files.sort().map(read)
       : [`The package has no licence file. Its author is ${JSON.stringify(author)}.`];
-  return `${[`${name} ${version} (${license})`, ...texts].join('\n\n')}\n`;
+  return { title: `${name} ${version}${license ? ` (${license})` : ''}`, text: texts.join('\n\n') };
 }

@@ -97,7 +97,7 @@ function writeBundle(
 }
 
 /** esbuild escapes other characters too, but not in tagged templates and regular expressions. */
-function toAscii(code: string): string {
+export function toAscii(code: string): string {
   const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return code.replace(/[^\0-\x7f]/g, escape);
 }

@@ -43,6 +43,8 @@ const LAYERS = {
   cli: [...BELOW_APP, 'app', 'jobs'],
   commands: [...BELOW_APP, 'app', ...JOBS, 'board', 'mcp', 'cli'],
   main: ['node', 'cli', 'commands'],
+  /** Runs before the rest is unpacked. */
+  standalone: [],
 } as const satisfies Record<string, readonly string[]>;
 
 /** Layers of which another may use the types, but no code. */
@@ -97,6 +99,7 @@ const IMPURE: readonly Layer[] = [
   'board',
   'cli',
   'main',
+  'standalone',
 ];
 
 type Ban = readonly [what: string, pattern: RegExp];

@@ -24,16 +24,13 @@ for (const [path, tarball] of Object.entries(readJson(tarballsPath))) {
 fs.writeFileSync('package-lock.json', JSON.stringify(lock));
 npm('ci');
 node('--import', 'tsx', 'scripts/build.ts');
-npm('prune', '--omit=dev', '--no-save');
 
-// It names the downloads, which Nix would then keep as long as the package.
-fs.rmSync('node_modules/.package-lock.json');
 // V8's code cache fits only the Node.js of this build.
 const entry = fs.readFileSync('bin/wn.js', 'utf8');
 fs.writeFileSync('bin/wn.js', entry.replace(/^#!.*/, `#!${nodejs}/bin/node`));
 
 const home = join(out, 'lib/wn');
-for (const path of ['package.json', 'LICENSE', 'NOTICE', 'bin', 'dist', 'node_modules']) {
+for (const path of ['package.json', 'LICENSE', 'NOTICE', 'bin', 'dist']) {
   fs.cpSync(path, join(home, path), { recursive: true, verbatimSymlinks: true });
 }
 fs.cpSync('man', join(out, 'share/man/man1'), { recursive: true });

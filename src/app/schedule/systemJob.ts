@@ -87,13 +87,14 @@ export function userVariables(env: Env): Env {
   return { HOME: userHomeFolder(env), PATH: '/usr/bin:/bin', LOGNAME: user, USER: user };
 }
 
-/** Node.js reads its own variables only at its start, so they can't come from a file. */
+/** Node.js and the standalone file read these before `wn` runs, so they can't come from a file. */
 export function startVariables(env: Env): Record<string, string> {
-  const { NODE_EXTRA_CA_CERTS: certificates, NODE_USE_SYSTEM_CA } = env;
+  const { NODE_EXTRA_CA_CERTS: certificates, NODE_USE_SYSTEM_CA, WN_UNPACK_DIR: unpackDir } = env;
   return {
     WN_HOME: deviceHomeFolder(env),
     ...(certificates && { NODE_EXTRA_CA_CERTS: resolve(certificates) }),
     ...(NODE_USE_SYSTEM_CA && { NODE_USE_SYSTEM_CA }),
+    ...(unpackDir && { WN_UNPACK_DIR: resolve(unpackDir) }),
   };
 }
 

@@ -10,6 +10,7 @@ import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import { loadNativeCalls } from '../../node/disk/nativeCalls.js';
 import type { Context } from '../workspace/context.js';
 import { AnchorFolder } from './anchorFolder.js';
 
@@ -50,6 +51,8 @@ export async function allowWorkspace(
 async function asOwner<T>(root: string, { uid, gid }: Stats, work: () => Promise<T>): Promise<T> {
   const [own, ownGroup] = [process.geteuid?.(), process.getegid?.()];
   if (own !== 0 || ownGroup === undefined || uid === own) return work();
+  // The standalone file unpacks its addon where only root can read it.
+  await loadNativeCalls();
   try {
     switchUser(root, uid, gid);
     return await work();

@@ -16,6 +16,7 @@ import { dirname, join } from 'node:path';
 import { sleep } from '../../core/retry.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
+import { isStandalone } from '../../node/standalone.js';
 import { spawn } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { LAUNCHD_SERVICES } from '../schedule/launchAgent.js';
@@ -182,8 +183,9 @@ export async function untilUpgrade(
 /** Changes when the program is replaced. npm gives all files one modification time. */
 function installedVersion(): string | null {
   try {
-    const bundle = join(realpathSync(process.argv[1] ?? ''), '../../dist/wn.cjs');
-    const { ino, size, ctimeMs } = statSync(bundle);
+    const program = realpathSync(process.argv[1] ?? '');
+    const file = isStandalone() ? program : join(program, '../../dist/wn.cjs');
+    const { ino, size, ctimeMs } = statSync(file);
     return `${ino} ${size} ${ctimeMs}`;
   } catch {
     return null;

@@ -1,6 +1,5 @@
 /** The entry points of a worker's engine process, and of its threads for WebAssembly modules. */
 import { readFile } from 'node:fs/promises';
-import * as nodeModule from 'node:module';
 import { utf8 } from '../../core/bytes.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { QuickJsPool } from '../engine/script/machine.js';
@@ -9,6 +8,7 @@ import { ModuleEngine } from '../engine/module/moduleEngine.js';
 import { dispatchingEngine } from '../engine/engine.js';
 import { ScriptEngine } from '../engine/script/scriptEngine.js';
 import { serveEngine } from '../engine/remote/serveEngine.js';
+import { builtFile } from '../../node/builtFile.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { cpuMs, yieldToEvents } from '../node/engineProcess.js';
 import { startModuleThread, connectToParentThread } from '../node/moduleThread.js';
@@ -41,8 +41,7 @@ export async function serveEngineOnStdio({ clock }: Context): Promise<void> {
 }
 
 export async function createScriptEngine(scriptsMax?: number): Promise<ScriptEngine> {
-  const file = nodeModule.createRequire(import.meta.url).resolve('quickjs-wasi/quickjs.wasm');
-  const bytes = await readFile(file);
+  const bytes = await readFile(builtFile('quickjs.wasm'));
   const wasm = await WebAssembly.compile(bytes);
   return new ScriptEngine({
     wasm,

@@ -1,10 +1,11 @@
-/** Loads the code that needs the optional package `hyperdht`. */
+/** Loads the code that needs `hyperdht`, whose addons don't load on every system. */
 import { WnError } from '../../core/errors.js';
+import { isStandalone } from '../standalone.js';
 import type { DhtAccess } from './access.js';
 import type { Dht } from './dht.js';
 import type { PrivateDht, PrivateDhtOptions } from './privateDht.js';
 
-/** Throws `unreachable` if the package is missing. */
+/** Throws `unreachable` if the addons don't load. */
 export async function joinDht(access: DhtAccess): Promise<Dht> {
   await checkInstalled();
   return (await import('./sharedNode.js')).useSharedNode(access);
@@ -21,9 +22,9 @@ async function checkInstalled(): Promise<void> {
     await import('hyperdht');
   } catch (cause) {
     throw new WnError('unreachable', 'this installation of wn can’t use a DHT', {
-      hint:
-        'it needs the optional package hyperdht, which has no build for Alpine and other systems ' +
-        'with musl; install wn with its optional packages, or use a relay',
+      hint: isStandalone()
+        ? 'use a relay; the standalone file has the DHT only for Linux with glibc 2.33 or newer, and the npm package also for macOS and Windows'
+        : 'use a relay; on Linux, the DHT needs glibc 2.33 or newer, so it doesn’t work on Alpine',
       details: { reason: 'no_dht' },
       cause,
     });
