@@ -54,6 +54,7 @@ import { styleFor, TextOutput } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint } from './argumentHints.js';
 import { printCommandOutcome } from './present.js';
+import { missingValueError, resultValueText } from './resultValue.js';
 import { withTerminalDetails } from './terminalDetails.js';
 import { GRACE_MS } from './interrupt.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
@@ -106,6 +107,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   protected args!: Interfaces.InferredArgs<Class['args']>;
   protected flags!: Interfaces.InferredFlags<Class['flags'] & typeof globalFlags>;
   protected trailing: readonly string[] = [];
+  /** The value of `--get`. */
+  #keyPath: string | undefined;
 
   constructor(
     argv: string[],
@@ -154,10 +157,20 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       const failure = withArgumentHint(toWnError(error), this.argv, session);
       ending = endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
     }
+    if (this.#keyPath !== undefined) return this.#withValueChecked(ending, this.#keyPath);
     const { stdout, json, quiet, inBatch } = this.context;
     const isSilent = quiet && ending.exit === EXIT.done;
     if (!stdout.isTty || json || isSilent || inBatch || ending.result === undefined) return ending;
     return { ...ending, result: await withTerminalDetails(this.context, ending.result) };
+  }
+
+  #withValueChecked(ending: CommandEnding<Result>, keyPath: string): CommandEnding<Result> {
+    const { result, exit } = ending;
+    if (exit !== EXIT.done || result === undefined) return ending;
+    if (resultValueText(result, keyPath) !== undefined) return ending;
+    const { reports, trailing } = this.constructor as unknown as CommandClass;
+    const failure = missingValueError(result, keyPath, reports || trailing !== undefined);
+    return { result, failure, exit: failure.exit };
   }
 
   /** The workspace around the current folder. Open until the command or its batch ends. */
@@ -170,6 +183,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
 
   /** The text for people. Empty if there is no result. */
   text(ending: CommandEnding<Result>): TextOutput {
+    if (this.#keyPath !== undefined) return this.#valueText(ending.result, this.#keyPath);
     const out = new TextOutput(styleFor(this.context));
     const { reports } = this.constructor as unknown as CommandClass;
     const isSilent = reports && this.context.quiet && ending.exit === EXIT.done;
@@ -177,11 +191,21 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     return out;
   }
 
+  #valueText(result: unknown, keyPath: string): TextOutput {
+    const out = new TextOutput();
+    const text = result === undefined ? undefined : resultValueText(result, keyPath);
+    if (text === undefined) return out;
+    if (this.context.stdout.isTty) out.block(text);
+    else out.raw(text.endsWith('\n') ? text : `${text}\n`);
+    return out;
+  }
+
   /** Prints one item of a stream at once, as a line of JSON or as text. */
   protected async print(item: Result): Promise<void> {
     forbidRepeating(this.context);
     const ending: CommandEnding<Result> = { result: item, exit: 0 };
-    await printCommandOutcome(this.context, ending, () => this.text(ending));
+    const context = this.#keyPath === undefined ? this.context : { ...this.context, json: false };
+    await printCommandOutcome(context, ending, () => this.text(ending));
   }
 
   /** Prints that a server is ready: `document` with `--json`, otherwise `text`. */
@@ -190,6 +214,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     text: string,
   ): Promise<void> {
     forbidRepeating(this.context);
+    if (this.#keyPath !== undefined)
+      return this.context.stdout.write(this.#valueText(document, this.#keyPath).content());
     const line = this.context.json ? encodeJson(document) : escapeTerminal(text);
     await this.context.stdout.write(`${line}\n`);
   }
@@ -212,6 +238,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     this.args = args as typeof this.args;
     this.flags = flags as typeof this.flags;
     this.context = withGlobalFlags(this.context, flags as unknown as GlobalFlags);
+    this.#keyPath = (flags as unknown as GlobalFlags).get;
   }
 }
 

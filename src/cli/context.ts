@@ -24,7 +24,14 @@ export function withGlobalFlags(context: CommandContext, flags: GlobalFlags): Co
       hint: 'give it once: wn -C DIR batch',
     });
   }
-  const json = context.json || flags.json;
+  if (flags.get !== undefined && (context.json || flags.json)) {
+    const other = context.inBatch ? 'a batch prints JSON' : '--json prints all of them';
+    throw new WnError('usage', `--get prints one value of the result, and ${other}`, {
+      hint: 'nothing was changed; leave one of the two out',
+    });
+  }
+  // Some results have more fields in JSON, and other programs must keep off standard output.
+  const json = context.json || flags.json || flags.get !== undefined;
   const lockTimeoutMs = flags['lock-timeout'] ?? context.lockTimeoutMs;
   const isSame = json === context.json && !flags.quiet && lockTimeoutMs === context.lockTimeoutMs;
   // Copying the context for each of thousands of lines per second would slow a batch down.

@@ -40,6 +40,11 @@ export const globalFlags = {
     helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print one JSON document instead of text.',
   }),
+  get: Flags.string({
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
+    helpValue: 'KEY',
+    description: 'Print only this value of the JSON result, such as fields.status.',
+  }),
   quiet: Flags.boolean({
     char: 'q',
     helpGroup: GLOBAL_FLAGS_HELP_GROUP,

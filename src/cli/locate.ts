@@ -15,7 +15,7 @@ export interface LocatedCommand {
   readonly argv: readonly string[];
 }
 
-const LEADING_WITH_VALUE = new Set(['-C', '--directory', '--lock-timeout']);
+const LEADING_WITH_VALUE = new Set(['-C', '--directory', '--lock-timeout', '--get']);
 const LEADING = new Set(['--json', '-q', '--quiet', '--no-color', '-h', '--help', '--version']);
 
 /** Throws `usage` for an unknown command or leading flag. */
@@ -66,7 +66,7 @@ function countLeading(argv: readonly string[]): number {
 
 /** A flag and its value in one word: `-Cdir`, `--lock-timeout=2s`. */
 function isJoined(token: string): boolean {
-  return /^(-C.|--directory=|--lock-timeout=)/.test(token);
+  return /^(-C.|--directory=|--lock-timeout=|--get=)/.test(token);
 }
 
 function unknownCommand(table: CommandTable, first: string, second: string | undefined): WnError {

@@ -1,4 +1,5 @@
 /** Converts errors of oclif's parser to usage errors with a hint. */
+import { needsCopyError } from '../app/runner/access.js';
 import { WnError } from '../core/errors.js';
 import { hintForGitFlag } from './gitHints.js';
 import { nearestWord } from './suggest.js';
@@ -20,6 +21,7 @@ export function toUsageError(error: unknown, command: string, flags: readonly st
   const { args, flags: unknownFlags } = error as ParseError;
   if (unknownFlags !== undefined) {
     const [unknown = ''] = unknownFlags;
+    if (/^--ticket(=|$)/.test(unknown)) return needsCopyError(`wn ${command}`);
     const habit = hintForGitFlag(command, unknown);
     if (habit !== undefined)
       return new WnError('usage', `unknown flag: ${unknown}`, { hint: habit });

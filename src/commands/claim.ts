@@ -15,6 +15,9 @@ import { ConsensusClient } from '../app/group/client.js';
 import { runUnderClaim } from '../app/strong/runUnderClaim.js';
 import { taskDetails, taskPath, type TaskDetails } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
+import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
+import { pathFromTop } from '../app/runner/access.js';
+import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;
 
@@ -76,6 +79,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     for: leaseFlag,
     wait: Flags.duration({ description: 'If the task is taken, wait this long for it.' }),
     timeout: timeoutFlag,
+    ...ticketFlags,
   };
   static override readonly trailing = 'COMMAND';
   static override readonly examples = [
@@ -100,6 +104,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
         hint: 'nothing was claimed; write it last: wn claim PATH --commit -- COMMAND',
       });
     }
+    if (this.flags.ticket !== undefined) return this.claimWithoutCopy(words[0] ?? '');
     const repository = await this.repository();
     const group = new ConsensusClient(this.context, repository);
     const terms = { leaseMs, timeoutMs };
@@ -126,6 +131,19 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     } = this.flags;
     const held = { ...terms, claimed, sinceMs };
     return runUnderClaim(this.context, group, held, this.trailing, commit ? message : null);
+  }
+
+  private claimWithoutCopy(word: string): Promise<ShownClaim | ResultWithExitCode<ClaimResult>> {
+    const { context, flags, trailing } = this;
+    const { for: leaseMs, timeout: timeoutMs, wait: waitMs = 0 } = flags;
+    const options = { leaseMs, timeoutMs, waitMs, warn: (text: string) => this.notice(text) };
+    return withTicket(context, flags, ['next', 'commit', 'show'], async ({ runner, access }) => {
+      const { claimed, sinceMs } = await access.claim(pathFromTop(word), options);
+      if (trailing.length === 0) return claimed;
+      await this.notice(`${claimed.path} token ${claimed.token}`);
+      const held = { leaseMs, timeoutMs, claimed, sinceMs };
+      return runUnderRunnersClaim(context, runner, access, held, trailing);
+    });
   }
 
   protected render({ path, token, fields = {}, body }: ShownClaim, out: TextOutput): void {

@@ -1,5 +1,5 @@
 /** Creates a file with fields and a body. */
-import { Args, Flags, ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { Args, Flags, ResultWithExitCode, WnError, type TextOutput } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readStdin } from '../app/workspace/input.js';
@@ -10,6 +10,8 @@ import { pathAsShellArgument, shellQuoteIfNeeded } from '../core/text/shellQuote
 import { baseName, parentPath } from '../tree/paths/names.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
+import { pathFromTop } from '../app/runner/access.js';
 
 /** `path` is present with `--task`. */
 type Created = CommitCommandResult & { readonly path?: string };
@@ -43,6 +45,7 @@ export default class New extends CommitCommand<typeof New> {
       description: 'The file’s text; - reads standard input.',
     }),
     ...commitFlags,
+    ...ticketFlags,
   };
   static override readonly examples = [
     'wn new tasks/7.md --set status=todo --set due=2026-12-01 --body "Rotate the keys"',
@@ -51,10 +54,11 @@ export default class New extends CommitCommand<typeof New> {
   static override readonly result = '{commit, hlc, ops, level, path?}';
 
   protected async execute(): Promise<Created | ResultWithExitCode<Created>> {
+    if (this.flags.ticket !== undefined) return this.createWithoutCopy();
     const repository = await this.repository();
     const { path: word } = this.args;
     const { task, type, set, message } = this.flags;
-    const body = this.flags.body === '-' ? await this.standardInput() : (this.flags.body ?? '');
+    const body = await this.givenBody();
     const { path, ...file } = task
       ? newTaskFile(repository.replica, repository.work, {
           title: word,
@@ -88,12 +92,31 @@ export default class New extends CommitCommand<typeof New> {
     return task && !(result instanceof ResultWithExitCode) ? { ...result, path } : result;
   }
 
+  private async createWithoutCopy(): Promise<Created | ResultWithExitCode<Created>> {
+    const { path: word } = this.args;
+    const { task, type = null, set = [], message = null, strong, timeout, ticket } = this.flags;
+    if (ticket === '-' && this.flags.body === '-') {
+      throw new WnError('usage', 'standard input can’t hold both the ticket and the text', {
+        hint: 'nothing was changed; give the ticket as a file, or as env:NAME',
+      });
+    }
+    const file = {
+      ...(task ? { path: '', title: word } : { path: pathFromTop(word), title: null }),
+      ...{ folder: !task && word.endsWith('/'), type, body: await this.givenBody() },
+      ...{ assignments: set, message, strong, expect: [], timeoutMs: timeout },
+    };
+    return withTicket(this.context, this.flags, [], ({ access, token }) =>
+      access.create({ ...file, token }),
+    );
+  }
+
   protected override render(result: Created, out: TextOutput): void {
     if (result.path !== undefined) out.line`${result.path}`;
     super.render(result, out);
   }
 
-  private async standardInput(): Promise<string> {
-    return Buffer.from(await readStdin(this.context)).toString('utf8');
+  private async givenBody(): Promise<string> {
+    const { body = '' } = this.flags;
+    return body !== '-' ? body : Buffer.from(await readStdin(this.context)).toString('utf8');
   }
 }

@@ -5,6 +5,7 @@ import { pushAndReleaseClaim, uncommittedWork, uncommittedWorkText } from '../ap
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { acceptedEarlierRelease } from '../app/claims/repeatRelease.js';
+import { requireToken, ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 
 interface ReleaseResult {
   readonly path: string;
@@ -29,6 +30,7 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
     }),
     token: tokenFlag,
     timeout: timeoutFlag,
+    ...ticketFlags,
   };
   static override readonly examples = [
     'wn release --token 901702395547215',
@@ -39,6 +41,11 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
   static override readonly result = '{path, token, uncommitted?}';
 
   protected async execute(): Promise<ReleaseResult> {
+    if (this.flags.ticket !== undefined) {
+      return withTicket(this.context, this.flags, ['skip'], (session) =>
+        session.access.release(requireToken(session, this.args.path), this.flags.timeout),
+      );
+    }
     const repository = await this.repository();
     const { path, token, isSent } = await this.release(
       new ConsensusClient(this.context, repository),

@@ -3,6 +3,7 @@ import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { renewClaim, tokenFromArguments, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
+import { requireToken, ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 
 export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   static override readonly summary = 'Extend a claim';
@@ -16,7 +17,12 @@ export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   static override readonly args = {
     path: Args.string({ description: 'The claimed file.' }),
   };
-  static override readonly flags = { for: leaseFlag, token: tokenFlag, timeout: timeoutFlag };
+  static override readonly flags = {
+    for: leaseFlag,
+    token: tokenFlag,
+    timeout: timeoutFlag,
+    ...ticketFlags,
+  };
   static override readonly examples = [
     'wn renew --token 901702395547215 --for 30m',
     'wn renew tasks/7.md',
@@ -25,8 +31,13 @@ export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   static override readonly result = '{path, owner, token, until}';
 
   protected async execute(): Promise<ClaimResult> {
-    const repository = await this.repository();
     const { timeout: timeoutMs, for: leaseMs } = this.flags;
+    if (this.flags.ticket !== undefined) {
+      return withTicket(this.context, this.flags, [], (session) =>
+        session.access.renew(requireToken(session, this.args.path), { leaseMs, timeoutMs }),
+      );
+    }
+    const repository = await this.repository();
     const token = tokenFromArguments(this.context, repository, this.args.path, this.flags.token);
     return renewClaim(new ConsensusClient(this.context, repository), token, {
       leaseMs,

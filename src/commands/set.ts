@@ -15,6 +15,8 @@ import { expectFlag } from '../cli/options/groupFlags.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { readForDecoding } from '../tree/text/fileBytes.js';
+import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
+import { pathFromTop } from '../app/runner/access.js';
 
 export default class Set extends CommitCommand<typeof Set> {
   static override readonly summary = 'Change fields of a file';
@@ -47,17 +49,20 @@ export default class Set extends CommitCommand<typeof Set> {
   static override readonly flags = {
     ...commitFlags,
     expect: expectFlag,
+    ...ticketFlags,
   };
   static override readonly examples = [
     'wn set tasks/7.md status=doing',
     'wn set tasks/7.md labels+=ci votes++',
     'wn set count.md build++ --strong',
+    'wn set count.md build++ --strong --ticket env:WN_TICKET --get values.build',
   ];
   static override readonly result = '{commit, hlc, ops, level, values?: {FIELD: VALUE}}';
 
   protected async execute(): Promise<
     CommitCommandResult | ResultWithExitCode<CommitCommandResult>
   > {
+    if (this.flags.ticket !== undefined) return this.setWithoutCopy();
     const repository = await this.repository();
     const path = repository.printedPath(this.args.path);
     const assignments = withWorkspacePaths(repository, path, this.args.assignment).map(
@@ -71,6 +76,15 @@ export default class Set extends CommitCommand<typeof Set> {
     await this.warnIfMistyped(repository, path, assignments);
     for (const [key, text] of words) await this.warnOfSingleItem(path, key, text);
     return commitCommandResult(committed);
+  }
+
+  private setWithoutCopy(): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>> {
+    const { message = null, strong, expect = [], timeout: timeoutMs } = this.flags;
+    const { path, assignment: assignments } = this.args;
+    const change = { path: pathFromTop(path), assignments, message, strong, expect, timeoutMs };
+    return withTicket(this.context, this.flags, [], ({ access, token }) =>
+      access.setFields({ ...change, token }),
+    );
   }
 
   private async warnIfMistyped(

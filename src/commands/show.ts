@@ -27,6 +27,8 @@ import type { BlobRef } from '../repo/blobs/blobs.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { tagDetails, type TagDetails } from '../app/history/tagStates.js';
 import { renderTagDetails } from '../cli/render/tag.js';
+import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
+import { pathFromTop } from '../app/runner/access.js';
 
 type ShowResult = WorknodeResult | ShownCommit | TagDetails;
 
@@ -67,18 +69,21 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
       description: 'Have the voters sign this text. The person who checks the proof chooses it.',
     }),
     timeout: timeoutFlag,
+    ...ticketFlags,
   };
   static override readonly examples = [
     'wn show tasks/7.md',
     'wn show backup.md --at "2h ago"',
     'wn show photo.jpg --at @~3 --raw > old.jpg',
     'wn show @~1 --json',
+    'wn show count.md --ticket env:WN_TICKET --get fields.build',
   ];
   static override readonly result =
     '{id, path, type, declared, fields, body, by, byName, hlc, time, created, notReady?: [text], abandoned?} or {commit, device, deviceName, seq, hlc, time, msg, ops: [{op, path, …}], level, valid, files?: as in wn diff, stat?: as in wn log, adopted?}; for a tag, as in wn tag --show';
   static override readonly paged = true;
 
   protected async execute(): Promise<ShowResult | undefined> {
+    if (this.flags.ticket !== undefined) return this.showWithoutCopy();
     const repository = await this.repository();
     const { replica, work } = repository;
     if (this.flags.strong) {
@@ -106,6 +111,26 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     throw new WnError('not_found', `nothing at ${what ?? ''}, and no id here begins with it`, {
       hint: 'see wn list and wn log; a new file is known once it is committed',
     });
+  }
+
+  private showWithoutCopy(): Promise<WorknodeResult | undefined> {
+    const { context, flags } = this;
+    const path = pathFromTop(this.args.what ?? '.');
+    if (flags.raw) this.checkMayPrintBytes();
+    return withTicket(context, flags, ['at', 'receipt'], async ({ access, token }) => {
+      // A command under a claim must see what the earlier holders have handed in.
+      const read = { path, strong: flags.strong || token !== undefined, timeoutMs: flags.timeout };
+      if (!flags.raw) return access.show(read);
+      await access.readFile(read, (piece) => context.stdout.write(piece));
+      return undefined;
+    });
+  }
+
+  private checkMayPrintBytes(): void {
+    const { json, stdout } = this.context;
+    if (!json && !stdout.isTty) return;
+    const why = json ? 'bytes are no JSON' : 'bytes as they are could steer the terminal';
+    throw new WnError('usage', why, { hint: 'send them into a file: wn show PATH --raw > FILE' });
   }
 
   /** Reads Git's `REV:PATH` as `PATH --at REV`, unless a file or a task has that name. */
@@ -143,11 +168,8 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
 
   /** Writes in chunks, because the file can be of any size. */
   private async writeFile(folded: FoldedState, node: NodeId | null): Promise<undefined> {
-    const { json, stdout } = this.context;
-    if (json || stdout.isTty) {
-      const why = json ? 'bytes are no JSON' : 'bytes as they are could steer the terminal';
-      throw new WnError('usage', why, { hint: 'send them into a file: wn show PATH --raw > FILE' });
-    }
+    const { stdout } = this.context;
+    this.checkMayPrintBytes();
     const path = node === null ? null : folded.view.pathOf(node);
     const blob = node === null ? null : folded.view.blobOf(node);
     const shown = node === null || path === null ? null : renderNode(folded, node, path);

@@ -35,12 +35,35 @@ export interface ClaimWithLease extends LeaseOptions {
    * ends for this process before it ends for the group.
    */
   readonly sinceMs: number;
-  /** The entry that made the claim. Looked up if it is missing. */
-  readonly entry?: number;
-  /** Replaces the plain release, for callers that write something with it. Throws `fenced`. */
-  readonly giveUp?: (timeoutMs: number) => Promise<void>;
-  /** Replaces the plain renewal. Returns the monotonic time from which the lease counts now. */
-  readonly renew?: (timeoutMs: number) => Promise<number>;
+}
+
+/** What a keeper asks of the group about its claim. */
+export interface KeptClaim {
+  /** Returns the monotonic time from which the lease counts now. Throws `fenced`. */
+  renew(timeoutMs: number): Promise<number>;
+  /** Releases the claim. Throws `fenced`. */
+  giveUp(timeoutMs: number): Promise<void>;
+  /** True if the claim has ended because its holder has released it, as a command may do. */
+  wasEndedHere(): Promise<boolean>;
+}
+
+/** The plain calls for a claim of this copy. `entry` is the entry that made the claim. */
+export function claimKeptByCopy(
+  context: Context,
+  group: ConsensusClient,
+  { claimed: { token }, leaseMs }: ClaimWithLease,
+  entry: number | null = entryOfToken(group.repository.replica, token),
+): KeptClaim {
+  return {
+    async renew(timeoutMs) {
+      const sinceMs = context.clock.monotonicMs();
+      await renewClaim(group, token, { leaseMs, timeoutMs });
+      return sinceMs;
+    },
+    giveUp: async (timeoutMs) => void (await pushAndReleaseClaim(context, group, token, timeoutMs)),
+    wasEndedHere: async () =>
+      entry !== null && (await wasClaimEndedByThisDevice(group.repository.replica, entry)),
+  };
 }
 
 export async function note({ quiet, inBatch, stderr }: Context, text: string): Promise<void> {
@@ -63,8 +86,6 @@ export class LeaseKeeper {
   private state: 'held' | 'lost' | 'given up' | 'ended' = 'held';
   /** The reason why the last renewal failed. */
   private fault: WnError | null = null;
-  /** The entry that made the claim. */
-  private readonly claimEntry: number | null;
 
   /**
    * `stop` must end the command within the given time. The keeper calls it when the claim is lost
@@ -72,12 +93,11 @@ export class LeaseKeeper {
    */
   constructor(
     private readonly context: Context,
-    private readonly group: ConsensusClient,
+    private readonly kept: KeptClaim,
     private readonly held: ClaimWithLease,
     private readonly stop: (withinMs: number) => void,
   ) {
     this.until = held.claimed.until;
-    this.claimEntry = held.entry ?? entryOfToken(group.repository.replica, held.claimed.token);
     this.stopSleepWatch = watchMachineSleep(context.clock, (ms) => this.afterSleep(ms));
     this.countFrom(held.sinceMs);
     this.scheduleRenewal();
@@ -165,7 +185,7 @@ export class LeaseKeeper {
     const { clock } = this.context;
     const timeoutMs = Math.min(held.timeoutMs, this.leftMs - this.stopMs);
     try {
-      const sinceMs = await (held.renew?.(timeoutMs) ?? this.renewAlone(timeoutMs));
+      const sinceMs = await this.kept.renew(timeoutMs);
       if (this.state !== 'held') return;
       const leftMs = sinceMs + held.leaseMs - clock.monotonicMs();
       this.until = showTime(hlcFromMs(Math.floor(clock.wallMs() + leftMs)));
@@ -180,20 +200,12 @@ export class LeaseKeeper {
     this.scheduleRenewal();
   }
 
-  private async renewAlone(timeoutMs: number): Promise<number> {
-    const { group, held } = this;
-    const sinceMs = this.context.clock.monotonicMs();
-    await renewClaim(group, held.claimed.token, { ...held, timeoutMs });
-    return sinceMs;
-  }
-
   private async giveUp(): Promise<void> {
     const { claimed, timeoutMs } = this.held;
     const isInterrupted = this.context.interruption.reason !== undefined;
     const waitMs = isInterrupted ? Math.min(timeoutMs, STRONG_TIMEOUT_MS) : timeoutMs;
     try {
-      await (this.held.giveUp?.(waitMs) ??
-        pushAndReleaseClaim(this.context, this.group, claimed.token, waitMs));
+      await this.kept.giveUp(waitMs);
     } catch (error) {
       this.fault = toWnError(error);
       const { code, message } = this.fault;
@@ -211,12 +223,7 @@ export class LeaseKeeper {
   }
 
   private async endedByThisDevice({ code }: WnError): Promise<boolean> {
-    const { replica } = this.group.repository;
-    return (
-      code === 'fenced' &&
-      this.claimEntry !== null &&
-      (await wasClaimEndedByThisDevice(replica, this.claimEntry))
-    );
+    return code === 'fenced' && (await this.kept.wasEndedHere());
   }
 
   private lost(): WnError {

@@ -1,7 +1,7 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
 import { join } from 'node:path';
 import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, type ExitCode } from '../../core/errors.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -17,7 +17,13 @@ import {
   uncommittedWork,
   uncommittedWorkText,
 } from '../claims/handIn.js';
-import { LeaseKeeper, note, type ClaimWithLease } from '../claims/keeper.js';
+import {
+  claimKeptByCopy,
+  LeaseKeeper,
+  note,
+  type ClaimWithLease,
+  type KeptClaim,
+} from '../claims/keeper.js';
 import { claimVariables } from '../claims/token.js';
 
 /**
@@ -39,39 +45,64 @@ export async function runUnderClaim(
   command: readonly string[],
   message: string | null,
 ): Promise<ResultWithExitCode<ClaimResult>> {
-  const { interruption } = context;
-  const { signal } = interruption;
   const { path, token } = held.claimed;
   const changes = await CommandChanges.watch(group.repository);
   const ending = new ClaimEnding(context, group, held, changes);
-  const keeper = new LeaseKeeper(
-    context,
-    group,
-    { ...held, giveUp: (waitMs) => ending.commitAndRelease(message, waitMs) },
-    (inMs) => running.stop('SIGTERM', inMs),
-  );
+  const kept: KeptClaim = {
+    ...claimKeptByCopy(context, group, held),
+    giveUp: (waitMs) => ending.commitAndRelease(message, waitMs),
+  };
+  const task = relativeWithSlashes(context.cwd, join(group.repository.location.root, path));
+  const { exit, releaseFault } = await runWhileKept(context, kept, held, {
+    command,
+    variables: { ...claimVariables(group.repository, token), WN_TASK: task },
+    afterRelease: () => ending.warnOfUncommitted(),
+  });
+  if (exit === 0) ending.checkHandedIn(releaseFault);
+  return commandEnding(held, command, exit);
+}
+
+interface CommandUnderClaim {
+  readonly command: readonly string[];
+  readonly variables: Readonly<Record<string, string>>;
+  readonly afterRelease?: () => Promise<void>;
+}
+
+/** Runs a command while a keeper renews the claim, then releases it. Throws `fenced` or `interrupted`. */
+export async function runWhileKept(
+  context: Context,
+  kept: KeptClaim,
+  held: ClaimWithLease,
+  { command, variables, afterRelease }: CommandUnderClaim,
+): Promise<{ readonly exit: ExitCode; readonly releaseFault: WnError | null }> {
+  const { interruption } = context;
+  const { signal } = interruption;
+  const keeper = new LeaseKeeper(context, kept, held, (inMs) => running.stop('SIGTERM', inMs));
   if (signal.aborted || keeper.isLate) {
     await keeper.end();
     throw signal.aborted ? interruptedError() : tooLateToRun(held);
   }
-  const task = relativeWithSlashes(context.cwd, join(group.repository.location.root, path));
-  const variables = { ...claimVariables(group.repository, token), WN_TASK: task };
   const running = new GuardedCommand(context, command, variables);
   const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
   const forwardSignal = (): void =>
     running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
   signal.addEventListener('abort', forwardSignal);
   try {
-    const exit = await running
-      .ended()
-      .finally(() => keeper.end().finally(() => ending.warnOfUncommitted()));
+    const exit = await running.ended().finally(() => keeper.end().finally(afterRelease));
     if (signal.aborted) throw interruptedError();
-    if (exit === 0) ending.checkHandedIn(keeper.releaseFault);
-    return new ResultWithExitCode(held.claimed, exit, `${command[0]} ended with ${exit}`, 'failed');
+    return { exit, releaseFault: keeper.releaseFault };
   } finally {
     signal.removeEventListener('abort', forwardSignal);
     forget();
   }
+}
+
+export function commandEnding(
+  { claimed }: ClaimWithLease,
+  command: readonly string[],
+  exit: ExitCode,
+): ResultWithExitCode<ClaimResult> {
+  return new ResultWithExitCode(claimed, exit, `${command[0]} ended with ${exit}`, 'failed');
 }
 
 /** What happens to the command's work once the command has ended. */

@@ -39,6 +39,7 @@ export type HashTag =
   | 'wn/mailbox-id/1'
   | 'wn/mailbox-seal/1'
   | 'wn/program/1'
+  | 'wn/runner/1'
   | 'wn/strong/1'
   | 'wn/strong-config/1'
   | 'wn/request/1'

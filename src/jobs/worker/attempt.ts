@@ -20,7 +20,7 @@ import { BoundedOutput } from '../model/output.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { claimResult, type LeaseOptions } from '../../app/claims/claims.js';
 import type { ActiveClaim } from '../../app/group/requests/claimsHere.js';
-import { LeaseKeeper } from '../../app/claims/keeper.js';
+import { claimKeptByCopy, LeaseKeeper } from '../../app/claims/keeper.js';
 import { writeResultAndRelease } from '../client/transitions.js';
 import { storeOutput, readOutput } from '../client/logs.js';
 import type { JobToStart } from './checkOffer.js';
@@ -119,8 +119,9 @@ export class Attempt {
     };
     const renew = (timeoutMs: number): Promise<number> =>
       leases.renew(token, timeoutMs).catch(explain);
-    const held = { ...this.options, claimed, entry, sinceMs, giveUp, renew };
-    const keeper = new LeaseKeeper(context, group, held, (inMs) => this.stop('lost', inMs));
+    const held = { ...this.options, claimed, sinceMs };
+    const kept = { ...claimKeptByCopy(context, group, held, entry), giveUp, renew };
+    const keeper = new LeaseKeeper(context, kept, held, (inMs) => this.stop('lost', inMs));
     try {
       if (keeper.isLate) this.stopReason = 'drained';
       else await this.runToEnd();

@@ -1,0 +1,88 @@
+/** What a CI job can ask of a workspace without a copy. `open.ts` chooses who answers. */
+import { posix } from 'node:path';
+import { WnError } from '../../core/errors.js';
+import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
+import type { Warn } from '../claims/findCurrent.js';
+import type { CommitCommandResult } from '../results/committed.js';
+import type { WorknodeResult } from '../results/worknode.js';
+import type { ResultWithExitCode } from '../workspace/outcome.js';
+
+export interface RunnerRead {
+  readonly path: string;
+  /** Asks the group first, so that the answer has all that was decided or handed in before. */
+  readonly strong: boolean;
+  readonly timeoutMs: number;
+}
+
+export interface RunnerChange {
+  readonly path: string;
+  /** `K=V` and the other forms of `wn set`. */
+  readonly assignments: readonly string[];
+  readonly message: string | null;
+  readonly strong: boolean;
+  /** The values of `--expect`. */
+  readonly expect: readonly string[];
+  /** The token of a claim that must be in force. */
+  readonly token: number | undefined;
+  readonly timeoutMs: number;
+}
+
+export interface RunnerNewFile extends RunnerChange {
+  /** The title of a task. `wn` then chooses the path. */
+  readonly title: string | null;
+  readonly folder: boolean;
+  readonly type: string | null;
+  readonly body: string;
+}
+
+export type RunnerCommitResult = CommitCommandResult & { readonly path?: string };
+
+export interface RunnerClaimOptions extends LeaseOptions {
+  readonly waitMs: number;
+  readonly warn: Warn;
+}
+
+/** Paths begin at the workspace's top. A change is stored at a remote once its call resolves. */
+export interface RunnerAccess {
+  show(read: RunnerRead): Promise<WorknodeResult>;
+  /** Passes a file's bytes to `write`, piece by piece. */
+  readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void>;
+  setFields(
+    change: RunnerChange,
+  ): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>>;
+  /** The result has the path if the file is a task. */
+  create(file: RunnerNewFile): Promise<RunnerCommitResult | ResultWithExitCode<RunnerCommitResult>>;
+  /** `sinceMs` is the monotonic time from which the lease counts. */
+  claim(
+    path: string,
+    options: RunnerClaimOptions,
+  ): Promise<{ readonly claimed: ClaimResult; readonly sinceMs: number }>;
+  renew(token: number, options: LeaseOptions): Promise<ClaimResult>;
+  release(
+    token: number,
+    timeoutMs: number,
+  ): Promise<{ readonly path: string; readonly token: number }>;
+  /** Leaves nothing on disk. */
+  close(): Promise<void>;
+}
+
+/** Converts an argument to a path in the workspace. The current folder plays no part. Throws `usage`. */
+export function pathFromTop(argument: string): string {
+  if (argument === '') {
+    throw new WnError('usage', 'the path is empty', {
+      hint: 'nothing was changed; is a variable not set?',
+    });
+  }
+  const path = posix.normalize(argument).replace(/\/$/, '');
+  if (!/^(?:$|\/|\.\.(?:\/|$))/.test(path)) return path === '.' ? '' : path;
+  throw new WnError('usage', `${argument} is outside the workspace`, {
+    hint: 'nothing was changed; with --ticket, a path begins at the top of the workspace',
+  });
+}
+
+/** The error for a command or flag that can't work with `--ticket`. */
+export function needsCopyError(what: string): WnError {
+  return new WnError('usage', `${what} needs a copy of the workspace, and --ticket makes none`, {
+    hint: 'nothing was changed; make a copy: wn join TICKET DIR --as ci; then run the command there, without --ticket',
+  });
+}

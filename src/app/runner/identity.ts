@@ -1,0 +1,63 @@
+/**
+ * Who a CI job is while it works with a ticket and without a copy. Its key follows from the ticket's
+ * key and the job's name. So all such jobs are one device: the list of devices doesn't grow with
+ * them, and a command can go on under a claim that an earlier command has made.
+ */
+import type { CapChain } from '../../caps/attenuate.js';
+import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
+import { utf8 } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import { hash, signerFromSeed, type Signer } from '../../core/model/crypto.js';
+import { checkDeviceName } from '../rights/devices.js';
+import type { Context } from '../workspace/context.js';
+import { readTextArgument } from '../workspace/input.js';
+
+export const DEFAULT_RUNNER_NAME = 'ci';
+
+export interface Runner {
+  readonly ticket: Ticket;
+  readonly ticketText: string;
+  readonly name: string;
+  /** 32 bytes: the device's key. */
+  readonly seed: Uint8Array;
+  readonly signer: Signer;
+  /** The ticket's capabilities, then the device's own. */
+  readonly caps: CapChain;
+}
+
+const SOURCE_HINT =
+  'nothing was changed; give a file, - for standard input, or env:NAME for a variable';
+
+/** `source` is the value of `--ticket`. Throws `invalid_ticket`, `expired` and `not_found`. */
+export async function runnerOfTicket(
+  context: Context,
+  source: string,
+  name: string = context.env['WN_RUNNER'] || DEFAULT_RUNNER_NAME,
+): Promise<Runner> {
+  checkDeviceName(name);
+  const ticketText = await readTicket(context, source);
+  const nowMs = context.clock.wallMs();
+  const ticket = decodeTicket(ticketText, nowMs);
+  const seed = hash('wn/runner/1', ticket.seed, utf8(name));
+  const signer = signerFromSeed(seed);
+  const caps = redeemTicket(ticket, signer.publicKey, nowMs, context.rng, true);
+  return { ticket, ticketText, name, seed, signer, caps };
+}
+
+async function readTicket(context: Context, source: string): Promise<string> {
+  if (source.startsWith('env:')) {
+    const name = source.slice('env:'.length);
+    const text = context.env[name] ?? '';
+    if (text.trim() !== '') return text;
+    // After `env:$WN_TICKET`, the name is the secret itself.
+    const variable = /^\w{1,64}$/.test(name) ? `the variable ${name}` : 'that variable';
+    throw new WnError('invalid_ticket', `${variable} is empty or not set; nothing was changed`, {
+      hint: 'write its name without $, as in env:WN_TICKET, and check that the job gets the secret',
+    });
+  }
+  const { text, literal } = await readTextArgument(context, source, 'wn-ticket-', SOURCE_HINT);
+  if (!literal) return text;
+  throw new WnError('usage', 'other users of this machine can see a ticket in an argument', {
+    hint: SOURCE_HINT,
+  });
+}

@@ -1,0 +1,33 @@
+/** Runs the command of `wn claim --ticket … -- COMMAND`. */
+import type { ClaimResult } from '../claims/claims.js';
+import type { ClaimWithLease, KeptClaim } from '../claims/keeper.js';
+import { variablesOfClaim } from '../claims/token.js';
+import { commandEnding, runWhileKept } from '../strong/runUnderClaim.js';
+import type { Context } from '../workspace/context.js';
+import type { ResultWithExitCode } from '../workspace/outcome.js';
+import type { RunnerAccess } from './access.js';
+import type { Runner } from './identity.js';
+
+/** Returns the command's own exit code. Throws `fenced` if the claim was lost. */
+export async function runUnderRunnersClaim(
+  context: Context,
+  { ticket, name }: Runner,
+  access: RunnerAccess,
+  held: ClaimWithLease,
+  command: readonly string[],
+): Promise<ResultWithExitCode<ClaimResult>> {
+  const { path, token } = held.claimed;
+  const kept: KeptClaim = {
+    async renew(timeoutMs) {
+      const sinceMs = context.clock.monotonicMs();
+      await access.renew(token, { leaseMs: held.leaseMs, timeoutMs });
+      return sinceMs;
+    },
+    giveUp: async (timeoutMs) => void (await access.release(token, timeoutMs)),
+    // Other jobs are the same device, so a release by this device may not be the command's.
+    wasEndedHere: () => Promise.resolve(false),
+  };
+  const variables = { ...variablesOfClaim(ticket.ws, token), WN_TASK: path, WN_RUNNER: name };
+  const { exit } = await runWhileKept(context, kept, held, { command, variables });
+  return commandEnding(held, command, exit);
+}

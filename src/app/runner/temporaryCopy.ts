@@ -1,0 +1,222 @@
+/**
+ * Serves a job from a copy in a temporary folder, where no anchor answers for it: with a storage, an
+ * SSH host, or an anchor of an earlier version. The copy writes no files, and is removed afterwards.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { WnError } from '../../core/errors.js';
+import { forEachPiece } from '../../core/progress.js';
+import { toFileError } from '../../node/disk/faults.js';
+import { loadOrCreateDeviceKey } from '../../node/home.js';
+import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
+import { commitDeviceIntroduction } from '../../repo/introduction.js';
+import { createWorknode } from '../../tree/commit/edit.js';
+import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
+import type { CommitOutcome } from '../../tree/commit/workCopy.js';
+import { parseAssignment } from '../../tree/fields/assignments.js';
+import { newTaskFile } from '../../tree/tasks/newTask.js';
+import { renewClaim, type LeaseOptions } from '../claims/claims.js';
+import { pushAndReleaseClaim } from '../claims/handIn.js';
+import { claimTask } from '../claims/wait.js';
+import { joinWorkspace } from '../copies/adopt.js';
+import { ConsensusClient } from '../group/client.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
+import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
+import { commitCommandResult } from '../results/committed.js';
+import { refusedCommitsText } from '../results/refusedCommits.js';
+import { assignFields } from '../strong/assignFields.js';
+import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
+import { withHandIn } from '../strong/withHandIn.js';
+import type { Context } from '../workspace/context.js';
+import { findRepository } from '../workspace/location.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
+import { openRepositoryAt, Repository } from '../workspace/repository.js';
+import type {
+  RunnerAccess,
+  RunnerChange,
+  RunnerClaimOptions,
+  RunnerNewFile,
+  RunnerRead,
+} from './access.js';
+import type { Runner } from './identity.js';
+import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
+
+type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
+
+export class TemporaryCopy implements RunnerAccess {
+  private readonly group: ConsensusClient;
+
+  private constructor(
+    private readonly context: Context,
+    private readonly repository: Repository,
+    private readonly removeFolder: () => void,
+  ) {
+    this.group = new ConsensusClient(context, repository);
+  }
+
+  /** Throws as `wn join` does, and also if the copy isn't whole. */
+  static async open(caller: Context, runner: Runner): Promise<TemporaryCopy> {
+    const folder = makeTemporaryFolder();
+    const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 2 });
+    const forget = caller.interruption.onInterrupt(remove);
+    const removeFolder = (): void => (forget(), remove());
+    try {
+      const [home, root] = [join(folder, 'home'), join(folder, 'copy')];
+      // A new home takes its key from `rng`.
+      const rng = { bytes: (count: number) => runner.seed.slice(0, count) };
+      await loadOrCreateDeviceKey(home, { name: runner.name, rng });
+      const env = { ...caller.env, WN_HOME: home, WN_DIR: undefined, WN_TOKEN: undefined };
+      const context = { ...caller, env, inBatch: false, shared: { session: undefined } };
+      await joinAsRunner(context, runner, root);
+      const inCopy = { ...context, cwd: root };
+      return new TemporaryCopy(inCopy, await openWithoutFiles(inCopy, root), removeFolder);
+    } catch (error) {
+      removeFolder();
+      throw error;
+    }
+  }
+
+  async show({ path, strong, timeoutMs }: RunnerRead): Answer<'show'> {
+    if (strong) await this.group.refresh(timeoutMs);
+    return showForRunner(this.repository.replica, path);
+  }
+
+  async readFile(
+    { path, strong, timeoutMs }: RunnerRead,
+    write: (piece: Uint8Array) => Promise<void>,
+  ): Promise<void> {
+    const { context, repository } = this;
+    const { replica } = repository;
+    if (strong) await this.group.refresh(timeoutMs);
+    const blob = replica.view.blobOf(nodeForRunner(replica, path));
+    if (blob !== null && !replica.view.holdsBlob(blob))
+      await fetchBlobsOrThrow(context, repository, [blob]);
+    await forEachPiece(replica.progress, 'writing', fileForRunner(replica, path), write);
+  }
+
+  async setFields(change: RunnerChange): Answer<'setFields'> {
+    const request = { ...change, assignments: change.assignments.map(parseAssignment) };
+    const commit = (): Promise<CommitOutcome> =>
+      assignFields(this.context, this.repository, request, levelFlagsOf(change));
+    return commitCommandResult(await this.commitAndSend(change, commit));
+  }
+
+  async create(file: RunnerNewFile): Answer<'create'> {
+    const { context, repository } = this;
+    const { replica, work } = repository;
+    const { title, body } = file;
+    const task =
+      title === null
+        ? null
+        : newTaskFile(replica, work, { title, body, priority: undefined, blockedBy: [] });
+    const request = { ...file, ...(task && { path: task.path, body: task.body }) };
+    const commit = async (): Promise<CommitOutcome> =>
+      createWorknode(work, request, await committerOf(context, repository, levelFlagsOf(file)));
+    const result = commitCommandResult(await this.commitAndSend(file, commit));
+    return task === null || result instanceof ResultWithExitCode
+      ? result
+      : { ...result, path: task.path };
+  }
+
+  async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
+    nodeForRunner(this.repository.replica, path);
+    await this.introduce();
+    return claimTask(this.context, this.group, { path }, options);
+  }
+
+  renew(token: number, options: LeaseOptions): Answer<'renew'> {
+    return renewClaim(this.group, token, options);
+  }
+
+  async release(token: number, timeoutMs: number): Answer<'release'> {
+    const { path } = await pushAndReleaseClaim(this.context, this.group, token, timeoutMs);
+    return { path, token };
+  }
+
+  close(): Promise<void> {
+    return this.repository.close().finally(this.removeFolder);
+  }
+
+  /** Gives the device its name in `wn log`. The next request to the group sends that commit. */
+  private async introduce(): Promise<void> {
+    const { replica, signer } = this.repository;
+    await commitDeviceIntroduction(replica, signer);
+  }
+
+  private async commitAndSend(
+    { strong, message }: RunnerChange,
+    commit: () => Promise<CommitOutcome>,
+  ): Promise<CommitOutcome> {
+    if (strong) await this.introduce();
+    const outcome = await withHandIn(this.context, commit);
+    if (outcome.commit === null && message === null) return outcome;
+    const failure = await this.push();
+    // The group has the change itself. Only its message is lost with this copy.
+    if (failure === null || outcome.commit === null) return outcome;
+    throw failure;
+  }
+
+  /** Null if a remote has this copy's commits. */
+  private async push(): Promise<WnError | null> {
+    const { context, repository } = this;
+    const remotes = await currentRemotes(repository.replica);
+    const options = { withFailover: true };
+    const pushed = await exchangeWithRemotes(context, repository, remotes, 'push', options);
+    const { ends, refusedCommits } = pushed;
+    if (ends.some(({ error, rejectedByPeer }) => error === null && rejectedByPeer.length === 0))
+      return null;
+    const cause = ends.find(({ error }) => error !== null)?.error;
+    const why = cause?.message ?? refusedCommitsText(refusedCommits) ?? 'no remote has taken it';
+    return new WnError(cause?.code ?? 'denied', `the change wasn’t stored: ${why}`, {
+      hint: 'a job without a copy keeps nothing; run the command again',
+      cause,
+    });
+  }
+}
+
+function levelFlagsOf({ strong, token, timeoutMs, expect }: RunnerChange): CommitLevelFlags {
+  return { strong, token, timeout: timeoutMs, expect };
+}
+
+function makeTemporaryFolder(): string {
+  try {
+    const folder = mkdtempSync(join(tmpdir(), 'wn-runner-'));
+    // Within a Git checkout, the copy's data would otherwise go into that checkout's Git folder.
+    if (gitWorkTreeRoot(folder) !== null) mkdirSync(join(folder, '.git'));
+    return folder;
+  } catch (error) {
+    throw toFileError(error, tmpdir());
+  }
+}
+
+async function joinAsRunner(context: Context, runner: Runner, dir: string): Promise<void> {
+  const settings = { 'receive.materialise': false };
+  const options = { dir, serveCommand: undefined, runnerName: runner.name, settings };
+  const { gaps = [] } = await joinWorkspace(context, runner.ticketText, options).catch(
+    (error: unknown) => {
+      if (!(error instanceof WnError) || error.hint?.includes(dir) !== true) throw error;
+      const hint = 'nothing was changed; run the command again';
+      throw new WnError(error.code, error.message, { hint, details: error.details, cause: error });
+    },
+  );
+  if (gaps.length === 0) return;
+  // A storage gets new keys when a ticket is revoked.
+  const code = gaps.some(({ kind }) => kind === 'right' || kind === 'key')
+    ? 'denied'
+    : 'unreachable';
+  throw new WnError(code, gaps.map(({ message }) => message).join('; '), {
+    hint: 'nothing was changed',
+  });
+}
+
+/** Without files on disk, `wn.yaml` must come from the commits. */
+async function openWithoutFiles(context: Context, root: string): Promise<Repository> {
+  const { location, replica, own, signer } = await openRepositoryAt(
+    context,
+    findRepository(root, {}),
+  );
+  const work = new FilelessCopy(replica, own.dir, signer, context.lockTimeoutMs);
+  return new Repository(location, replica, work, context, signer);
+}
