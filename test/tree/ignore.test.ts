@@ -59,7 +59,7 @@ describe('tree/ignore', () => {
   const own =
     'a.tmp.1 a.sb-1 a~b.md .swap #1.md C# a.swp $a 4913 a.tmp lunch.tmp ppt.tmp facade.tmp part a.parts swp.md .fuse a.download desktop.ini.md';
   const folders =
-    '.Trashes .Spotlight-V100 .fseventsd $RECYCLE.BIN .Trash-1000 lost+found .stfolder .stversions .ipynb_checkpoints';
+    '.Trashes .Spotlight-V100 .fseventsd $RECYCLE.BIN .Trash-1000 lost+found #recycle #snapshot @eaDir @Recycle @Recently-Snapshot .@__thumb .recycle .stfolder .stversions .ipynb_checkpoints';
 
   it('leaves out what programs write for themselves', () => {
     const rules = rulesOf('');
@@ -67,7 +67,7 @@ describe('tree/ignore', () => {
       assert.equal(rules.ignores(`sub/${name}`, false), true, name);
     for (const name of own.split(' ')) assert.equal(rules.ignores(name, false), false, name);
     for (const name of folders.split(' ')) assert.equal(rules.ignores(name, true), true, name);
-    for (const name of ['drafts~', '.directory', 'a.part'])
+    for (const name of ['drafts~', 'recycle', '.snapshots', '.directory', 'a.part'])
       assert.equal(rules.ignores(name, true), false, name);
   });
 

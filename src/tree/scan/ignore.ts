@@ -10,7 +10,7 @@ import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
 import type { OuterIgnoreFile } from '../../core/ports.js';
 import { baseName, isGitOrWnName, splitPath } from '../paths/names.js';
 import { compilePatterns, isPatternWithinLimits, type PathMatcher } from '../fields/patterns.js';
-import { isTemporaryName } from './temporaryNames.js';
+import { isNasFolder, isTemporaryName } from './temporaryNames.js';
 import { compileStignore } from './stignore.js';
 
 /** Prefix of files that are being written; they are renamed when complete. */
@@ -52,6 +52,8 @@ export class IgnoreRules {
   private constructor(
     private readonly levels: readonly Level[],
     private readonly options: IgnoreOptions,
+    /** An earlier version may have committed such a folder. It gets no further files. */
+    private readonly isInNasFolder = false,
   ) {}
 
   /** Rules from outside the workspace, the weakest first. `enter('', …)` adds the root's own. */
@@ -77,10 +79,13 @@ export class IgnoreRules {
   ): IgnoreRules {
     const lines = boundedLines([...linesOf(gitignore), ...linesOf(wnignore)], folder, this.options);
     const above = this.levelsInside(folder);
-    if (lines.length + stignore.length === 0 && above === this.levels) return this;
+    const isInNasFolder =
+      this.isInNasFolder || (isNasFolder(baseName(folder)) && this.ignores(folder, true));
+    const isSame = above === this.levels && isInNasFolder === this.isInNasFolder;
+    if (lines.length + stignore.length === 0 && isSame) return this;
     const own = lines.length === 0 ? [] : [levelOf(folder, '', lines, this.options)];
     if (stignore.length > 0) own.unshift(syncthingLevelOf(folder, stignore, this.options));
-    return new IgnoreRules([...above, ...own], this.options);
+    return new IgnoreRules([...above, ...own], this.options, isInNasFolder);
   }
 
   /**
@@ -155,7 +160,7 @@ export class IgnoreRules {
       const matched = matchIn(this.levels[at] as Level, path, isFolder);
       if (matched !== null) return matched;
     }
-    return !named && isTemporaryName(name, isFolder);
+    return !named && (this.isInNasFolder || isTemporaryName(name, isFolder));
   }
 
   /** The line that ignores a path, and the folder from which it applies. Null if no line does. */

@@ -18,7 +18,7 @@ import {
 } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { hashOfFile } from '../text/fileBytes.js';
-import { IN_TRASH, type DetectedMoves } from './moves.js';
+import { isInTrash, type DetectedMoves } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
 
 export interface Findings {
@@ -29,8 +29,8 @@ export interface Findings {
 /** Vanished entries, each with the path where it is now. */
 type Whereabouts = Map<TreeEntry, string>;
 
-/** NFS and FUSE give such a name to a deleted file that is still open. */
-const DELETED_BUT_OPEN = /^\.(?:nfs|fuse_hidden)[0-9a-f]+$/;
+/** NFS, FUSE, SMB and AFS give such a name to a deleted file that is still open. */
+const DELETED_BUT_OPEN = /^\.(?:nfs|fuse_hidden|smbdelete|__afs)[0-9a-f.]+$/i;
 
 export function withoutLeftOutDeletes(
   { dir, replica }: { readonly dir: WorkDir; readonly replica: Replica },
@@ -166,7 +166,7 @@ function findUnderIgnoredNames(
   const samples = sampleFiles(gone);
   const whereabouts: Whereabouts = new Map();
   for (const path of [...ignored, ...linked]) {
-    if (IN_TRASH.test(path) || DELETED_BUT_OPEN.test(baseName(path))) continue;
+    if (isInTrash(path) || DELETED_BUT_OPEN.test(baseName(path))) continue;
     const stat = orNull(() => dir.stat(path));
     const entry = byInode.get(stat?.ino)?.find((each) => isSameFile(each, stat));
     // An editor leaves the old inode behind as its backup.

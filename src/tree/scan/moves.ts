@@ -12,6 +12,7 @@ import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
 import { distinctiveLinesReader, haveDifferentDates, titleOf } from './distinctive.js';
 import type { ScannedItem, ScanResult } from './scan.js';
+import { isInRecycleBin } from './temporaryNames.js';
 
 export interface DetectedMoves {
   /** New path to the entry that moved there. */
@@ -32,8 +33,10 @@ export interface MoveTextReader {
 /** A new file with at least this share of a vanished file's lines counts as the same file. */
 export const MOVE_SIMILARITY_MIN = 0.6;
 
-/** Obsidian and Logseq delete a note by moving it here. */
-export const IN_TRASH = /(?:^|\/)(?:\.trash|logseq\/\.recycle)(?:\/|$)/i;
+/** Obsidian, Logseq and a NAS delete a file by moving it to such a folder. */
+export function isInTrash(path: string): boolean {
+  return /(?:^|\/)\.trash(?:\/|$)/i.test(path) || isInRecycleBin(path);
+}
 
 export function findMoves({ added, vanished }: ScanResult, texts: MoveTextReader): DetectedMoves {
   const moved = new Map<string, TreeEntry>();
@@ -54,7 +57,7 @@ export function findMoves({ added, vanished }: ScanResult, texts: MoveTextReader
   pairFolders(open(), left, moved, take);
   // As a move, it would take others' concurrent edits into the trash. As a delete, it loses to them.
   for (const [path, entry] of moved) {
-    if (IN_TRASH.test(path) && !IN_TRASH.test(entry.path)) moved.delete(path);
+    if (isInTrash(path) && !isInTrash(entry.path)) moved.delete(path);
   }
   return { moved, ambiguous: ambiguous.filter((path) => !moved.has(path)) };
 }

@@ -34,6 +34,7 @@ const FILES: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['Windows: Explorer', /^(?:ehthumbs|Thumbs)\.db$|^desktop\.ini$/i],
   ['KDE: how a folder is shown', /^\.directory$/],
   ['NFS, FUSE: a deleted file that is still open', /^\.(?:nfs[0-9a-f]{16,}|fuse_hidden[0-9a-f]+)$/],
+  ['SMB, AFS: the same', /^\.(?:smbdelete[0-9A-Fa-f.]+|__afs[0-9A-F]+)$/],
   ['Unison: a file that is arriving', /^\.unison\..*\.unison\.tmp$/],
   ['Syncthing: a file that is arriving', /^\.syncthing\..*\.tmp$/],
   ['Syncthing: the rules of this device', /^\.stignore$/],
@@ -60,13 +61,38 @@ const FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['Dropbox', /^\.dropbox\.cache$/],
   ['Google Drive', /^\.tmp\.drive(?:up|down)load$/],
   ['Resilio Sync', /^\.(?:sync|SyncArchive)$/],
-  ['Synology Drive', /^(?:\.SynologyWorkingDirectory|@eaDir)$/],
+  ['Synology Drive', /^\.SynologyWorkingDirectory$/],
   ['Tresorit', /^\.tresorit$/],
   ['rsync: files that are arriving', /^\.(?:~tmp~|rsync-partial)$/],
 ];
 
+/** Where a NAS moves the files that are deleted through its shares. */
+const RECYCLE_BIN = /^(?:[#@][Rr]ecycle|\.recycle|\.Recycle\.Bin|Network Trash Folder)$/;
+
+/** The folders that a NAS adds to its shares. */
+const NAS_FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
+  ['Synology, QNAP, Asustor, Samba, Unraid, Netatalk: deleted files', RECYCLE_BIN],
+  ['Synology, QNAP, NetApp, ZFS: snapshots', /^(?:[#.~]snapshot|@Recently-Snapshot|\.zfs)$/],
+  ['Synology: thumbnails, attributes', /^@(?:eaDir|sharebin)$/],
+  [
+    'QNAP: thumbnails, videos, uploads',
+    /^(?:\.?@__(?:thumb|desc|qini)|@Transcode|\.@upload_cache)$/,
+  ],
+  ['Western Digital: thumbnails', /^\.wdmc$/],
+  ['Netatalk: attributes of Macs', /^\.Apple(?:Double|DB|Desktop)$/],
+];
+
+export function isNasFolder(name: string): boolean {
+  return NAS_FOLDERS.some(([, pattern]) => pattern.test(name));
+}
+
+export function isInRecycleBin(path: string): boolean {
+  return path.split('/').some((name) => RECYCLE_BIN.test(name));
+}
+
 /** Whether a new file or folder of this name belongs to a program. */
 export function isTemporaryName(name: string, isFolder: boolean): boolean {
+  if (isFolder && isNasFolder(name)) return true;
   return (isFolder ? FOLDERS : FILES).some(([, pattern]) => pattern.test(name));
 }
 
