@@ -61,6 +61,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'WN_JOB_FILES',
     'With own, a worker doesn’t fetch the files of other jobs before it starts a command.',
   ],
+  [
+    'WN_ONLY_WRITER',
+    'With 1, wn writes on network drives, as with the setting disk.onlyWriter. No other machine may run wn there.',
+  ],
   ['WN_PASSPHRASE_FILE', 'File with the passphrase of a key.'],
   ['WN_PAGER, PAGER', 'Program that shows long text on a terminal. Default: less -FRX.'],
   [

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
+import { applyOnlyWriterSetting } from '../node/deviceSettings.js';
 import type { PrestartedSsh } from '../node/ssh/sshProcess.js';
 
 import type { CommandContext } from './context.js';
@@ -35,6 +36,7 @@ export async function processContext(
     realWorld.clock,
     interruption,
   );
+  applyOnlyWriterSetting(env);
   return {
     cwd: workingFolder(env),
     env,

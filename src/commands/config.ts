@@ -55,8 +55,9 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     'others. Only core.sshCommand, hooks.check and hooks.arrived can run a program.\n\n' +
     'receive.tag, receive.localEdits and publish.link take effect at once. If the files can’t be ' +
     'written or published yet, wn keeps the setting and exits with 3.\n\n' +
-    'discovery.internet, discovery.relay and up.bytesPerSecondMax belong to the device instead, ' +
-    'and you can set them outside a workspace.';
+    'discovery.internet, discovery.relay, disk.onlyWriter and up.bytesPerSecondMax belong to the ' +
+    'device instead, and you can set them outside a workspace. disk.onlyWriter holds only on the ' +
+    'machine where you set it, even if others share your home folder.';
   static override readonly args = {
     key: Args.string({ description: 'Name of the setting.' }),
     value: Args.string({ description: 'The new value.' }),

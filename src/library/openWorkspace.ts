@@ -6,6 +6,7 @@ import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.
 import { orNull, WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
+import { applyOnlyWriterSetting } from '../node/deviceSettings.js';
 import { splitQueryWords, withPlainWordsQuoted } from '../app/results/findFiles.js';
 import { listItemResult } from '../app/results/listing.js';
 import { commitCommandResult } from '../app/results/committed.js';
@@ -385,6 +386,7 @@ function resultOf<Result>(answer: Result | ResultWithExitCode<Result>): Result {
 }
 
 export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Context {
+  applyOnlyWriterSetting(env);
   const refuseQuestion = (): Promise<never> =>
     Promise.reject(new WnError('usage', 'nobody can be asked here'));
   return {

@@ -1,8 +1,12 @@
 /** Reads and writes `settings.json` in the device's home: settings that hold for all workspaces. */
 import { join } from 'node:path';
 import { utf8 } from '../core/bytes.js';
+import { orNull } from '../core/errors.js';
+import { splitAbsolutePaths } from '../core/text/absolutePaths.js';
+import { machineMark } from './disk/copyIdentity.js';
 import { ensureFolder, replaceFileAtomically } from './disk/durable.js';
 import { toFileError } from './disk/faults.js';
+import { declareOnlyWriter } from './disk/networkDrives.js';
 import { readText } from './disk/readFile.js';
 import { deviceHomeFolder } from './home.js';
 
@@ -10,8 +14,32 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const SETTINGS_FILE = 'settings.json';
 
-/** A missing or damaged file counts as one without settings. */
+/** Machines can share a home folder, so each stores this setting under a name of its own. */
+const PER_MACHINE = 'disk.onlyWriter';
+
+function storedName(name: string): string {
+  return name === PER_MACHINE ? `${name}@${machineMark()}` : name;
+}
+
 export function readDeviceSettings(env: Environment): Readonly<Record<string, unknown>> {
+  const stored = { ...readStored(env) };
+  delete stored[PER_MACHINE];
+  const hasOne = Object.keys(stored).some((name) => name.startsWith(PER_MACHINE));
+  const own = hasOne ? stored[storedName(PER_MACHINE)] : undefined;
+  return own === undefined ? stored : { ...stored, [PER_MACHINE]: own };
+}
+
+/** Lets this process write on the network drives that `disk.onlyWriter` or `WN_ONLY_WRITER` allow. */
+export function applyOnlyWriterSetting(env: Environment): void {
+  declareOnlyWriter(() => {
+    if (env['WN_ONLY_WRITER'] === '1') return 'all';
+    const setting = orNull(() => readDeviceSettings(env))?.[PER_MACHINE];
+    return typeof setting === 'string' ? splitAbsolutePaths(setting) : [];
+  });
+}
+
+/** A missing or damaged file counts as one without settings. */
+function readStored(env: Environment): Readonly<Record<string, unknown>> {
   const text = readText(join(deviceHomeFolder(env), SETTINGS_FILE)) ?? '{}';
   try {
     return { ...(JSON.parse(text.replace(/^\ufeff/, '')) as object) };
@@ -27,7 +55,7 @@ export async function writeDeviceSetting(
   value: string | number | boolean | null,
 ): Promise<void> {
   const home = deviceHomeFolder(env);
-  const settings = { ...readDeviceSettings(env), [name]: value ?? undefined };
+  const settings = { ...readStored(env), [storedName(name)]: value ?? undefined };
   try {
     ensureFolder(home);
     const text = `${JSON.stringify(settings, null, 2)}\n`;

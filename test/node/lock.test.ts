@@ -5,7 +5,8 @@ import * as fs from 'node:fs';
 import { mock } from 'node:test';
 import native from 'fs-native-extensions';
 import { openKeyValue } from '../../src/node/index/keyValue.js';
-import { isLocalFuse, networkFileSystemName } from '../../src/node/system/linux.js';
+import { isLocalMount, networkFileSystemName } from '../../src/node/system/linuxMounts.js';
+import { withFlockFallback } from '../../src/node/disk/flockProgram.js';
 import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { startChild } from './spawn.js';
@@ -98,12 +99,59 @@ describe('lock of a real disk', () => {
       '42 41 0:51 / /home/me/nas/safe rw - fuse.gocryptfs /x rw',
       '',
     ].join('\n');
-    assert.equal(isLocalFuse('/media/me/MY DISK/notes', mountinfo), true);
-    assert.equal(isLocalFuse('/media/me/MY DISK', mountinfo), true);
-    assert.equal(isLocalFuse('/media/me/MY DISK2', mountinfo), false);
-    assert.equal(isLocalFuse('/home/me/nas/notes', mountinfo), false);
-    assert.equal(isLocalFuse('/home/me/nas/safe/notes', mountinfo), true);
-    assert.equal(isLocalFuse('/home/me/notes', ''), false);
+    assert.equal(isLocalMount('/media/me/MY DISK/notes', mountinfo), true);
+    assert.equal(isLocalMount('/media/me/MY DISK', mountinfo), true);
+    assert.equal(isLocalMount('/media/me/MY DISK2', mountinfo), false);
+    assert.equal(isLocalMount('/home/me/nas/notes', mountinfo), false);
+    assert.equal(isLocalMount('/home/me/nas/safe/notes', mountinfo), true);
+    assert.equal(isLocalMount('/home/me/notes', ''), false);
+  });
+
+  it('takes pools, overlays and sandboxes for local, and any unknown driver for remote', () => {
+    const isLocal = (mount: string) =>
+      isLocalMount(
+        '/m/a',
+        `1 0 0:1 / / rw - ext4 /dev/vda rw\n2 1 0:2 / /nas rw - nfs4 nas:/ rw\n3 1 0:3 / /m rw - ${mount}`,
+      );
+    const local = [
+      'fuse.mergerfs 1:2 rw',
+      'fuse.shfs shfs rw',
+      'fuse.fuse-overlayfs fuse-overlayfs rw',
+      'fuse /srv/data rw',
+      'virtiofs share rw',
+      '9p none rw,trans=fd,rfdno=3,wfdno=3,aname=/',
+    ];
+    const remote = [
+      'fuse.rclone /srv/data rw',
+      'fuse.unheard-of x rw',
+      'fuse sshfs#ann@nas: rw',
+      'fuse https://nas/dav rw',
+      'fuse /dev/fuse rw',
+      'fuse /nas/data rw',
+      '9p 10.0.0.2 rw,trans=tcp',
+      '9p C:\\134 rw,aname=drvfs;path=C:\\,trans=fd',
+    ];
+    assert.deepEqual([...local, ...remote].filter(isLocal), local);
+  });
+
+  it('locks through flock(1) where the kernel has no locks of open files', function () {
+    needs(this, 'Linux');
+    const unknown = (): never => {
+      throw Object.assign(new Error('EINVAL'), { code: 'EINVAL' });
+    };
+    const calls = withFlockFallback({
+      tryLock: unknown,
+      waitForLockSync: unknown,
+      unlock: unknown,
+    });
+    const [first, second] = [fs.openSync(`${root}/old`, 'w'), fs.openSync(`${root}/old`, 'w')];
+    calls.waitForLockSync(first);
+    assert.equal(calls.tryLock(second), false);
+    calls.unlock(first);
+    assert.deepEqual([calls.tryLock(second), calls.tryLock(first)], [true, false]);
+    fs.closeSync(second);
+    assert.equal(calls.tryLock(first), true);
+    fs.closeSync(first);
   });
 
   it('knows the network file systems by what statfs says', () => {

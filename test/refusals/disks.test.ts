@@ -9,6 +9,8 @@ import { join } from 'node:path';
 import { expectFollowed, type Row } from '../commands/followHints.js';
 import { workspaceOfOne, workspaceOfTwo, type Machine } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
+import { applyOnlyWriterSetting } from '../../src/node/deviceSettings.js';
+import { declareOnlyWriter } from '../../src/node/disk/networkDrives.js';
 import { SYSTEM } from '../../src/node/system/current.js';
 
 const mentions = (path: unknown, part: string): boolean =>
@@ -21,6 +23,7 @@ const whole: Calls = Object.fromEntries(
   Object.entries(system).filter(([name]) => name.endsWith('Sync')),
 );
 const { geteuid } = process;
+const machine = { ...SYSTEM.machine };
 
 /** Replaces functions of `node:fs`, for the program, too. */
 function replace(calls: Calls): void {
@@ -129,6 +132,21 @@ const NETWORK: readonly Row[] = [
   ],
 ];
 
+/** The program applies the setting when it starts, which the machines here leave out. */
+const ONLY_WRITER: readonly Row[] = [
+  (desk) => applyOnlyWriterSetting({ WN_HOME: desk.home }),
+  typed('/desk', NFS),
+  ['set a.md k=1', 'config disk.onlyWriter \\S+', 'again'],
+  // Another machine with the same home folder.
+  () => Object.assign(SYSTEM.machine, { id: () => 'another' }),
+  [
+    'set a.md k=2',
+    'busy',
+    /WN_ONLY_WRITER=1/,
+    () => applyOnlyWriterSetting({ WN_ONLY_WRITER: '1' }),
+  ],
+];
+
 const isRoot = geteuid?.() === 0;
 const OTHER = 12_345;
 
@@ -198,16 +216,19 @@ describe('a hint on a disk', function () {
   afterEach(() => {
     heal();
     process.geteuid = geteuid!;
+    Object.assign(SYSTEM.machine, machine);
+    declareOnlyWriter(() => []);
   });
   for (const [subject, rows] of Object.entries({
     'that works': BROKEN,
     'that takes writes': READ_ONLY,
     'of this machine': NETWORK,
+    'that no other machine writes': ONLY_WRITER,
     'of one’s own': OTHERS,
     'once other programs are done': MEANWHILE,
   })) {
     it(`leads to one ${subject}`, async function () {
-      if (rows === NETWORK || rows === OTHERS) needs(this, 'Linux');
+      if ([NETWORK, ONLY_WRITER, OTHERS].includes(rows)) needs(this, 'Linux');
       if (rows === MEANWHILE) needs(this, 'symlinks');
       const { desk, dispose } = await workspaceOfOne({ 'a.md': '---\nk: 0\n---\nBody.\n' });
       try {

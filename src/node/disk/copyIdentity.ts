@@ -7,9 +7,10 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { hostname } from 'node:os';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { estimateBootId } from './sharedBootId.js';
-import { withFileErrors } from './faults.js';
+import { FILE_MODE } from './durable.js';
+import { ignoringSystemErrors, withFileErrors } from './faults.js';
 import { SYSTEM } from '../system/current.js';
 
 const MARK_HEX_CHARS = 32;
@@ -22,8 +23,31 @@ const MARK_HEX_CHARS = 32;
  */
 export function placeMark(root: string): string {
   const stat = identityOf(withFileErrors(root, () => fs.lstatSync(root, { bigint: true })));
-  const folder = hasUnstableInode(stat) ? basename(dirname(resolve(root))) : stat.ino;
+  const folder =
+    inodeSubstitute(root) ?? (hasUnstableInode(stat) ? basename(dirname(resolve(root))) : stat.ino);
   return hashMark(`wn/place/1\0${machineId()}\0${folder}\0${stat.birthtimeNs}`);
+}
+
+/**
+ * Null if the disk keeps its inode numbers. Otherwise a data folder is known by the ctime of its
+ * lock file, which nothing writes and no copy keeps. Network drives may report the mtime in its
+ * place, so there the path counts, too. A file is known by its name alone.
+ */
+function inodeSubstitute(path: string): string | null {
+  if (ignoringSystemErrors(() => SYSTEM.files.inventsInodes(path)) !== true) return null;
+  return withFileErrors(path, () => {
+    const stat = fs.lstatSync(path, { bigint: true });
+    if (!stat.isDirectory()) return basename(path);
+    const real = fs.realpathSync.native(path);
+    const place = SYSTEM.files.networkFileSystem(real) === null ? '' : real;
+    // A birth time also survives chmod and chown, so it is better than the ctime.
+    if (identityOf(stat).birthtimeNs > 0n) return place;
+    const lock = join(path, 'lock');
+    // A new repository gets its mark before its first lock.
+    if (!fs.existsSync(lock))
+      ignoringSystemErrors(() => fs.writeFileSync(lock, '', { flag: 'wx', mode: FILE_MODE }));
+    return `${place}\0${fs.lstatSync(lock, { bigint: true, throwIfNoEntry: false })?.ctimeNs}`;
+  });
 }
 
 /** The birth time is 0 if the system doesn't know it. */
@@ -48,7 +72,7 @@ export function inodeMark(path: string): string | null {
   const found = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
   if (found === undefined) return null;
   const stat = identityOf(found);
-  const inode = hasUnstableInode(stat) ? basename(path) : stat.ino;
+  const inode = inodeSubstitute(path) ?? (hasUnstableInode(stat) ? basename(path) : stat.ino);
   return hashMark(`wn/inode/1\0${inode}\0${stat.birthtimeNs}`);
 }
 
@@ -73,6 +97,14 @@ export function bootId(folder?: string): string {
   const plugged = folder === undefined ? null : SYSTEM.machine.plugId(folder);
   const id = SYSTEM.machine.bootId() ?? estimateBootId();
   return plugged === null ? id : `${id} ${plugged}`;
+}
+
+/**
+ * Tells apart the machines that share a home folder. It includes the host name, because cloned
+ * machines and the containers of one image can have the same id.
+ */
+export function machineMark(): string {
+  return hashMark(`wn/machine/1\0${machineId()}\0${hostname()}`);
 }
 
 /** The id of this installation, or the host name if there is nothing better. */

@@ -4,17 +4,15 @@
  * that share the volume, and a second holder within one process. When its holder dies, the lock
  * ends at once, whatever the cause. No process id is written anywhere. The lock file is never
  * deleted, since that would split the lock in two.
- *
- * Network file systems are refused, with the reason. Whether a lock there excludes other machines
- * depends on the server, its lease and mount options, which can't be proven from here.
  */
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert, WnError } from '../../core/errors.js';
 import { FILE_MODE } from './durable.js';
 import { errnoOf } from './faults.js';
-import { loadedNativeCalls, loadNativeCalls, type NativeCalls } from './nativeCalls.js';
-import { SYSTEM } from '../system/current.js';
+import { withFlockFallback, type LockCalls } from './flockProgram.js';
+import { loadedNativeCalls, loadNativeCalls } from './nativeCalls.js';
+import { READ_HERE, refuseNetworkDrive } from './networkDrives.js';
 
 /** The last lock file that was found on a local disk. A busy writer takes the same lock again and again. */
 let lastLocal: { readonly path: string; readonly dev: number } | undefined;
@@ -51,27 +49,12 @@ function releaseOnce(fd: number): () => void {
   };
 }
 
-const READ_HERE =
-  'reading works from here; write in a copy on a disk of this machine (wn clone), and take changes ' +
-  'along as files: wn bundle, wn unbundle';
-
-/** Throws `busy` if `path` is on a network drive, where locks may not exclude other machines. */
-export function refuseNetworkDrive(path: string): void {
-  const kind = SYSTEM.files.networkFileSystem(fs.realpathSync.native(path));
-  if (kind === null) return;
-  throw new WnError(
-    'busy',
-    `can’t write here: locks on a network drive (${kind}) are not reliable`,
-    {
-      hint: READ_HERE,
-      details: { reason: 'network_file_system', fileSystem: kind },
-    },
-  );
-}
-
 function noLocksError(path: string, error: unknown): WnError {
   return new WnError('busy', `can’t write here: this file system has no locks for '${path}'`, {
-    hint: READ_HERE,
+    hint:
+      errnoOf(error) === 'EINVAL'
+        ? `on a kernel this old, wn needs the program flock (util-linux or BusyBox); until then, ${READ_HERE}`
+        : READ_HERE,
     details: { reason: 'no_locks', errno: errnoOf(error) },
     cause: error,
   });
@@ -92,13 +75,13 @@ const TURN_RETRY_MS = 5;
  */
 export class BlockingFileLock {
   private readonly fd: number;
-  private readonly extensions: NativeCalls;
+  private readonly extensions: LockCalls;
 
   /** Creates the file if needed. Call `loadNativeCalls` first. */
   constructor(private readonly path: string) {
     const extensions = loadedNativeCalls();
     assert(extensions !== undefined, 'the native calls must be loaded before a lock is made');
-    this.extensions = extensions;
+    this.extensions = withFlockFallback(extensions);
     this.fd = openLockFile(path);
   }
 
@@ -148,7 +131,7 @@ export function inodeAt(path: string): bigint | undefined {
 }
 
 async function lockFd(fd: number, path: string): Promise<boolean> {
-  const extensions = await loadNativeCalls();
+  const extensions = withFlockFallback(await loadNativeCalls());
   try {
     return extensions.tryLock(fd);
   } catch (error) {

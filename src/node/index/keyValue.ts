@@ -15,7 +15,8 @@ import {
   READ_ONLY_HINT,
   withFileErrors,
 } from '../disk/faults.js';
-import { inodeAt, refuseNetworkDrive } from '../disk/lock.js';
+import { inodeAt } from '../disk/lock.js';
+import { refuseNetworkDrive } from '../disk/networkDrives.js';
 import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { copyOf, type SortedChanges } from './appendOnlyTree.js';
 import { IndexFolder, isAsNewAs, newTreeId, withIndexFolder } from './indexFolder.js';

@@ -1,14 +1,16 @@
 /** Linux, which tells about its disks and processes through statfs(2), `/proc` and `/sys`. */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { inventsInodes, networkFileSystemName } from './linuxMounts.js';
 import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
 import type { FileRules, OperatingSystem } from './operatingSystem.js';
-import { mountAt, POSIX, readFirstLine, readSystemFile, whyTooLongForSocket } from './posix.js';
+import { POSIX, readFirstLine, readSystemFile, whyTooLongForSocket } from './posix.js';
 
 export const LINUX: OperatingSystem = {
   files: {
     ...POSIX.files,
     renumbersFatFiles: true,
+    inventsInodes,
     givesCtimeAsBirthTime: lacksStatx,
     networkFileSystem: (path) => networkFileSystemName(path, fs.statfsSync(path).type),
     keepsModes,
@@ -35,47 +37,8 @@ function lacksStatx(): boolean {
   }
 }
 
-/** `f_type` of statfs(2), from `linux/magic.h`. */
-const NETWORK_FILE_SYSTEMS: ReadonlyMap<number, string> = new Map([
-  [0x6969, 'NFS'],
-  [0x517b, 'SMB'],
-  [0xff53_4d42, 'CIFS'],
-  [0xfe53_4d42, 'SMB 2'],
-  [0x0102_1997, '9p'],
-  [0x6573_5546, 'FUSE'],
-  [0x00c3_6400, 'Ceph'],
-  [0x5346_414f, 'AFS'],
-  [0x6b41_4653, 'AFS'],
-  [0x7375_7245, 'Coda'],
-  [0x0bd0_0bd0, 'Lustre'],
-  [0x0116_1970, 'GFS2'],
-  [0x7461_636f, 'OCFS2'],
-  [0x786f_4256, 'VirtualBox share'],
-]);
-
-/** The kind of network file system, by the `type` that statfs gives; null if it is local. */
-export function networkFileSystemName(path: string, type: number): string | null {
-  const kind = NETWORK_FILE_SYSTEMS.get(type >>> 0) ?? null;
-  if (kind !== 'FUSE') return kind;
-  return isLocalFuse(path, readSystemFile('/proc/self/mountinfo')) ? null : kind;
-}
-
 function isLocalDisk(folder: string): boolean {
   return LINUX.files.networkFileSystem(folder) === null;
-}
-
-/** Local file systems by FUSE: NTFS, exFAT, encrypted folders. The kernel keeps their locks. */
-const LOCAL_FUSE = /^fuse(?:blk|\.(?:ntfs-3g|exfat|gocryptfs|cryfs|encfs))$/;
-
-/** Whether FUSE mounts a disk of this machine at `path`, by proc_pid_mountinfo(5). */
-export function isLocalFuse(path: string, mountinfo: string): boolean {
-  const mounts = mountinfo.split('\n').map((line) => ({
-    point: (line.split(' ')[4] ?? '').replace(/\\([0-7]{3})/g, (_, code: string) =>
-      String.fromCharCode(parseInt(code, 8)),
-    ),
-    type: line.split(' - ')[1]?.split(' ')[0] ?? '',
-  }));
-  return LOCAL_FUSE.test(mountAt(path, mounts)?.type ?? '');
 }
 
 /** `f_type` of msdos and vfat, and of exfat. */

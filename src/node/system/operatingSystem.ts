@@ -34,6 +34,8 @@ export interface FileRules {
   readonly truncatesAppendedFiles: boolean;
   /** Whether the files of a FAT disk get other inode numbers at each mount. */
   readonly renumbersFatFiles: boolean;
+  /** Whether the driver of this path's disk may make up new inode numbers at each mount. */
+  inventsInodes(path: string): boolean;
   /** Whether Node gives a file's ctime as its birth time, so that the value changes with the file. */
   givesCtimeAsBirthTime(): boolean;
   /** Whether the system can watch a whole tree. If not, each folder needs a watch of its own. */

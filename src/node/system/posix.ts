@@ -36,6 +36,7 @@ export const POSIX: OperatingSystem = {
     swapsFiles: true,
     truncatesAppendedFiles: true,
     renumbersFatFiles: false,
+    inventsInodes: () => false,
     watchesTrees: false,
     givesCtimeAsBirthTime: () => false,
     networkFileSystem: () => null,

@@ -33,6 +33,7 @@ export const WINDOWS: OperatingSystem = {
     swapsFiles: false,
     truncatesAppendedFiles: false,
     renumbersFatFiles: false,
+    inventsInodes: () => false,
     watchesTrees: true,
     givesCtimeAsBirthTime: () => false,
     // The real path of a mapped drive is that of its share, too.

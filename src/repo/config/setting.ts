@@ -9,6 +9,7 @@ import {
   SETTING_CHARS_MAX,
   WORKDIR_FILE_BYTES_MAX,
 } from '../../core/limits.js';
+import { ABSOLUTE_PATH_START } from '../../core/text/absolutePaths.js';
 import { parseSize } from '../../core/text/sizes.js';
 import { isTagName } from '../../core/text/tagName.js';
 import { folderListText, parseFolderList } from './folderList.js';
@@ -130,6 +131,14 @@ export const SETTINGS = {
     'Relay for devices that wn up can’t reach directly. For all workspaces.',
     ['an address such as wn+relay://HOST:PORT', text[1]],
   ),
+  'disk.onlyWriter': spec(
+    '',
+    'Folders on network drives where no other machine runs wn, so this one may write.',
+    [
+      'absolute paths of folders, such as /mnt/nas,/home',
+      (given) => (ABSOLUTE_PATH_START.test(given) ? text[1](given) : null),
+    ],
+  ),
   'hooks.arrived': spec(
     '',
     'Shell command that runs after files have arrived. It reads their paths, ended by NUL.',
@@ -203,7 +212,12 @@ export type HookName = 'arrived' | 'check';
 
 /** True for a setting that the device's home holds instead of the repository. */
 export function isDeviceSetting(name: SettingName): boolean {
-  return ['discovery.internet', 'discovery.relay', 'up.bytesPerSecondMax'].includes(name);
+  return [
+    'discovery.internet',
+    'discovery.relay',
+    'disk.onlyWriter',
+    'up.bytesPerSecondMax',
+  ].includes(name);
 }
 
 /** The value of a setting, or its default. */
