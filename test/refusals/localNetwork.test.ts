@@ -69,7 +69,7 @@ describe('a hint on the local network', function () {
       [
         'sync --lan',
         'unreachable',
-        /in a systemd unit add AF_NETLINK to RestrictAddressFamilies/,
+        /in a systemd unit, add AF_NETLINK to RestrictAddressFamilies/,
         () => {
           Object.assign(network, connected);
           return serve();

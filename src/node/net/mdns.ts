@@ -258,7 +258,7 @@ function listInterfaces(): readonly InterfaceAddress[] {
   const all = interfaceAddresses();
   if (all !== null) return all;
   throw new WnError('unreachable', `${INTERFACES_HIDDEN}, so it can’t search the local network`, {
-    hint: 'nothing was exchanged over it; use an address (wn serve --listen), or in a systemd unit add AF_NETLINK to RestrictAddressFamilies',
+    hint: 'in a systemd unit, add AF_NETLINK to RestrictAddressFamilies; elsewhere use a relay, or a remote with an address',
     details: { reason: 'no_connection' },
   });
 }
