@@ -38,8 +38,7 @@ spec:
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
-        # At every mount otherwise all files are opened to the group, and wn refuses keys
-        # that others may read.
+        # Otherwise each start waits until Kubernetes has given every file to the group again.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { hostname, userInfo } from 'node:os';
-import { join, isAbsolute, resolve } from 'node:path';
+import { dirname, join, isAbsolute, resolve } from 'node:path';
 import { utf8 } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
@@ -105,7 +105,7 @@ async function loadOrCreateKey(
 
 /** Reads a file that only its owner may read; null if there is none. */
 function readSecret(file: string): string | null {
-  return readSmall(file, (stat) => checkPrivateMode(file, stat.mode & 0o777, 'f'));
+  return readSmall(file, (stat) => checkPrivateMode(file, stat));
 }
 
 /** Only the first line counts, since editors add a line feed that nobody typed. */
@@ -121,7 +121,14 @@ async function loadOrCreateName(file: string, wanted: string): Promise<string> {
   const text = readSmall(file, () => undefined);
   if (text !== null) return parseName(text, file);
   const name = cleanName(wanted);
-  await createFileIfAbsent(file, utf8(`${JSON.stringify({ name })}\n`));
+  try {
+    await createFileIfAbsent(file, utf8(`${JSON.stringify({ name })}\n`));
+  } catch (error) {
+    // A home that is mounted from a secret is read-only, and may have nothing but the key.
+    if (hasDeviceKey(dirname(file)) && ['EROFS', 'EACCES'].includes(errnoOf(error) ?? ''))
+      return name;
+    throw error;
+  }
   return parseName(readSmall(file, () => undefined) ?? '', file);
 }
 

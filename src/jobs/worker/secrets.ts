@@ -6,7 +6,7 @@
  *     value: Bearer abc
  *     for: [https://hooks.example/]
  */
-import { lstatSync, readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { errnoOf } from '../../node/disk/faults.js';
@@ -72,7 +72,7 @@ function isBelow(url: URL, prefix: string): boolean {
 function readSecrets(file: string): Table {
   let text: string;
   try {
-    checkPrivateMode(file, lstatSync(file).mode & 0o777, 'f');
+    checkPrivateMode(file, statSync(file));
     text = readFileSync(file, 'utf8');
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return new Map();

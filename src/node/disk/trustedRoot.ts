@@ -11,6 +11,7 @@ import { toFileError, withFileErrors } from './faults.js';
 import { keepsPermissions } from './probes.js';
 import { shellQuoteLiteral } from '../../core/text/shellQuote.js';
 import { SYSTEM } from '../system/current.js';
+import { closeToGroupIfOwner, isOpenOnlyToVolumeGroup } from './volumeGroup.js';
 
 const OTHERS_BITS = 0o077;
 
@@ -23,7 +24,7 @@ const OTHERS_BITS = 0o077;
 export function checkPrivateFolder(root: string): void {
   const stat = statRoot(root);
   if (allowsOthers(stat.mode) && !keepsPermissions(root)) return;
-  checkPrivateMode(root, stat.mode & 0o777, 'd');
+  checkPrivateMode(root, stat);
   if (isOwner(stat) || process.geteuid?.() === 0) return;
   throw new WnError('unsafe_mode', `'${root}' belongs to another user (${stat.uid})`, {
     hint: `run the command as its owner, or take it over: sudo chown -R "$USER" ${shellQuoteLiteral(root)}`,
@@ -66,14 +67,25 @@ function allowsOthers(mode: number): boolean {
   return SYSTEM.files.hasModes && (mode & OTHERS_BITS) !== 0;
 }
 
-/** Throws `unsafe_mode` if group or others have any right on a file or folder of ours. */
-export function checkPrivateMode(path: string, mode: number, kind: 'd' | 'f'): void {
-  if (!allowsOthers(mode)) return;
-  if (kind === 'f') refuseDiskWithoutPermissions(path);
-  throw new WnError('unsafe_mode', `'${path}' is open to other users (mode ${mode.toString(8)})`, {
-    hint: `chmod ${kind === 'd' ? '700' : '600'} ${shellQuoteLiteral(path)}`,
-    details: { mode: mode.toString(8) },
+/** Throws `unsafe_mode` if other users have any right on a file or folder of ours. */
+export function checkPrivateMode(path: string, stat: fs.Stats): void {
+  if (!allowsOthers(stat.mode)) return;
+  if (isOpenOnlyToVolumeGroup(path, stat)) return closeToGroupIfOwner(path, stat);
+  if (!stat.isDirectory()) refuseDiskWithoutPermissions(path);
+  const mode = (stat.mode & 0o777).toString(8);
+  throw new WnError('unsafe_mode', `'${path}' is open to other users (mode ${mode})`, {
+    hint: closingHint(shellQuoteLiteral(path), stat),
+    details: { mode },
   });
+}
+
+function closingHint(quotedPath: string, stat: fs.Stats): string {
+  if (stat.isDirectory()) return `chmod 700 ${quotedPath}`;
+  if (isOwner(stat) || process.geteuid?.() === 0) return `chmod 600 ${quotedPath}`;
+  return (
+    'if it is a secret of Kubernetes, give it defaultMode: 0400, and give the pod an fsGroup; ' +
+    `otherwise: sudo chown "$USER" ${quotedPath} && chmod 600 ${quotedPath}`
+  );
 }
 
 /** Throws `unsafe_mode` if the secret `file` is on a disk without permissions, such as FAT. */

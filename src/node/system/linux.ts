@@ -1,6 +1,7 @@
 /** Linux, which tells about its disks and processes through statfs(2), `/proc` and `/sys`. */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { usersOfGroup } from './linuxGroups.js';
 import { inventsInodes, networkFileSystemName } from './linuxMounts.js';
 import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
 import type { FileRules, OperatingSystem } from './operatingSystem.js';
@@ -9,6 +10,7 @@ import { POSIX, readFirstLine, readSystemFile, whyTooLongForSocket } from './pos
 export const LINUX: OperatingSystem = {
   files: {
     ...POSIX.files,
+    usersOfGroup,
     renumbersFatFiles: true,
     inventsInodes,
     givesCtimeAsBirthTime: lacksStatx,

@@ -26,6 +26,7 @@ const MARKUP: Readonly<Record<string, string>> = {
 export const POSIX: OperatingSystem = {
   files: {
     hasModes: true,
+    usersOfGroup: () => null,
     hasDriveLetters: false,
     syncsFolders: true,
     replacesOpenFiles: true,

@@ -23,6 +23,7 @@ const TOAST_SCRIPT = [
 export const WINDOWS: OperatingSystem = {
   files: {
     hasModes: false,
+    usersOfGroup: () => null,
     hasDriveLetters: true,
     syncsFolders: false,
     replacesOpenFiles: false,
