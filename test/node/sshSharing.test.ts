@@ -53,12 +53,31 @@ describe('a shared login', () => {
     assert.notDeepEqual(controlMasterOptions(['ssh', '-F', 'none'], env(), 30), []);
     assert.notDeepEqual(controlMasterOptions(['ssh', '-m', 'hmac-sha2-256'], env(), 30), []);
     mkdirSync(join(folder, '.ssh'));
-    for (const line of ['Host *\n  ControlPath ~/.ssh/%C\n', 'Include work/*\n']) {
-      writeFileSync(join(folder, '.ssh/config'), line);
-      assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), [], line);
-    }
+    writeFileSync(join(folder, '.ssh/config'), 'Host *\n  ControlPath ~/.ssh/%C\n');
+    assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), []);
     writeFileSync(join(folder, '.ssh/config'), 'Host desk\n  User me\n');
     assert.notDeepEqual(controlMasterOptions(['ssh'], env(), 30), []);
+  });
+
+  it('depends on what the included files say, not on the Include', () => {
+    mkdirSync(join(folder, '.ssh/my work'), { recursive: true });
+    writeFileSync(join(folder, '.ssh/plain'), 'Host desk\n  User me\nInclude config\n');
+    writeFileSync(join(folder, '.ssh/nested'), 'Include my?work/[a-z].conf\n');
+    writeFileSync(join(folder, '.ssh/my work/a.conf'), 'Host *\r\n  controlmaster=no\r\n');
+    const isShared = (line: string): boolean => {
+      writeFileSync(join(folder, '.ssh/config'), `${line}\r\n`);
+      return controlMasterOptions(['ssh'], env(), 30).length > 0;
+    };
+    for (const paths of ['plain', 'missing/*', '~/.ssh/pl*', '*/*.bak', 'plain # nested', '.'])
+      assert.equal(isShared(`Include ${paths}`), true, paths);
+    for (const paths of [
+      '"my work/*"',
+      'plain nested',
+      '~/.ssh/*/*',
+      `${folder}/.ssh/nested`,
+      '%h',
+    ])
+      assert.equal(isShared(`Host *\n  include=${paths}`), false, paths);
   });
 
   it('is none where others could put a socket in its place, or the path is too long', () => {

@@ -3,7 +3,6 @@
  * the next process goes through it (ssh_config(5), ControlMaster). A login takes longer than most
  * exchanges, and a hardware key needs a touch each time.
  */
-import { readdirSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { crc32c } from '../../core/encoding/crc32c.js';
@@ -11,8 +10,8 @@ import { WnError } from '../../core/errors.js';
 import { ensureFolder } from '../disk/durable.js';
 import { keepsPermissions } from '../disk/probes.js';
 import { checkOwner, checkPrivateFolder } from '../disk/trustedRoot.js';
-import { readText } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
+import { sshConfigMaySet } from './sshConfig.js';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -61,29 +60,6 @@ function isSettled(words: readonly string[], env: Env): boolean {
   if (/ -[SM]| -F(?! *none\b)/.test(given) || /Control(Path|Master|Persist)/i.test(given))
     return true;
   return sshConfigMaySet('Control(Path|Master|Persist)', env);
-}
-
-/** Whether the user's or the system's ssh_config may set an option matching the regex `options`. */
-export function sshConfigMaySet(options: string, env: Env): boolean {
-  // An `Include` in the user's file counts as a match, since included files aren't read. The
-  // system's file usually includes `ssh_config.d`, so that folder is searched instead.
-  const home = env[SYSTEM.programs.homeVariable];
-  const own = (home && readText(join(home, '.ssh/config'))) || '';
-  if (new RegExp(`^\\s*(${options}|Include)\\b`, 'im').test(own)) return true;
-  return [`${SYSTEM_FOLDER}/ssh_config`, ...included()].some((file) =>
-    new RegExp(`^\\s*(${options})\\b`, 'im').test(readText(file) ?? ''),
-  );
-}
-
-const SYSTEM_FOLDER = '/etc/ssh';
-
-function included(): readonly string[] {
-  const folder = `${SYSTEM_FOLDER}/ssh_config.d`;
-  try {
-    return readdirSync(folder).map((name) => join(folder, name));
-  } catch {
-    return [];
-  }
 }
 
 /**

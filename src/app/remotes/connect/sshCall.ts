@@ -1,7 +1,7 @@
 /** Builds the `ssh` command for a remote, and the command to run there. */
 import { CONNECT_MS } from '../../../core/limits.js';
 import type { RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
-import { sshConfigMaySet } from '../../../node/ssh/sshSharing.js';
+import { sshConfigMaySet } from '../../../node/ssh/sshConfig.js';
 import type { SystemSshSettings } from '../../../node/ssh/systemSsh.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { settingOf } from '../../../repo/config/setting.js';
