@@ -3,10 +3,9 @@
  * was made. `addAnchor` asks the anchor to host the workspace, pushes the history, and makes the
  * anchor a learner. Once the anchor has caught up, it becomes a voter. By default the first anchor
  * replaces the founder as a voter, because the founder is not a server. `moveDecisions.ts` does the
- * work if the anchor is a storage.
+ * work if the anchor is a storage, and `sshCopy.ts` if it is a copy that SSH reaches.
  */
-import { RIGHT_BITS } from '../../caps/acts.js';
-import { delegateCap, leafOf, verifyChain, type CapChain } from '../../caps/attenuate.js';
+import type { CapChain } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
@@ -42,9 +41,9 @@ import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
 import { fetchStatusFromMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
-import { workspaceWideCapFilter } from '../group/requests/rights.js';
+import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { configure, finishedConfiguration, untilMajorityHas } from './changeMembers.js';
-import { takeOverFromAnchors } from './takeOver.js';
+import { takeOver } from './takeOver.js';
 import { saveLastCopies } from './lastCopies.js';
 import {
   letRepositoryDecide,
@@ -54,6 +53,8 @@ import {
   tellFormerPlaces,
 } from './moveDecisions.js';
 import { currentRemotes, freeRemoteName } from '../remotes/learnedRemotes.js';
+import { letSshCopyDecide } from './sshCopy.js';
+import { grantRightToVote, rightToVote } from './votingRight.js';
 
 export interface AddAnchorResult {
   readonly device: string;
@@ -66,6 +67,8 @@ export interface AddAnchorResult {
   readonly founderLeft: boolean;
   /** Present if the anchor is a storage. `device` is then a key of zeros. */
   readonly storage?: true;
+  /** Present if a copy that SSH reaches decides alone. */
+  readonly ssh?: true;
   /** Present if this repository decides. `address` and `remote` are then empty. */
   readonly here?: true;
   /** What the user must know before the places that decided until now are switched off. */
@@ -104,9 +107,16 @@ export async function addAnchor(
     };
   }
   const given = remoteFor(context, repository, url);
-  const storage = endpointOrNull(given, repository.location.root)?.storage ?? null;
+  const { storage = null, ssh = null } = endpointOrNull(given, repository.location.root) ?? {};
+  // `HOST:5000` is more likely an anchor's address without its key than a folder.
+  if (ssh !== null && !/^\d+,?$/.test(ssh.path)) {
+    if (keepFounder) throw decidesAloneError('a copy that ssh reaches');
+    const { device, remote, notes } = await letSshCopyDecide(context, group, given, timeoutMs);
+    const place = { device: showDevice(device), address: remote.url, remote: remote.name };
+    return { ...place, voters: 1, founderLeft: true, ssh: true, ...withNotes(notes) };
+  }
   if (storage !== null) {
-    if (keepFounder) throw storageDecidesAlone();
+    if (keepFounder) throw decidesAloneError('a storage');
     const notes = await letStorageDecide(context, group, { remote: given, storage, timeoutMs });
     const [device, address] = [showDevice(STORAGE_DEVICE), given.url];
     return {
@@ -119,12 +129,23 @@ export async function addAnchor(
       ...withNotes(notes),
     };
   }
-  const address = anchorAddress(repository, given.url);
-  const { chain, isNew } = await rightToVote(repository, address.device);
+  return addServer(context, group, { url: given.url, keepFounder, timeoutMs });
+}
+
+/** Adds a server that runs `wn anchor`. */
+async function addServer(
+  context: Context,
+  group: ConsensusClient,
+  { url, keepFounder, timeoutMs }: AddAnchorOptions,
+): Promise<AddAnchorResult> {
+  const { repository } = group;
+  const address = anchorAddress(repository, url);
+  const right = await rightToVote(repository, address.device);
+  const { chain } = right;
   const seat = await requestHosting(context, repository, address, chain);
   // Commits the grant only after the anchor has agreed to host, so that an anchor that refuses or
   // is unreachable gets no right.
-  if (isNew) await grant(repository, chain);
+  await grantRightToVote(repository, right);
   const anchor = { device: address.device, seat, address: address.url };
   const remote = await push(context, repository, anchor.address);
   const before = await placesInUse(group);
@@ -180,8 +201,8 @@ function remoteAt({ config: { remotes } }: Replica, url: string): Remote {
   return remotes.find((one) => one.url === url) ?? added;
 }
 
-function storageDecidesAlone(): WnError {
-  return new WnError('usage', 'a storage decides alone, so the founder can’t keep its vote', {
+function decidesAloneError(place: string): WnError {
+  return new WnError('usage', `${place} decides alone, so the founder can’t keep its vote`, {
     hint: 'nothing was changed; leave out --keep-founder',
   });
 }
@@ -205,49 +226,6 @@ function anchorAddress({ replica, location }: Repository, url: string): AnchorAd
     hint: 'nothing was changed; take the address that wn anchor prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder',
   });
 }
-
-interface RightToVote {
-  readonly chain: CapChain;
-  /** True if the last capability isn't committed yet. */
-  readonly isNew: boolean;
-}
-
-/**
- * The capability chain that lets a device vote. Makes a capability if there is none yet. Throws
- * `denied`.
- */
-async function rightToVote(repository: Repository, device: DeviceId): Promise<RightToVote> {
-  const { replica, signer } = repository;
-  const { authority, ports } = replica;
-  const nowMs = ports.clock.wallMs();
-  const isAnchor = workspaceWideCapFilter(replica, ANCHOR_ACTS);
-  const known = authority.actingCap(device, nowMs, isAnchor);
-  const mayGrant = workspaceWideCapFilter(replica, ANCHOR_ACTS | RIGHT_BITS.delegate);
-  const own = authority.actingCap(replica.device, nowMs, mayGrant);
-  const isKnown = known !== null && isAnchor(known.cap);
-  const leaf = isKnown ? known : own !== null && mayGrant(own.cap) ? own : null;
-  const verified = leaf === null ? null : verifyChain(leaf, authority);
-  if (leaf === null || own === null || verified?.ok !== true) {
-    throw new WnError('denied', 'this device lacks the right to add an anchor', {
-      hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin,vote,delegate',
-    });
-  }
-  if (isKnown) return { chain: verified.chain.slice(1), isNew: false };
-  const { nbf, exp } = own.cap;
-  const terms = { aud: device, scope: [replica.root], act: ANCHOR_ACTS, nbf, exp, fields: null };
-  const cap = delegateCap(own, terms, await signer(), ports.rng);
-  return { chain: [...verified.chain.slice(1), cap], isNew: true };
-}
-
-async function grant({ own: copy }: Repository, chain: CapChain): Promise<void> {
-  await copy.change(null, (draft) => draft.add({ op: 'grant', ...encodeSignedCap(leafOf(chain)) }));
-}
-
-/**
- * An anchor stores, forwards and votes. Its only commit publishes its own name and capability, so
- * it needs no right to write.
- */
-const ANCHOR_ACTS = RIGHT_BITS.read | RIGHT_BITS.vote;
 
 async function requestHosting(
   context: Context,
@@ -297,7 +275,7 @@ async function removeIfMoved(
     configuration.voters.some((other) => other.id !== known.id && other.address !== '')
   )
     await removeAnchor(context, group, showDevice(device), timeoutMs);
-  else await takeOverFromAnchors(group, timeoutMs);
+  else await takeOver(context, group, timeoutMs);
   return true;
 }
 
@@ -386,6 +364,9 @@ export async function removeAnchor(
       ...(warning && { warning }),
     };
   }
+  // The ledger has no address for that copy.
+  const sshVoter = decidingSshRemoteOf(group.repository, before);
+  if (sshVoter?.name === who || sshVoter?.url === who) throw onlyVoterError();
   // Starting a voter adds an entry to the log, so a lone voter checks the argument first.
   if (storage !== null || (await group.isCurrent())) removable(replica, before, who);
   const { removed, voters } = await group.whileVoting(async () => {
@@ -435,12 +416,14 @@ function removable(replica: Replica, configuration: Configuration, who: string):
       hint: 'nothing was changed; see: wn anchors status',
     });
   }
-  if (configuration.voters.every(({ id }) => id === member.id)) {
-    throw new WnError('conflict', 'without it, nobody could decide: it is the only voter', {
-      hint: 'nothing was changed; first add another voter: wn anchors add ADDRESS; or let this repository decide: wn anchors add .',
-    });
-  }
+  if (configuration.voters.every(({ id }) => id === member.id)) throw onlyVoterError();
   return member;
+}
+
+function onlyVoterError(): WnError {
+  return new WnError('conflict', 'without it, nobody could decide: it is the only voter', {
+    hint: 'nothing was changed; first add another voter: wn anchors add ADDRESS; or let this repository decide: wn anchors add .',
+  });
 }
 
 /**

@@ -18,6 +18,7 @@ import type { Repository } from '../workspace/repository.js';
 import { probeMember } from '../group/callMember.js';
 import { ConsensusClient } from '../group/client.js';
 import { voterRemotes } from '../group/contacts.js';
+import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { openLedger } from '../workspace/ledger.js';
@@ -51,7 +52,9 @@ export interface MemberStatusResult {
   readonly lacks?: AnchorLag;
   /** Present for a storage. `name` is then that of its remote. */
   readonly storage?: true;
-  /** Why a storage can't decide for this copy now, or what an anchor says about its bad disk. */
+  /** Present for a copy that decides alone, and that SSH reaches. `address` is then its remote's. */
+  readonly ssh?: true;
+  /** Why a storage or such a copy can't decide for this copy now, or what an anchor says about its bad disk. */
   readonly problem?: string;
 }
 
@@ -81,6 +84,8 @@ export async function fetchGroupStatus(
   const { replica } = repository;
   const ofStorage = await fetchStorageStatus(context, repository, timeoutMs);
   if (ofStorage !== null) return ofStorage;
+  const ofSshCopy = await fetchSshCopyStatus(context, repository, timeoutMs);
+  if (ofSshCopy !== null) return ofSshCopy;
   const { state } = await openLedger(replica);
   const { configuration, group, term, index } = state;
   const here = await ownGroupMember(replica, configuration);
@@ -190,6 +195,46 @@ function lagOf(
   const commits = countCommitsOnlyAt(replica, [...holdings.values()], [own]);
   const chunks = own.missingChunks.size;
   return commits + chunks === 0 ? {} : { lacks: { commits, chunks } };
+}
+
+/** Null unless a copy that SSH reaches decides. */
+async function fetchSshCopyStatus(
+  context: Context,
+  repository: Repository,
+  timeoutMs: number,
+): Promise<GroupStatusResult | null> {
+  const { replica } = repository;
+  const { configuration, group, term, index } = (await openLedger(replica)).state;
+  const remote = decidingSshRemoteOf(repository, configuration);
+  if (remote === null || isForked(replica) || (await lacksAuthorisedMajority(replica))) return null;
+  const status = await new ConsensusClient(context, repository)
+    .status(timeoutMs)
+    .catch(rethrowIfBug);
+  const { device } = configuration.voters[0]!;
+  const shown = deviceAndName(replica, device);
+  const member = { ...shown, address: remote.url, role: 'voter', ssh: true } as const;
+  const known = {
+    group: showId(group.id),
+    term,
+    lost: await listLostEntries(replica.ports.storage),
+  };
+  if (status instanceof WnError) {
+    const members = [{ ...member, state: 'unreachable', problem: status.message } as const];
+    return { ...known, leader: null, commit: index, members };
+  }
+  // The copy passes calls on if the decisions have moved.
+  if (
+    status.leader !== device &&
+    (await hasNewerConfiguration(context, repository, [remote], timeoutMs))
+  )
+    return fetchGroupStatus(context, repository, timeoutMs);
+  return {
+    ...known,
+    leader: shown.device,
+    commit: Math.max(index, status.commit),
+    ...(status.commit < index && { leaderCommit: status.commit }),
+    members: [{ ...member, state: 'leader' }],
+  };
 }
 
 /** Null unless a storage decides. */

@@ -22,8 +22,8 @@ import { slotWriterName } from '../../sync/storage/names.js';
 import type { ConsensusClient } from '../group/client.js';
 import { voterRemotes } from '../group/contacts.js';
 import { refusalFor } from '../group/requests/refusals.js';
-import { entitledSigner } from '../group/requests/rights.js';
 import { noteDecided } from '../group/rollback.js';
+import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { isWnUrl } from '../remotes/connect/address.js';
 import { openStorage } from '../remotes/connect/openStorage.js';
 import {
@@ -41,7 +41,8 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { collectDecisions } from './collectDecisions.js';
 import { saveLastCopies } from './lastCopies.js';
-import { checkNoOtherRepositoryVotes, takeOverFromAnchors } from './takeOver.js';
+import { checkNoOtherRepositoryVotes, takeOver } from './takeOver.js';
+import { adminOf } from './votingRight.js';
 
 export interface StorageMove {
   /** A configured remote, or one that is added once the storage has passed its test. */
@@ -63,14 +64,14 @@ export async function letStorageDecide(
   const { replica } = repository;
   checkAddress(remote, storage);
   const admin = await adminOf(repository);
-  await sync(context, repository, remote, 'pull');
+  await syncOrThrow(context, repository, remote, 'pull');
   // A deciding storage that this copy has only just heard of must not look as if the user removed it.
   await currentRemotes(replica);
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
   const isSame = present !== null && leadsToStorage(present.url, storage);
   if (present === null) await checkNoOtherRepositoryVotes(group);
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
-  await sync(context, repository, remote);
+  await syncOrThrow(context, repository, remote);
   const notes: string[] = [];
   if (!isSame || !(await group.storage.takesThisClock(timeoutMs))) {
     const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
@@ -82,12 +83,12 @@ export async function letStorageDecide(
       notes.push(...(await replaceAnchors(context, group, timeoutMs)));
       await moveFromHere(group, to, admin);
     } else await moveFromStorage(group, to, admin, timeoutMs, renamed);
-    await announceFormat(repository);
+    await announceFormat(repository, 'A storage');
   }
   const others = former.filter(({ url }) => !leadsToStorage(url, storage));
   if (renamed === undefined) notes.push(...(await tellFormerPlaces(context, repository, others)));
   else notes.push(renamedNote(renamed, addressForAll(remote, storage)));
-  await sync(context, repository, remote);
+  await syncOrThrow(context, repository, remote);
   await currentRemotes(replica);
   return notes;
 }
@@ -100,9 +101,18 @@ export async function letRepositoryDecide(
 ): Promise<readonly string[]> {
   const { repository } = group;
   const former = await placesInUse(group);
-  if (decidingRemoteOf(repository) !== null) await takeDecisionsBack(group, timeoutMs);
-  const notes = await replaceAnchors(context, group, timeoutMs);
+  const notes = await gatherDecisionsHere(context, group, timeoutMs);
   return [...notes, ...(await tellFormerPlaces(context, repository, former))];
+}
+
+/** Like `letRepositoryDecide`, but doesn't tell the former places. */
+export async function gatherDecisionsHere(
+  context: Context,
+  group: ConsensusClient,
+  timeoutMs: number,
+): Promise<readonly string[]> {
+  if (decidingRemoteOf(group.repository) !== null) await takeDecisionsBack(group, timeoutMs);
+  return replaceAnchors(context, group, timeoutMs);
 }
 
 /** Returns a warning for each anchor that may still have the last copy of something. */
@@ -112,7 +122,7 @@ async function replaceAnchors(
   timeoutMs: number,
 ): Promise<readonly string[]> {
   const { voters } = (await group.ledger()).state.configuration;
-  await takeOverFromAnchors(group, timeoutMs);
+  await takeOver(context, group, timeoutMs);
   const warnings: string[] = [];
   for (const anchor of voters.filter(({ address }) => address !== '')) {
     const warning = await saveLastCopies(context, group, anchor, timeoutMs);
@@ -124,11 +134,10 @@ async function replaceAnchors(
 /** Where members look for decisions. After an interrupted move, only the remotes name the anchors. */
 export async function placesInUse(group: ConsensusClient): Promise<readonly Remote[]> {
   const { repository } = group;
-  const storage = decidingRemoteOf(repository);
+  const { configuration } = (await group.ledger()).state;
+  const alone = decidingRemoteOf(repository) ?? decidingSshRemoteOf(repository, configuration);
   const { remotes, knownAnchors = [] } = repository.replica.config;
-  const deciding = storage
-    ? [storage]
-    : voterRemotes(repository, (await group.ledger()).state.configuration);
+  const deciding = alone ? [alone] : voterRemotes(repository, configuration);
   return [...new Set([...deciding, ...remotes.filter(({ url }) => knownAnchors.includes(url))])];
 }
 
@@ -218,15 +227,8 @@ function checkAddress({ name, url }: Remote, { kind }: StorageAddress): void {
   });
 }
 
-async function adminOf({ replica, signer }: Repository): Promise<EntitledSigner> {
-  const admin = entitledSigner(replica, await signer(), 'admin');
-  if (admin !== null) return admin;
-  throw new WnError('denied', 'this device lacks the right to change who decides', {
-    hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin',
-  });
-}
-
-async function moveFromHere(
+/** Makes `to` the only voter in place of this repository. Throws `conflict` or `denied`. */
+export async function moveFromHere(
   group: ConsensusClient,
   to: Omit<Member, 'id'>,
   admin: EntitledSigner,
@@ -240,8 +242,8 @@ async function moveFromHere(
   });
   const ledger = await group.ledger();
   if (!isMoved) throw changedMeanwhile();
-  // A backup from before the move must not decide beside the storage.
-  noteDecided(replica, ledger);
+  // A backup from before the move must not decide beside the new voter.
+  noteDecided(replica, ledger, { hasDecidedAlone: true });
   await giveUpSeat(replica.ports);
 }
 
@@ -279,12 +281,12 @@ function accepted(run: CertifiedRun): CertifiedRun {
 }
 
 /** Earlier programs hold this commit, so their `wn status` asks for an update. */
-async function announceFormat({ own }: Repository): Promise<void> {
-  const message = 'A storage decides from now on; earlier versions must update wn';
+export async function announceFormat({ own }: Repository, decider: string): Promise<void> {
+  const message = `${decider} decides from now on; earlier versions must update wn`;
   await own.change(message, (draft) => draft.add({ op: 'format', version: FORMAT_WITH_MOVES }));
 }
 
-async function sync(
+export async function syncOrThrow(
   context: Context,
   repository: Repository,
   remote: Remote,

@@ -1,27 +1,40 @@
 /**
  * Makes this repository the only voter in place of anchors. It joins their group as a learner, and
  * one more change promotes it and removes all others. Raft orders both changes, so no decision is lost.
+ * A copy that SSH reaches hands over by a move instead.
  */
+import { signMove } from '../../consensus/ledger/appender.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { MembershipChange } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import { readOrMakeSeat } from '../../repo/seat.js';
 import type { ConsensusClient } from '../group/client.js';
 import { ownGroupMember, ownMemberIfAlone } from '../group/membership.js';
 import { capsToVote } from '../group/requests/rights.js';
 import { noteDecided } from '../group/rollback.js';
+import { decidingSshRemoteOf } from '../group/sshVoter.js';
+import type { Context } from '../workspace/context.js';
 import { configure, finishedConfiguration } from './changeMembers.js';
+import { askForSeat } from './seatCall.js';
+import { adminOf } from './votingRight.js';
+
+/** A move names the last entry, so it fails if another request is decided while it travels. */
+const MOVE_ATTEMPTS_MAX = 5;
 
 /**
  * Throws `conflict`, `denied` or `no_quorum`. After a failure, a second call continues where the
  * first one stopped.
  */
-export async function takeOverFromAnchors(
+export async function takeOver(
+  context: Context,
   group: ConsensusClient,
   timeoutMs: number,
 ): Promise<void> {
   const { replica } = group.repository;
   if ((await ownMemberIfAlone(replica, await group.ledger())) !== null) return;
+  const copy = decidingSshRemoteOf(group.repository, (await group.ledger()).state.configuration);
+  if (copy !== null) return takeOverFromSshCopy(context, group, copy, timeoutMs);
   await checkNoOtherRepositoryVotes(group);
   const known = await group.whileVoting(async () => {
     await group.refresh(timeoutMs);
@@ -40,6 +53,34 @@ export async function takeOverFromAnchors(
     if (changes.length > 0) await configure(group, changes, timeoutMs);
   });
   noteDecided(replica, await group.ledger());
+}
+
+async function takeOverFromSshCopy(
+  context: Context,
+  group: ConsensusClient,
+  remote: Remote,
+  timeoutMs: number,
+): Promise<void> {
+  const { repository } = group;
+  const { replica } = repository;
+  const admin = await adminOf(repository);
+  const to = { device: replica.device, seat: await readOrMakeSeat(replica.ports), address: '' };
+  for (let attempts = 0; ; attempts++) {
+    // Also brings the move, which the copy may have taken although its answer was lost.
+    const { error } = await group.exchange(remote, 'sync', timeoutMs);
+    if (error !== null) throw error;
+    const ledger = await group.ledger();
+    if ((await ownMemberIfAlone(replica, ledger)) !== null) return noteDecided(replica, ledger);
+    if (attempts === MOVE_ATTEMPTS_MAX) throw notHandedOverError(remote);
+    const timeMs = Math.max(replica.ports.clock.wallMs(), ledger.state.timeMs);
+    await askForSeat(context, repository, remote, signMove(ledger.state, to, admin, timeMs));
+  }
+}
+
+function notHandedOverError({ name }: Remote): WnError {
+  return new WnError('conflict', `${name} hasn’t handed the decisions over`, {
+    hint: 'nothing was changed; if workers or pipelines keep it busy, stop them and try again; to see whether it still decides: wn anchors status',
+  });
 }
 
 /** Returns this repository's id in the group. */
@@ -66,6 +107,7 @@ async function joinAsLearner(group: ConsensusClient, timeoutMs: number): Promise
 export async function checkNoOtherRepositoryVotes(group: ConsensusClient): Promise<void> {
   const { configuration } = (await group.ledger()).state;
   const own = await ownGroupMember(group.repository.replica, configuration);
+  if (decidingSshRemoteOf(group.repository, configuration) !== null) return;
   if (configuration.voters.every(({ id, address }) => address !== '' || id === own?.id)) return;
   throw new WnError('conflict', 'another repository decides, and only that one can hand it over', {
     hint: 'nothing was changed; run this there, usually in the folder where the workspace was made; to see its device: wn anchors status',

@@ -11,6 +11,7 @@ import {
   type MemberStatusResult,
 } from '../anchors/groupStatus.js';
 import { anchorLagText } from '../anchors/holdings.js';
+import { decideAgainHint } from '../group/sshVoter.js';
 import { ConsensusClient } from '../group/client.js';
 import { LOST_VOTE_TEXT } from '../group/membership.js';
 import { FORKED_SUBJECT } from '../findings/historyFindings.js';
@@ -79,6 +80,11 @@ async function checkVoters(
   if (forked) return [FORKED_FINDING];
   if (needsRecovery)
     return [problem('most voters have lost their right to vote', 'wn anchors recover')];
+  const away = members.find(({ ssh, state }) => ssh === true && state === 'unreachable');
+  if (away !== undefined) {
+    const repair = `repair the login to ${away.address}; if that copy was lost, restored or made again, ${decideAgainHint({ url: away.address })}`;
+    return [problem(`${STOPPED}: ${nameOf(away)} decides, but ${away.problem}`, repair)];
+  }
   const voters = members.filter(({ role }) => role === 'voter');
   const answering = voters.filter(isAnswering);
   const count = `${answering.length} of ${countWithNoun(voters.length, 'voter')} reached`;

@@ -55,6 +55,8 @@ import { arePlainRenewals, commitsToHandIn, refersToChunks } from './requests/ba
 import { CLOCK_SKEW_REFUSAL, GROUP_RECOVERED_REFUSAL } from './requests/refusals.js';
 import { checkHoldsCapability, holdsAnyCapability } from './requests/rights.js';
 import { noteVoterAnswer } from './preferredVoter.js';
+import { cannotDecideError, isSshRemote } from './sshVoter.js';
+import type { Remote } from '../../repo/config/configFiles.js';
 import { semaphore } from '../../core/pool.js';
 import { maySubmitEarly } from './earlyRequests.js';
 import type { Urgency } from '../remotes/exchangeContext.js';
@@ -308,6 +310,7 @@ export class RemoteDecider implements Decider {
   ): Promise<T> {
     const { context } = this;
     const { timeoutMs, hops } = options;
+    const undecided = new Set<Remote>();
     try {
       return await askUntilAnswered({
         clock: context.clock,
@@ -315,7 +318,11 @@ export class RemoteDecider implements Decider {
         timeoutMs,
         contacts: () => (hops === 0 ? Promise.resolve([]) : this.contacts(timeoutMs)),
         ask: (member, leftMs, unwanted) =>
-          call(member, { timeoutMs: leftMs, hops: hops - 1 }, unwanted),
+          call(member, { timeoutMs: leftMs, hops: hops - 1 }, unwanted).catch((error: unknown) => {
+            if (error instanceof WnError && error.code === 'no_quorum')
+              undecided.add(member.remote);
+            throw error;
+          }),
         storages: storageRemotesOf(this.copy.repository).map(({ name }) => name),
         onFailure: ({ message }) =>
           logDebug(context, 'retry', () => `a contact of the group gave no answer: ${message}`),
@@ -324,7 +331,7 @@ export class RemoteDecider implements Decider {
       if (!(error instanceof WnError)) throw error;
       if (error.code === 'no_quorum' && hops > 0 && (await this.learnFromFormerAnchors(timeoutMs)))
         return this.ask(options, call);
-      throw await this.explainSilence(error);
+      throw await this.explainSilence(error, [...undecided]);
     }
   }
 
@@ -339,8 +346,11 @@ export class RemoteDecider implements Decider {
     return (await changedAt()) !== before;
   }
 
-  /** Replaces "try again later" by a better hint, if the ledger shows that waiting won't help. */
-  private async explainSilence(error: WnError): Promise<WnError> {
+  /**
+   * Replaces "try again later" by a better hint, if the ledger shows that waiting won't help.
+   * `undecided` are the remotes that answered, but reached no voter either.
+   */
+  private async explainSilence(error: WnError, undecided: readonly Remote[]): Promise<WnError> {
     const { replica } = this.copy.repository;
     // If this device has a right, `denied` may mean that the voter's own right has ended.
     const isRefused = error.code === 'denied' && holdsAnyCapability(replica);
@@ -350,6 +360,10 @@ export class RemoteDecider implements Decider {
     if (lacksMajorityWithout(configuration, membersWithoutVoteRight(replica, configuration))) {
       return votersWithoutRight(error);
     }
+    const { repository } = this.copy;
+    const server = isRefused ? undefined : undecided.find((one) => isSshRemote(repository, one));
+    const explained = server && cannotDecideError(repository, configuration, server, error);
+    if (explained) return explained;
     // The group's only voter never asks remotely. If the ledger names this device as that voter,
     // this folder must be a copy of the voter's folder, without its seat.
     if (isRefused || !isOnlyGroupMember(replica, ledger)) return error;

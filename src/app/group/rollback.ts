@@ -185,12 +185,17 @@ function noteNumbersDecided(replica: Replica, ledger: Ledger): void {
 
 /**
  * Notes the ledger's last index and the last token in the device's home. If other voters decide,
- * only the founder needs the note: its old backup may be from the time when it decided alone.
+ * only a device that has decided alone needs the note, such as the founder: its old backup may be
+ * from that time.
  */
-export function noteDecided(replica: Replica, ledger: Ledger): void {
-  const { ports, ws, genesis, device } = replica;
+export function noteDecided(
+  replica: Replica,
+  ledger: Ledger,
+  { hasDecidedAlone = replica.genesis?.header.dev === replica.device } = {},
+): void {
+  const { ports, ws } = replica;
   const isAlone = isOnlyGroupMember(replica, ledger);
-  if (ports.written === undefined || (!isAlone && genesis?.header.dev !== device)) return;
+  if (ports.written === undefined || (!isAlone && !hasDecidedAlone)) return;
   const notes = [
     [strongLogHighWaterKey(ws, isAlone ? 'alone' : 'others'), ledger.head().index],
     [tokenHighWaterKey(ws), replica.strong.lastToken],

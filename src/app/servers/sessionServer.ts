@@ -31,6 +31,8 @@ import { every } from '../../core/retry.js';
 import { serveLink } from '../../node/net/serveLink.js';
 import { EarlyRequestGate } from '../group/earlyRequests.js';
 import { serveRpc } from '../../consensus/driver/rpcServer.js';
+import { answerSeatCall } from '../anchors/seatCall.js';
+import { ConsensusClient } from '../group/client.js';
 import { checkForDamage } from '../workspace/healing.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
@@ -174,6 +176,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
           );
         return await asCall(whileAdmitted(shared, greeting, caller, answer));
       }
+      if (mode === 'seat' && workspace.live !== undefined)
+        return await asCall(answerAboutSeat(workspace.live, greeting, caller));
       if (mode === 'link' && acceptLink !== undefined && caller.isLinked !== true) {
         const accept = (channel: SecureChannel): Promise<void> => acceptLink(channel, caller);
         return await asCall(whileAdmitted(workspace.shared, greeting, caller, accept));
@@ -328,6 +332,17 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     await host.afterExchange?.(workspace);
     return report;
   }
+}
+
+function answerAboutSeat(live: LiveWorkspace, greeting: Greeting, caller: Caller): Promise<void> {
+  const { context, repository, shared } = live;
+  const group = new ConsensusClient(context, repository, {
+    shared,
+    write: (work) => live.write(work),
+  });
+  return whileAdmitted(shared, greeting, caller, (channel) =>
+    answerSeatCall(group, channel, greeting.hello.device),
+  );
 }
 
 /** Writes the files, runs the hook, and tells a caller that waits for this how it went. */

@@ -1,4 +1,4 @@
-/** Lets a storage decide claims and strong commits, or makes an anchor a voter on them. */
+/** Lets a storage or a server's copy decide claims and strong commits, or makes an anchor a voter on them. */
 import { partlyIfUnseeded } from '../../app/remotes/seedingState.js';
 import {
   Args,
@@ -12,11 +12,13 @@ import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.
 import { ConsensusClient } from '../../app/group/client.js';
 
 export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorResult> {
-  static override readonly summary = 'Let a storage or an anchor decide claims';
+  static override readonly summary = 'Let a server or a storage decide claims';
   static override readonly purpose = 'decisions';
   static override readonly description =
     'The consensus group decides claims, strong commits and jobs. At first that is the repository ' +
     'in which the workspace was made. This command lets something decide that all devices reach.\n\n' +
+    'A copy that ssh reaches decides alone, and needs no service there. Run the command where the ' +
+    'workspace was made. Afterwards every device needs that copy as a remote.\n\n' +
     'A Git repository, a bucket or an SFTP folder decides alone, and needs no server. wn first ' +
     'tests that it lets only one of two racing writes through. If a repository decides now, run the ' +
     'command there. Afterwards every device needs access to the storage, and a version of wn ' +
@@ -28,7 +30,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     'vote.\n\n' +
     'An anchor accepts new workspaces only from its owners. Its anchor.json names them. Otherwise ' +
     'the owner is the first device that brings a workspace.\n\n' +
-    'You can move between anchors and storages at any time, or back to this repository with a dot ' +
+    'You can move between copies, anchors and storages at any time, or back to this repository with a dot ' +
     'as the address. Claims and tokens stay. Keep the old place until all members have synced: ' +
     'they find the new one there.\n\n' +
     'If an anchor or a storage has a new address, run wn remote set-url, then this command. If the ' +
@@ -37,7 +39,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     url: Args.string({
       required: true,
       description:
-        'A remote’s name, a storage’s address, the address that wn anchor prints, or a dot.',
+        'A remote’s name, HOST:DIR, a storage’s address, the address that wn anchor prints, or a dot.',
     }),
   };
   static override readonly flags = {
@@ -53,7 +55,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{device, address, remote, voters, founderLeft, storage?, here?, notes?}';
+    '{device, address, remote, voters, founderLeft, storage?, ssh?, here?, notes?}';
 
   protected async execute(): Promise<AddAnchorResult | ResultWithExitCode<AddAnchorResult>> {
     const group = new ConsensusClient(this.context, await this.repository());
@@ -75,9 +77,14 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   }
 
   private renderPlace(
-    { remote, voters, founderLeft, storage }: AddAnchorResult,
+    { remote, voters, founderLeft, storage, ssh }: AddAnchorResult,
     out: TextOutput,
   ): void {
+    if (ssh === true) {
+      out.line`${out.style.bold(remote)} decides claims, strong commits and jobs`;
+      out.line`every device needs it as a remote; while it is away, only ordinary commits go on`;
+      return;
+    }
     if (storage === true) {
       out.line`${out.style.bold(remote)} decides claims, strong commits and jobs`;
       out.line`every device needs access to it, and earlier versions of wn must be updated`;

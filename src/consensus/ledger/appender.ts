@@ -51,12 +51,29 @@ export function runForMove(
   admin: EntitledSigner,
   by: Appender | LoneVoter,
 ): CertifiedRun {
-  const index = state.index + 1;
   const timeMs = 'timeMs' in by ? by.timeMs : Math.max(by.nowMs, state.timeMs);
+  return runForSignedMove(state, signMove(state, to, admin, timeMs), by);
+}
+
+/** The data of a move, which is valid only as the next entry after those of `state`. */
+export function signMove(
+  state: StrongState,
+  to: Omit<Member, 'id'>,
+  admin: EntitledSigner,
+  timeMs: number,
+): Uint8Array {
   const move = { timeMs, root: rootOf(state.tree), member: { ...to, id: state.nextMember } };
-  const data = encodeMove(state.group.ws, index, move, admin);
+  return encodeMove(state.group.ws, state.index + 1, move, admin);
+}
+
+/** Like `runForMove`, for the data that `signMove` has returned on another device. */
+export function runForSignedMove(
+  state: StrongState,
+  data: Uint8Array,
+  by: Appender | LoneVoter,
+): CertifiedRun {
   const term = 'term' in by ? by.term : state.term;
-  return certify(state, [{ index, term, type: 'move', data }], by);
+  return certify(state, [{ index: state.index + 1, term, type: 'move', data }], by);
 }
 
 function certify(

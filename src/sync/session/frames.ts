@@ -119,11 +119,20 @@ export const FIRST_IGNORABLE_TYPE = 128;
  */
 export type SyncMode = 'push' | 'pull' | 'sync' | 'follow';
 
-const CALL_KINDS = ['group', 'member', 'host', 'link', 'jobs', 'sessions', 'start'] as const;
+const CALL_KINDS = [
+  'group',
+  'member',
+  'host',
+  'link',
+  'jobs',
+  'sessions',
+  'start',
+  'seat',
+] as const;
 /**
  * Other uses of a channel after the greetings (`handover.ts`): ask the consensus group, connect as
  * its member, have an anchor host a workspace, run several sessions over one connection, get
- * jobs from an anchor, or move a starting point.
+ * jobs from an anchor, move a starting point, or move the decisions to a copy and back.
  */
 export type ChannelPurpose = (typeof CALL_KINDS)[number];
 

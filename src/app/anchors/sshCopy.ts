@@ -1,0 +1,124 @@
+/**
+ * Lets a copy that SSH reaches decide. One move makes it the only voter, so claims and tokens stay.
+ * It needs no daemon: each `wn serve --stdio` there decides under the ledger's lock.
+ */
+import type { Member } from '../../consensus/strong/types.js';
+import { WnError } from '../../core/errors.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Remote } from '../../repo/config/configFiles.js';
+import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import type { ConsensusClient } from '../group/client.js';
+import { decideAgainHint, isSshRemote, loneRepositoryOf } from '../group/sshVoter.js';
+import { putRemote } from '../remotes/remotes.js';
+import type { Context } from '../workspace/context.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import type { Repository } from '../workspace/repository.js';
+import {
+  announceFormat,
+  gatherDecisionsHere,
+  moveFromHere,
+  placesInUse,
+  syncOrThrow,
+  tellFormerPlaces,
+} from './moveDecisions.js';
+import { askForSeat } from './seatCall.js';
+import { checkNoOtherRepositoryVotes } from './takeOver.js';
+import { adminOf, grantRightToVote, rightToVote } from './votingRight.js';
+
+interface SshCopyMove {
+  readonly device: DeviceId;
+  readonly remote: Remote;
+  readonly notes: readonly string[];
+}
+
+/**
+ * Throws `usage`, `denied`, `conflict` or `unreachable`. After a failure, a second call continues
+ * where the first one stopped.
+ */
+export async function letSshCopyDecide(
+  context: Context,
+  group: ConsensusClient,
+  given: Remote,
+  timeoutMs: number,
+): Promise<SshCopyMove> {
+  const { repository } = group;
+  const admin = await adminOf(repository).catch(async (error: unknown) => {
+    // The right alone wouldn't help on a device that doesn't decide.
+    await checkNoOtherRepositoryVotes(group);
+    throw error;
+  });
+  const isKnown = repository.replica.config.remotes.includes(given);
+  const remote = isKnown ? given : await findOrAddRemote(context, repository, given);
+  // The copy may not know this device's right yet.
+  await syncOrThrow(context, repository, remote);
+  const { device, seat } = await seatAt(context, repository, remote);
+  const voter = loneRepositoryOf((await group.ledger()).state.configuration);
+  if (voter?.device === device && voter.seat === seat) return { device, remote, notes: [] };
+  if (device === repository.replica.device) throw sameDeviceError(remote);
+  if (voter?.device === device) throw lostSeatError(remote);
+  // With this right, anchors accept the copy's calls when they replace it later.
+  const right = await rightToVote(repository, device);
+  const former = await placesInUse(group);
+  const notes = [...(await gatherDecisionsHere(context, group, timeoutMs))];
+  await grantRightToVote(repository, right);
+  // The copy must have all commits that earlier decisions rest on.
+  await syncOrThrow(context, repository, remote);
+  await moveFromHere(group, { device, seat, address: '' }, admin);
+  await announceFormat(repository, 'A copy on a server');
+  await syncOrThrow(context, repository, remote).catch((error: unknown) => {
+    const { code, message, details } = rethrowIfBug(error);
+    const hint = `${remote.name} decides once it has got the move, so run: wn sync`;
+    throw new WnError(code, message, { hint, details, cause: error });
+  });
+  notes.push(...(await tellFormerPlaces(context, repository, former)));
+  return { device, remote, notes };
+}
+
+/** A hint from another device may name a remote of this one by another address. */
+async function findOrAddRemote(
+  context: Context,
+  repository: Repository,
+  given: Remote,
+): Promise<Remote> {
+  const { replica } = repository;
+  const { device } = await seatAt(context, repository, given);
+  const known = replica.config.remotes.find(
+    (remote) =>
+      isSshRemote(repository, remote) &&
+      lastDeviceAtRemote(replica.ports.storage, remote.name) === device,
+  );
+  if (known === undefined) await putRemote(replica, given);
+  return known ?? given;
+}
+
+async function seatAt(
+  context: Context,
+  repository: Repository,
+  remote: Remote,
+): Promise<Pick<Member, 'device' | 'seat'>> {
+  return askForSeat(context, repository, remote).catch((error: unknown) => {
+    const { code, details } = rethrowIfBug(error);
+    if (details['refusal'] !== 'version') throw error;
+    const upload = `wn clone . ${shellQuoteIfNeeded(remote.url)} --install`;
+    const how = remote.servePath === undefined ? `: ${upload}` : ' (see wn help update)';
+    throw new WnError(code, `wn at ${remote.name} is too old to decide`, {
+      hint: `nothing was changed; update it, then repeat this command${how}`,
+      details,
+    });
+  });
+}
+
+function sameDeviceError({ name }: Remote): WnError {
+  return new WnError('usage', `the copy at ${name} has the key of this device`, {
+    hint: 'nothing was changed; name a copy on another machine or account, made with: wn clone . HOST:DIR',
+  });
+}
+
+function lostSeatError(remote: Remote): WnError {
+  return new WnError(
+    'conflict',
+    `the copy at ${remote.name} was restored or made again after it began to decide`,
+    { hint: `nothing was changed; it may have forgotten decisions, so ${decideAgainHint(remote)}` },
+  );
+}

@@ -1,0 +1,65 @@
+/** The right to change who decides, and the right that a new voter gets. */
+import { RIGHT_BITS } from '../../caps/acts.js';
+import { delegateCap, leafOf, verifyChain, type CapChain } from '../../caps/attenuate.js';
+import { encodeSignedCap } from '../../caps/cap.js';
+import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
+import { WnError } from '../../core/errors.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import { entitledSigner, workspaceWideCapFilter } from '../group/requests/rights.js';
+import type { Repository } from '../workspace/repository.js';
+
+interface RightToVote {
+  readonly chain: CapChain;
+  /** True if the last capability isn't committed yet. */
+  readonly isNew: boolean;
+}
+
+/**
+ * The capability chain that lets a device vote. Makes a capability if there is none yet. Throws
+ * `denied`.
+ */
+export async function rightToVote(repository: Repository, device: DeviceId): Promise<RightToVote> {
+  const { replica, signer } = repository;
+  const { authority, ports } = replica;
+  const nowMs = ports.clock.wallMs();
+  const isAnchor = workspaceWideCapFilter(replica, ANCHOR_ACTS);
+  const known = authority.actingCap(device, nowMs, isAnchor);
+  const mayGrant = workspaceWideCapFilter(replica, ANCHOR_ACTS | RIGHT_BITS.delegate);
+  const own = authority.actingCap(replica.device, nowMs, mayGrant);
+  const isKnown = known !== null && isAnchor(known.cap);
+  const leaf = isKnown ? known : own !== null && mayGrant(own.cap) ? own : null;
+  const verified = leaf === null ? null : verifyChain(leaf, authority);
+  if (leaf === null || own === null || verified?.ok !== true) {
+    throw new WnError('denied', 'this device lacks the right to add an anchor', {
+      hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin,vote,delegate',
+    });
+  }
+  if (isKnown) return { chain: verified.chain.slice(1), isNew: false };
+  const { nbf, exp } = own.cap;
+  const terms = { aud: device, scope: [replica.root], act: ANCHOR_ACTS, nbf, exp, fields: null };
+  const cap = delegateCap(own, terms, await signer(), ports.rng);
+  return { chain: [...verified.chain.slice(1), cap], isNew: true };
+}
+
+export async function grantRightToVote(
+  { own: copy }: Repository,
+  { chain, isNew }: RightToVote,
+): Promise<void> {
+  if (!isNew) return;
+  await copy.change(null, (draft) => draft.add({ op: 'grant', ...encodeSignedCap(leafOf(chain)) }));
+}
+
+/**
+ * An anchor stores, forwards and votes. Its only commit publishes its own name and capability, so
+ * it needs no right to write.
+ */
+const ANCHOR_ACTS = RIGHT_BITS.read | RIGHT_BITS.vote;
+
+/** Throws `denied`. */
+export async function adminOf({ replica, signer }: Repository): Promise<EntitledSigner> {
+  const admin = entitledSigner(replica, await signer(), 'admin');
+  if (admin !== null) return admin;
+  throw new WnError('denied', 'this device lacks the right to change who decides', {
+    hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin',
+  });
+}
