@@ -50,6 +50,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'WN_SSH_COMMAND',
     'Program that reaches ssh:// remotes, split into words as in a shell. On Windows, backslashes are kept.',
   ],
+  [
+    'WN_UNPACK_DIR',
+    'Folder that the standalone file unpacks itself into. Default: ~/.cache, or else /tmp.',
+  ],
   ['WN_DHT', 'HOST:PORT of a wn relay --dht, which wn then uses instead of the public DHT.'],
   ['WN_SKIP_CHECK', 'With 1, a commit skips the check of the setting hooks.check.'],
   ['WN_TOKEN', 'Fencing token of a claim, instead of --token.'],

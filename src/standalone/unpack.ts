@@ -103,10 +103,10 @@ export function markAsUsed(folder: string, { files }: PackedBuild): void {
     const now = new Date();
     for (const path of ['.', OWN_COPY, ...files.map(([each]) => each)])
       fs.utimesSync(join(folder, path), now, now);
+    removeUnused(dirname(folder));
   } catch {
-    return; // A read-only folder can't be removed either.
+    // A read-only folder can't be removed either.
   }
-  removeUnused(dirname(folder));
 }
 
 function removeUnused(parent: string): void {
