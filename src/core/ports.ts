@@ -456,6 +456,8 @@ export interface FileStorage {
   list(prefix: string): Promise<readonly StoredFile[]>;
   /** The whole content; null if there is no such file. Throws `too_large`. */
   get(name: string): Promise<Uint8Array | null>;
+  /** Names the files that the caller gets next, for an adapter that can fetch them in one request. */
+  willGet?(names: readonly string[]): void;
   /**
    * Creates or replaces files in this order, in one request where the service allows. If it fails,
    * some files may be there. Each is there whole or not at all.

@@ -2,6 +2,7 @@
  * The state of one device's copy of a workspace: logs, index and fold. `Replica` adds the lock and
  * writing. Code that only reads takes this type.
  */
+import { LARGE_FILE_BYTES } from '../core/limits.js';
 import { checkCommit, type Commit } from '../core/model/commit.js';
 import type { WnError } from '../core/errors.js';
 import { rootNode, type DeviceId, type NodeId } from '../core/model/ids.js';
@@ -102,6 +103,7 @@ export class ReplicaState {
       recordOf: (node) => this.fold.node(node),
       oldVersionsUpToMs: () =>
         omitsFolders(this.settings) ? Infinity : this.settings.oldVersionsUpToMs,
+      largeFileBytes: () => (omitsFolders(this.settings) ? 0 : LARGE_FILE_BYTES),
       omitted: () => new OmittedFolders(this),
     });
     this.strong = new StrongLog(tables, this.fold, this.wanted, this.history);

@@ -31,10 +31,10 @@ import {
 } from './history/transfer.js';
 import {
   blobOfBodyOp,
-  blobRefsInOps,
   blobWritesInOps,
   chunkHashesOfBlobs,
-  blobRefsInStrongChanges,
+  blobWritesInStrongChange,
+  type BlobWrite,
 } from './blobs/wanted.js';
 import { completeCommits } from './completeCommits.js';
 import { beginAppending } from './writer.js';
@@ -241,7 +241,7 @@ export async function* chunkHashesForPeer(
   strongAfter = 0,
 ): AsyncIterable<string> {
   const shared = new Set(chunkHashesOfBlobs(replica.blobs, largeFilesAtPeer(replica, theirs)));
-  for await (const hash of referencedChunkHashes(replica, theirs, strongAfter)) {
+  for await (const { hash } of referencedChunks(replica, theirs, strongAfter)) {
     if (!shared.has(hash) && replica.blobs.holds(hash)) yield hash;
   }
 }
@@ -273,33 +273,35 @@ function* largeFilesAtPeer(
 }
 
 /** Like `chunkHashesForPeer`, but includes the chunks that aren't stored here. */
-export async function* referencedChunkHashes(
+export async function* referencedChunks(
   replica: ReplicaState,
   theirs: readonly AdvertisedLogHead[] = [],
   strongAfter = 0,
-): AsyncIterable<string> {
+): AsyncIterable<{ readonly hash: string; readonly node: NodeId }> {
   const { genesis, ports, blobs } = replica;
   const strong = genesis === null ? [] : (await ports.strong(strongAfter, genesis)).changes;
   const seen = new Set<string>();
-  for (const contents of [blobRefsSince(replica, theirs), blobRefsInStrongChanges(strong)]) {
-    for (const hash of chunkHashesOfBlobs(blobs, contents)) {
-      if (seen.has(hash)) continue;
-      seen.add(hash);
-      yield hash;
+  for (const writes of [
+    blobWritesSince(replica, theirs),
+    ...strong.map(blobWritesInStrongChange),
+  ]) {
+    for (const { node, ref } of writes) {
+      for (const hash of chunkHashesOfBlobs(blobs, [ref]))
+        if (seen.size < seen.add(hash).size) yield { hash, node };
     }
   }
 }
 
 /** The blobs that the commits beyond `theirs` write. */
-export function* blobRefsSince(
+export function* blobWritesSince(
   { history, fold }: ReplicaState,
   theirs: readonly AdvertisedLogHead[],
-): Iterable<BlobRef> {
+): Iterable<BlobWrite> {
   const sent = new Map(frontierNow(history));
   for (const log of waitingMovedLogs(history)) sent.set(history.logIdOf(log), log.stored.seq);
   for (const ref of commitsBeyond(history, sent, frontierOfLogHeads(theirs))) {
     const commit = history.commitOnce(ref);
-    yield* blobRefsInOps(fold.groups.of(commit));
+    yield* blobWritesInOps(fold.groups.of(commit));
     fold.groups.release(commit);
   }
 }

@@ -22,7 +22,7 @@ import { isOrderLog } from '../repo/purge/transfer.js';
 import {
   chunkHashesForPeer,
   advertisedLogHeads,
-  referencedChunkHashes,
+  referencedChunks,
   runsMissingFromPeer,
 } from '../repo/runs.js';
 import { isWithinValidityPeriod } from '../repo/rights/authority.js';
@@ -172,17 +172,21 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return this.inSteps(chunkHashesForPeer(this.replica, theirs, strongAfter));
   }
 
-  blobsNamedSince(theirs: readonly AdvertisedLogHead[], strongAfter = 0): AsyncIterable<string> {
-    return this.inSteps(referencedChunkHashes(this.replica, theirs, strongAfter));
+  async *blobsNamedSince(
+    theirs: readonly AdvertisedLogHead[],
+    strongAfter = 0,
+  ): AsyncIterable<{ readonly hash: string; readonly path: string | null }> {
+    const chunks = this.inSteps(referencedChunks(this.replica, theirs, strongAfter));
+    for await (const { hash, node } of chunks) yield { hash, path: this.replica.view.pathOf(node) };
   }
 
   /** The caller reads and sends each chunk before it asks for the next. */
-  private async *inSteps(hashes: AsyncIterable<string>): AsyncIterable<string> {
+  private async *inSteps<Chunk>(chunks: AsyncIterable<Chunk>): AsyncIterable<Chunk> {
     let count = 0;
-    for await (const hash of hashes) {
+    for await (const chunk of chunks) {
       if (++count % CHUNKS_PER_STEP === 0)
         await this.replica.progress.step('sending chunks', count);
-      yield hash;
+      yield chunk;
     }
   }
 

@@ -62,6 +62,22 @@ describe('a copy that leaves folders out', () => {
     await lap.ok('fsck', '--full');
   });
 
+  it('leaves out smaller blobs too, and has all their versions once the setting is gone', async () => {
+    for (const seed of [1, 2]) {
+      desk.write('media/videos/still.jpg', noise(600_000, seed + 10));
+      await desk.ok('commit');
+    }
+    await joinLap();
+    await lap.ok('reindex');
+    await lap.ok('sync');
+    await lap.ok('fsck', '--full');
+    assert(!storesFilm(lap));
+    await bringBack();
+    await lap.ok('remote', 'remove', 'origin');
+    await lap.ok('backup', join(desk.root, 'backup'));
+    await lap.ok('fsck', '--full');
+  });
+
   it('follows moves into them, out of them, and of them', async () => {
     await joinLap();
     await desk.ok('mv', 'a.md', 'media/videos');

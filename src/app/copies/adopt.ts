@@ -68,6 +68,7 @@ import {
 import { oldVersionsNotes } from '../results/oldVersions.js';
 import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { WITHOUT } from '../../repo/omittedFolders.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { pullFromAnySource, type CopySource, type FirstPull } from './firstPull.js';
 import { isJoinUnfinished, noteJoinBegun, noteJoinFinished } from './unfinishedJoin.js';
@@ -120,7 +121,7 @@ export async function joinWorkspace(
     for (const remote of withLearnedRemotes([origin], urls)) {
       const isSsh = parseAddressOfKind('ssh', remote.url, context.cwd) !== null;
       const served = { ...remote, ...(isSsh && checkServeCommand(serveCommand, remote.url)) };
-      sources.push(await sourceOfTicket(context, served, ticket));
+      sources.push(await sourceOfTicket(context, served, ticket, settings));
     }
     if (isOwn) return await resumeJoin(context, copy, ticket, sources);
     if (copy !== null) return await joinWithCopy(context, copy, ticket, sources, runnerName);
@@ -185,10 +186,13 @@ async function sourceOfTicket(
   context: Context,
   remote: Remote,
   { seed, ws }: Ticket,
+  settings: Config['settings'],
 ): Promise<CopySource> {
   const { storage } = endpointOf(remote, context.cwd);
   if (storage === null) return { remote };
-  const found = await findWorkspaceInStorage(context, storage, seed, ws).catch(rethrowIfBug);
+  const found = await findWorkspaceInStorage(context, storage, seed, ws, WITHOUT in settings).catch(
+    rethrowIfBug,
+  );
   return found instanceof WnError ? { remote, error: found } : { remote, ...found };
 }
 
@@ -207,7 +211,9 @@ async function followMoves(
     const remote = decidingRemoteOf(repository);
     if (remote === null || tried.has(remote.name)) return [];
     tried.add(remote.name);
-    const source: CopySource = ticket ? await sourceOfTicket(context, remote, ticket) : { remote };
+    const source: CopySource = ticket
+      ? await sourceOfTicket(context, remote, ticket, config.settings)
+      : { remote };
     if (source.memory !== undefined)
       await saveStorageState(ports.storage, remote.name, source.memory);
     const pulled = await pullFromAnySource(context, repository, [source])
@@ -228,7 +234,7 @@ export async function cloneWorkspace(
   if (dir !== undefined) targetFolder(context, dir, dir);
   const key = await deviceKey(context, null);
   const device = toHex(key.publicKey);
-  const source = await identifySource(context, origin, key.seed, device);
+  const source = await identifySource(context, origin, key.seed, device, settings);
   const { workspace, name, caps = [], opened = null, memory, openedStorage } = source;
   try {
     const root = targetFolder(context, dir, safeFolderName(name));
@@ -288,12 +294,13 @@ async function identifySource(
   origin: Remote,
   seed: Uint8Array,
   device: string,
+  settings: Config['settings'],
 ): Promise<SourceWorkspace> {
   const endpoint = endpointOf(origin, context.cwd);
   const { storage, folder, workspace } = endpoint;
   const name = defaultFolderName(endpoint.address);
   if (storage !== null) {
-    return findWorkspaceInStorage(context, storage, seed, null);
+    return findWorkspaceInStorage(context, storage, seed, null, WITHOUT in settings);
   }
   if (workspace !== null) return { workspace, name };
   if (endpoint.device !== null) {

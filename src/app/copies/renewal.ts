@@ -161,7 +161,9 @@ async function takeStorageKeys(
     const storage = endpointOrNull(remote, location.root)?.storage ?? null;
     if (storage === null) continue;
     if (!isNewTicket && (await loadMissingKeySince(disk, remote.name)) === null) continue;
-    const found = await findWorkspaceInStorage(context, storage, seed, ws).catch(rethrowIfBug);
+    const found = await findWorkspaceInStorage(context, storage, seed, ws, true).catch(
+      rethrowIfBug,
+    );
     if (found instanceof WnError) continue;
     await found.openedStorage.closeUnlessTaken();
     const known = await loadStorageState(disk, remote.name);

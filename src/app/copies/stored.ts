@@ -41,8 +41,9 @@ export async function findWorkspaceInStorage(
   address: StorageAddress,
   seed: Uint8Array,
   workspace: WorkspaceId | null,
+  defersLargeFiles = false,
 ): Promise<WorkspaceInStorage> {
-  const openedStorage = new OpenedStorage(context, address);
+  const openedStorage = new OpenedStorage(context, address, defersLargeFiles);
   try {
     const found = await findWorkspaces(openedStorage.storage, seed, workspace);
     const [only, another] = found;

@@ -9,6 +9,7 @@ import type { Clock, FileStorage } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { isRunner, isSilentRunner } from '../../repo/introduction.js';
+import { omitsFolders } from '../../repo/omittedFolders.js';
 import { countEndings } from '../../repo/startingPoint/pieces.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
@@ -105,6 +106,7 @@ async function exchangeInTurn(
           ...{ ...state, storage, clock, rng, deflate, seed, downloads },
           store: shared.store(),
           skipsLargeFiles: isPartial,
+          skipsSomeFiles: omitsFolders(replica.config),
           healing: healingOptions(exchange, address),
           name: () => replica.config.name,
           readers: () => devicesWithReadRight(replica),
@@ -210,6 +212,7 @@ function impatient(storage: FileStorage, clock: Clock, ms: number): FileStorage 
   return {
     list: (prefix) => limited(storage.list(prefix)),
     get: (name) => (isSlotName(name) ? limited(storage.get(name)) : storage.get(name)),
+    willGet: (names) => storage.willGet?.(names),
     put: (files, only) => storage.put(files, only),
     delete: (names, when) => limited(storage.delete(names, when)),
     deletesOnlyAsListed: storage.deletesOnlyAsListed === true,
@@ -242,6 +245,7 @@ function measured(
       await bandwidth?.receiving(bytes?.byteLength ?? 0);
       return bytes;
     },
+    willGet: (names) => storage.willGet?.(names),
     put: async (files, only) => {
       const size = files.reduce((sum, [, bytes]) => sum + bytes.byteLength, 0);
       await bandwidth?.sending(size);

@@ -44,6 +44,13 @@ import {
   type GitTransport,
   type ObjectId,
 } from './git/gitProtocol.js';
+import {
+  decodeSizeList,
+  encodeSizeList,
+  isSizeListFolder,
+  SIZE_LIST_FILE,
+  sizeListFolder,
+} from './git/gitSizeList.js';
 import { checkStoredName, nameTakenError } from './names.js';
 
 /**
@@ -54,6 +61,8 @@ const GIT_PUSH_BYTES_MAX = 64 * 1024 * 1024;
 
 /** A fetch fails if a branch was deleted since the server listed it. It is tried this often. */
 const GIT_FETCH_TRIES_MAX = 5;
+
+const NO_FILES: Pick<Branch, 'files'> = { files: new Map() };
 
 const DEFAULT_BRANCH_PREFIX = 'wn';
 const HEADS = 'refs/heads/';
@@ -68,6 +77,10 @@ export interface GitFetchOptions {
    * shows only the chosen folders as they are now, and the others as they were last fetched.
    */
   readonly isFetched?: ((folder: string) => boolean) | undefined;
+  /** Fetches a large file only when it is read, at the cost of further requests. */
+  readonly defersLargeFiles?: boolean;
+  /** The top folder whose list of large files this keeps up to date (`gitSizeList.ts`). */
+  readonly workspaceFolder?: string;
 }
 
 export class GitStorage implements FileStorage {
@@ -94,6 +107,10 @@ export class GitStorage implements FileStorage {
   #lastFetch: Promise<unknown> = Promise.resolve();
   /** Names of files that the next push leaves out. */
   readonly #deleted = new Set<string>();
+  /** The sizes of the files that fetches leave out. Null if they leave out nothing. */
+  #deferred: Map<ObjectId, number> | null;
+  /** Names of files that the next fetch from their branch brings, even if they are deferred. */
+  readonly #expected = new Set<string>();
 
   constructor(
     private readonly transport: GitTransport,
@@ -102,6 +119,7 @@ export class GitStorage implements FileStorage {
     private readonly options: GitFetchOptions = {},
   ) {
     this.#downloads = new GitDownloads(options.downloads ?? null);
+    this.#deferred = options.defersLargeFiles === true ? new Map() : null;
   }
 
   activity(): number {
@@ -111,14 +129,18 @@ export class GitStorage implements FileStorage {
   async list(prefix: string): Promise<readonly StoredFile[]> {
     if (prefix !== '') checkStoredName(prefix);
     await this.#refresh(prefix, this.options.isFetched);
-    const branches = [...this.#branches].filter(([folder]) => isWithin(folder, prefix));
+    const branches = [...this.#branches].filter(
+      ([folder]) => isWithin(folder, prefix) && !isSizeListFolder(folder),
+    );
     for (const folder of this.#listed.keys())
       if (isWithin(folder, prefix)) this.#listed.delete(folder);
     for (const [folder, branch] of branches) this.#listed.set(folder, branch);
     return this.#filesIn(branches);
   }
 
-  #filesIn(branches: readonly (readonly [folder: string, Branch])[]): readonly StoredFile[] {
+  #filesIn(
+    branches: readonly (readonly [folder: string, Pick<Branch, 'files'>])[],
+  ): readonly StoredFile[] {
     const found = branches.flatMap(([folder, { files }]) =>
       [...files].map(([name, { id, size }]) => ({ name: `${folder}/${name}`, size, tag: id })),
     );
@@ -133,9 +155,14 @@ export class GitStorage implements FileStorage {
     const found = (await this.#branch(folder))?.files.get(file);
     if (found === undefined || this.#deleted.has(name)) return null;
     if (found.size === 0) return new Uint8Array();
-    // Only new commits were fetched, and the file is in an older one.
+    this.#expected.add(name);
+    // The file was deferred, or is in an older commit than those that were fetched.
     if (!this.#fetched.has(found.id)) await this.#fetchAll(folder);
     return this.#fetched.get(found.id)?.read() ?? null;
+  }
+
+  willGet(names: readonly string[]): void {
+    for (const name of names) this.#expected.add(name);
   }
 
   /** Files of several folders go in one push. */
@@ -159,9 +186,27 @@ export class GitStorage implements FileStorage {
       }
       await this.#add(added, only);
     }
+    await this.#updateSizeList();
     // Otherwise an exchange that overtakes this one, or follows a crash, would fetch these files.
     await this.cache?.save(encodeBranches(this.#branches));
     return tags;
+  }
+
+  /** A failure leaves the list to the next writer. */
+  async #updateSizeList(): Promise<void> {
+    const { workspaceFolder: top } = this.options;
+    if (top === undefined || this.#tips === null) return;
+    const tips = [...this.#tips].filter(([folder]) => isWithin(folder, top));
+    if (tips.some(([folder, tip]) => this.#branches.get(folder)?.tip !== tip)) return;
+    const folder = sizeListFolder(top);
+    const others = tips.filter(([each]) => each !== folder);
+    const bytes = encodeSizeList(others.map(([each]) => this.#branches.get(each)!));
+    const [list, old] = [makeGitObject('blob', bytes), this.#branches.get(folder)];
+    if (bytes.byteLength === 0 || old?.files.get(SIZE_LIST_FILE)?.id === list.id) return;
+    const added = new Map([[SIZE_LIST_FILE, list]]);
+    await this.#push([{ folder, old, added }]).catch((error: unknown) => {
+      if (!(error instanceof WnError) || error.code === 'interrupted') throw error;
+    });
   }
 
   /** One push that names the listed commit as the branch's old one. It is never forced. */
@@ -212,12 +257,40 @@ export class GitStorage implements FileStorage {
 
   /** Learns all branches, and fetches those below `prefix` that have changed. */
   async #refresh(prefix: string, isFetched = (_folder: string): boolean => true): Promise<void> {
-    await this.#readTips();
+    const tips = await this.#readTips();
+    const isNew = (folder: string, tip: ObjectId): boolean =>
+      isWithin(folder, prefix) && isFetched(folder) && this.#branches.get(folder)?.tip !== tip;
+    if (this.#deferred !== null) {
+      const changed = [...tips].filter(([folder, tip]) => isNew(folder, tip));
+      await this.#readSizeLists(changed.map(([folder]) => sizeListFolder(split(folder)[0])));
+    }
+    await this.#fetchChosen(isNew, true);
+  }
+
+  async #readSizeLists(folders: readonly string[]): Promise<void> {
+    const listIn = (folder: string): PackedObject | undefined =>
+      this.#fetched.get(this.#branches.get(folder)?.files.get(SIZE_LIST_FILE)?.id ?? '');
+    const isRead = (folder: string, tip: ObjectId): boolean =>
+      this.#branches.get(folder)?.tip === tip && listIn(folder) !== undefined;
     await this.#fetchChosen(
-      (folder, tip) =>
-        isWithin(folder, prefix) && isFetched(folder) && this.#branches.get(folder)?.tip !== tip,
-      true,
+      (folder, tip) => folders.includes(folder) && !isRead(folder, tip),
+      false,
     );
+    for (const folder of new Set(folders))
+      for (const [id, size] of decodeSizeList(listIn(folder)?.read() ?? new Uint8Array()))
+        this.#deferred?.set(id, size);
+  }
+
+  /** The files that a fetch of these branches can do without. */
+  #unwantedFiles(folders: readonly string[]): readonly ObjectId[] {
+    if (this.#deferred === null) return [];
+    const known = folders
+      .filter((folder) => !isSizeListFolder(folder))
+      .flatMap((folder) => this.#filesIn([[folder, this.#branches.get(folder) ?? NO_FILES]]));
+    const unwanted = new Set([...this.#deferred.keys(), ...known.map(({ tag }) => tag)]);
+    for (const { name, tag } of known)
+      if (this.#expected.has(name) && !this.#fetched.has(tag)) unwanted.delete(tag);
+    return [...unwanted];
   }
 
   async #readTips(): Promise<ReadonlyMap<string, ObjectId>> {
@@ -250,7 +323,7 @@ export class GitStorage implements FileStorage {
     return this.#branches.get(folder);
   }
 
-  /** Fetches all files of a folder's branch. Concurrent calls share one request. */
+  /** Fetches the files of a folder's branch: all, or the expected ones. Concurrent calls share one request. */
   #fetchAll(folder: string): Promise<void> {
     if (this.#nextFetch === null) {
       const folders = new Set<string>();
@@ -284,7 +357,9 @@ export class GitStorage implements FileStorage {
         if (!isRefusedFetch(error) || tries === GIT_FETCH_TRIES_MAX) throw error;
         tips = await this.#readTips();
         if (wanted.some(([folder, tip]) => tips.get(folder) !== tip)) continue;
-        if (this.#downloads.salvaged().size === 0) throw error;
+        // The server may take only commits as known.
+        if (this.#downloads.salvaged().size === 0 && this.#deferred === null) throw error;
+        this.#deferred = null;
         this.#downloads.forgetSalvaged();
       }
     }
@@ -302,7 +377,7 @@ export class GitStorage implements FileStorage {
       this.#capabilities,
       [...new Set(wants)],
       newOnly ? known : [],
-      [...salvaged.keys()],
+      [...salvaged.keys(), ...this.#unwantedFiles(wanted.map(([folder]) => folder))],
     );
     const pack = this.#downloads.newPack();
     const answer = new FetchResponseParser(pack);
@@ -316,7 +391,9 @@ export class GitStorage implements FileStorage {
     const incomplete: (typeof wanted)[number][] = [];
     for (const [folder, tip] of wanted) {
       const files = await filesOfCommit(objects, tip);
-      const branch = files && branchIn(objects, tip, files, this.#branches.get(folder));
+      const branch =
+        files &&
+        branchIn(objects, tip, files, this.#branches.get(folder), this.#deferred ?? new Map());
       if (branch === null) incomplete.push([folder, tip]);
       else this.#branches.set(folder, branch);
     }

@@ -3,10 +3,9 @@
  *
  * A copy may leave old versions of large files to its remotes. It then wants a version from before
  * `Config.oldVersionsUpToMs` only while a file shows that version, or while a command asks for it.
- * A copy that leaves folders out treats all versions so, because a file may still move into one.
+ * A copy that leaves folders out treats all blobs so, because a file may still move into one.
  */
 import type { Canonical } from '../../core/encoding/canonical.js';
-import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { OpGroup } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
@@ -54,6 +53,7 @@ interface OmittedNodes {
 interface Source {
   readonly recordOf: (node: NodeId) => NodeState;
   readonly oldVersionsUpToMs: () => number | undefined;
+  readonly largeFileBytes: () => number;
   readonly omitted: () => OmittedNodes;
 }
 
@@ -71,14 +71,19 @@ export class MissingChunkTracker {
   /** Marks the missing chunks of blobs that were written at `timeMs` as wanted. */
   note(writes: Iterable<BlobWrite>, timeMs: number): void {
     for (const { node, ref } of writes) {
-      if (ref.size > LARGE_FILE_BYTES) this.tables.put(key.largeFile(node), PRESENCE_MARKER);
+      if (this.isLarge(ref)) this.tables.put(key.largeFile(node), PRESENCE_MARKER);
       if (!this.mayLeaveOut(ref, timeMs)) this.want(ref);
     }
   }
 
   /** Whether this copy does without a blob that was written at `timeMs`, unless a file shows it. */
-  mayLeaveOut({ size }: BlobRef, timeMs: number): boolean {
-    return size > LARGE_FILE_BYTES && timeMs <= (this.source.oldVersionsUpToMs() ?? -Infinity);
+  mayLeaveOut(ref: BlobRef, timeMs: number): boolean {
+    return this.isLarge(ref) && timeMs <= (this.source.oldVersionsUpToMs() ?? -Infinity);
+  }
+
+  /** Whether this copy may leave a blob of this size to its remotes. */
+  isLarge({ size }: BlobRef): boolean {
+    return size > this.source.largeFileBytes();
   }
 
   want({ chunks }: BlobRef): void {

@@ -17,6 +17,8 @@ import {
   sharedRowTest,
 } from '../index/startingPointContents.js';
 import { itemsOfPiece, trustedSigners, verifyStartingPoint, type StartingPoint } from './pieces.js';
+import { omitsFolders } from '../omittedFolders.js';
+import { recomputeWantedChunks } from '../upkeep/applyOmissions.js';
 
 /** Each file of one write stays open until all are on disk. */
 const FILES_PER_WRITE_MAX = 64;
@@ -65,6 +67,8 @@ async function fill(replica: Replica, pieces: readonly Uint8Array[]): Promise<vo
   await appendFiles(replica, purgeFiles);
   replica.refresh();
   await foldLedger(replica, replica.genesis);
+  // The starting point's rows ask for the chunks of all folders.
+  if (omitsFolders(replica.config)) await recomputeWantedChunks(replica);
 }
 
 /** Returns the files of purges instead of writing them. */

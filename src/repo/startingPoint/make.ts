@@ -7,7 +7,7 @@ import { INDEX_VERSION, key, TABLE_NAMES } from '../index/tables.js';
 import { LOGS_FOLDER } from '../log/segment.js';
 import { hasUnerasedCommits } from '../purge/standIns.js';
 import type { Replica } from '../replica.js';
-import { advertisedLogHeads, blobRefsSince } from '../runs.js';
+import { advertisedLogHeads, blobWritesSince } from '../runs.js';
 import {
   isSharedFile,
   LEDGER_FILES,
@@ -43,7 +43,7 @@ export async function makeStartingPoint(
   const { tables, ports } = replica;
   // This reads every commit, so it comes before the lock.
   const heads = advertisedLogHeads(replica.history);
-  const refs = [...blobRefsSince(replica, [])];
+  const writes = [...blobWritesSince(replica, [])];
   return replica.transact(async () => {
     const { genesis } = replica;
     if (genesis === null || !isSettled(replica)) return null;
@@ -62,7 +62,8 @@ export async function makeStartingPoint(
     }
     // A starting point has no chunks. Those of large files are fetched only if a file shows them.
     const { changes } = await ports.strong(0, genesis);
-    const all = [...refs, ...blobRefsSince(replica, heads), ...blobRefsInStrongChanges(changes)];
+    const refs = [...writes, ...blobWritesSince(replica, heads)].map(({ ref }) => ref);
+    const all = [...refs, ...blobRefsInStrongChanges(changes)];
     const small = all.filter(({ size }) => size <= LARGE_FILE_BYTES);
     for (const hash of new Set(chunkHashesOfBlobs(replica.blobs, small)))
       await writer.add({ kind: 'row', name: key.blob(hash), content: WANTED_CHUNK });

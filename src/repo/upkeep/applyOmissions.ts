@@ -1,4 +1,5 @@
 /** Brings the index in line with `receive.without`, after the setting has changed or folders have moved. */
+import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { folderListText } from '../config/folderList.js';
 import { PRESENCE_MARKER } from '../index/records.js';
@@ -54,12 +55,14 @@ async function markSwitched(
 }
 
 /** Ends downloads that began before the setting, as on a full disk. Returns the newest blob's time. */
-async function recomputeWantedChunks(replica: Replica): Promise<number> {
+export async function recomputeWantedChunks(replica: Replica): Promise<number> {
   const { tables, wanted } = replica;
+  const isWholeAgain = new OmittedFolders(replica).paths.length === 0;
   for (const [at] of [...tables.prefix(key.table('blob'))]) tables.remove(at);
   let newestMs = 0;
   for await (const write of allBlobWrites(replica)) {
     wanted.note([write], write.timeMs);
+    if (isWholeAgain && write.ref.size <= LARGE_FILE_BYTES) wanted.want(write.ref);
     newestMs = Math.max(newestMs, write.timeMs);
   }
   return newestMs;

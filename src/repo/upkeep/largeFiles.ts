@@ -1,6 +1,5 @@
 /** The versions of large files: which are current, which are old, and which chunks only old ones use. */
 import { groupBy } from '../../core/collections.js';
-import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -48,16 +47,18 @@ export async function largeFiles(replica: ReplicaState): Promise<readonly LargeF
   if (nodes.length === 0) return [];
   const strong = groupBy(strongBodyChanges(await strongChangesOf(replica)), ({ node }) => node);
   const omitted = new OmittedFolders(replica);
-  return nodes.map((node) => {
+  return nodes.flatMap((node) => {
     const record = replica.fold.node(node);
     const changes = [...bodyChanges(replica, node), ...(strong.get(node) ?? [])];
     changes.sort((a, b) => a.timeMs - b.timeMs);
     const updatedMs = record.updated === null ? 0 : hlcMs(stampTime(record.updated));
     const old = new Map<string, OldVersion>();
     for (const [at, { ref, timeMs }] of changes.entries()) {
-      if (ref === null || ref.size <= LARGE_FILE_BYTES) continue;
+      if (ref === null || !replica.wanted.isLarge(ref)) continue;
       old.set(ref.hash, { ref, endedMs: changes[at + 1]?.timeMs ?? Math.max(timeMs, updatedMs) });
     }
+    // The mark may be from a time when this copy left folders out.
+    if (old.size === 0 && changes.some(({ ref }) => ref !== null)) return [];
     const current = currentBlobRefs(record);
     for (const { hash } of current) old.delete(hash);
     return { node, current, old: [...old.values()], isOmitted: omitted.hasNode(node) };
@@ -134,7 +135,7 @@ export async function chunksOfOldVersionsOnly(
 }
 
 function largeContentsOf({ current, old }: LargeFile): readonly BlobRef[] {
-  return [...current.filter(({ size }) => size > LARGE_FILE_BYTES), ...old.map(({ ref }) => ref)];
+  return [...current, ...old.map(({ ref }) => ref)];
 }
 
 /** All versions of the large files in omitted folders, whether they are here or not. */

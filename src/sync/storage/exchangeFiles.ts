@@ -356,6 +356,7 @@ class Exchange {
     const fetch = (part: ListedSegment): Promise<SegmentOrFailure> => this.slots.fetch(part);
     const [heldBefore, indexBefore] = [heldBy(store), store.strong?.index() ?? 0];
     const refusedBefore = this.intake.rejected.length;
+    session.given.storage.willGet?.(unread.map((part) => session.nameOf(part)));
     const imported = await importSegments(unread, fetch, this.intake);
     const { fault } = imported;
     const read = await this.slots.takeEntries(imported.read, fault === null);

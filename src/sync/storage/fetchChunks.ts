@@ -43,6 +43,7 @@ class ChunkFetcher {
     this.wanted = new Set();
     this.want(session.given.store.blobsWanted(Infinity));
     const before = seen.size;
+    session.given.storage.willGet?.([...this.useful(segments)].map((part) => session.nameOf(part)));
     const fetch = (part: KnownSegment) => session.fetch(part);
     for await (const [part, opened] of readAhead(this.useful(segments), fetch)) {
       if (typeof opened === 'string') this.failures.set(part, opened);

@@ -13,8 +13,9 @@ import type { Replica } from '../../repo/replica.js';
 import { interleaveSegments } from './interleave.js';
 import type { KnownSegment } from './memory.js';
 import { containsSegmentRange, isDeviceFolder, type ListedSegment } from './names.js';
-import type { CommitSpan, Segment } from './segment.js';
+import { EMPTY_SEGMENT, type CommitSpan, type Segment } from './segment.js';
 import type { StorageSession } from './session.js';
+import { CATALOGUE_SEGMENTS_MAX, catalogueOf, chunkIdsIn, hasNoHistory } from './storedChunks.js';
 import { isCoveredBy, withoutSupersededSegments } from './survey.js';
 import { STORED_SEGMENT_BYTES_TARGET } from './writing.js';
 
@@ -71,6 +72,8 @@ export function chooseGoneSegments(
   const isGone = ({ writer, first, last, tag }: ListedSegment): boolean => {
     const read = known.get(writer)?.find((each) => each.first === first && each.last === last);
     if (read?.tag !== tag || read.tried !== undefined) return false;
+    // The merge would download the chunks that this copy has skipped.
+    if (given.skipsSomeFiles === true && hasNoHistory(read) && read.chunks !== '') return false;
     return read.replaces !== undefined || read.spans.every(given.hasEnded);
   };
   const others = withoutSupersededSegments(listed).filter(
@@ -106,15 +109,24 @@ export async function mergeIntoNewFolder(
   const sources = parts.flatMap(({ writer, first, last, size }, at): Segment[] => {
     const segment = fetched[at];
     if (typeof segment !== 'object') return [];
-    return [{ ...segment, replaces: [{ writer, first, last, size }] }];
+    const history = hasNoHistory(segment) ? EMPTY_SEGMENT : segment;
+    return [{ ...history, replaces: [{ writer, first, last, size }] }];
   });
   if (sources.length < parts.length) return;
   const writer = toHex(session.given.rng.bytes(16));
-  const made = await Promise.all(
-    inGroups(sources).map((group, number) =>
-      session.seal(interleaveSegments(group), { writer, first: number, last: number }, key),
-    ),
-  );
+  const made: Awaited<ReturnType<StorageSession['seal']>>[] = [];
+  const add = async (segment: Segment, gap = 0): Promise<void> => {
+    const number = (made.at(-1)?.known.last ?? -1) + 1 + gap;
+    made.push(await session.seal(segment, { writer, first: number, last: number }, key));
+  };
+  // Segments of chunks stay apart, so that readers can still skip them. They go first, because the
+  // segments that name their sources as replaced let any device delete those.
+  for (const segment of fetched)
+    if (typeof segment === 'object' && hasNoHistory(segment) && chunkIdsIn(segment.frames) !== '')
+      await add(segment);
+  const ofChunks = made.slice(0, CATALOGUE_SEGMENTS_MAX).map(({ known }) => known);
+  if (ofChunks.length > 0) await add(catalogueOf(writer, ofChunks), 1);
+  for (const group of inGroups(sources)) await add(interleaveSegments(group));
   await session.request((storage) => storage.put(made.map(({ file }) => file)));
   await session.keep({ segments: [...session.memory.segments, ...made.map(({ known }) => known)] });
 }

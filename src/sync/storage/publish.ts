@@ -21,6 +21,7 @@ import {
   mergeSegments,
   chooseSegmentsToMerge,
   buildMissingSegments,
+  OWN_SEGMENT_CHUNK_BYTES,
   type StorageSyncReplica,
 } from './writing.js';
 import type { StorageKey } from './keys.js';
@@ -94,7 +95,7 @@ class Publisher {
     };
     // An interrupted upload may have left large segments without a catalogue.
     let uncatalogued = uncataloguedSegments(this.ownSegments()).filter(
-      ({ size }) => size >= STORED_SMALL_SEGMENT_BYTES,
+      ({ size }) => size >= OWN_SEGMENT_CHUNK_BYTES,
     ).length;
     for await (const segment of buildMissingSegments(covered, given.store, branch)) {
       if (uncatalogued >= (segment.isCatalogued ? CATALOGUE_SEGMENTS_MAX : 1)) {

@@ -47,6 +47,8 @@ export interface StorageSyncInputs {
   /** True for a runner that has committed nothing. It writes only commits that the storage lacks. */
   readonly isSilent?: boolean;
   readonly isRunner?: boolean;
+  /** True for a copy that doesn't want the current content of every file. */
+  readonly skipsSomeFiles?: boolean;
   /** Whether to look for wanted chunks even in segments whose chunks aren't known. */
   readonly searchesAll?: boolean;
   /** Takes no commits or entries. A later pull reads the new segments again. */

@@ -16,7 +16,7 @@ import { bytes, hex, list, record, uint } from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
 import type { KnownSegment } from './memory.js';
 import { isDeviceFolder, type ListedSegment } from './names.js';
-import type { Segment, TimedFrame } from './segment.js';
+import type { Segment, SegmentHeader, TimedFrame } from './segment.js';
 
 /** Chunk ids in hex, one after the other. Whole hashes would make the storage's state file large. */
 export type ChunkIds = string;
@@ -68,7 +68,7 @@ export function holdsChunkTest(segments: readonly KnownSegment[]): (hash: string
   };
 }
 
-function hasNoHistory({ spans, strong, replaces }: KnownSegment): boolean {
+export function hasNoHistory({ spans, strong, replaces }: Omit<SegmentHeader, 'absent'>): boolean {
   return spans.length === 0 && strong === null && replaces === undefined;
 }
 

@@ -22,12 +22,24 @@ export const STORED_SEGMENT_BYTES_TARGET = 8 * 1024 * 1024;
 /** A segment of chunks is copied several times while it is sealed, so its size sets the memory. */
 const CHUNK_SEGMENT_BYTES_TARGET = 4 * 1024 * 1024;
 
+/** Chunks of this size together go into segments of their own, which readers can skip. */
+export const OWN_SEGMENT_CHUNK_BYTES = 256 * 1024;
+
+interface NamedChunk {
+  readonly hash: string;
+  /** Of a file with this chunk, if it is known. */
+  readonly path?: string | null;
+}
+
 export interface StorageSyncReplica extends SyncStore {
   purgeFilter?(): Promise<PurgeFilter | null>;
   since(have: readonly AdvertisedLogHead[]): Iterable<RunWithEndTime>;
   blobsSince(have: readonly AdvertisedLogHead[], strongAfter?: number): AsyncIterable<string>;
   /** Like `blobsSince`, with the chunks that aren't held here. */
-  blobsNamedSince(have: readonly AdvertisedLogHead[], strongAfter?: number): AsyncIterable<string>;
+  blobsNamedSince(
+    have: readonly AdvertisedLogHead[],
+    strongAfter?: number,
+  ): AsyncIterable<NamedChunk>;
 }
 
 /** The parts of the workspace that the storage holds. */
@@ -65,20 +77,22 @@ export async function* buildMissingSegments(
   const history = (): string => JSON.stringify([store.have(), store.strong?.index()]);
   for (let passed = ''; passed !== history();) {
     passed = history();
-    for await (const hash of chunksToStore(covered, store, isStored)) {
+    for await (const { hash, path } of chunksToStore(covered, store, isStored)) {
       if (isStored(hash) || sent.has(hash)) continue;
       if (covered.withoutChunks === true || !store.holdsBlob(hash)) {
         if (lacking.size < STORED_ABSENT_CHUNKS_MAX) lacking.add(hash);
         continue;
       }
       sent.add(hash);
+      const folder = upperFoldersOf(path ?? '');
+      if (draft.isFullBefore(folder)) {
+        hasOwnSegments = true;
+        yield draft.finish([], true);
+      }
+      draft.folders.add(folder);
       for (const { frame } of packBlobs(store, [hash])) draft.add({ time: 0n, frame });
-      if (draft.bytes < CHUNK_SEGMENT_BYTES_TARGET) continue;
-      hasOwnSegments = true;
-      yield draft.finish([], true);
     }
-    if (draft.bytes >= (hasOwnSegments ? 1 : STORED_SMALL_SEGMENT_BYTES))
-      yield draft.finish([], true);
+    if (draft.bytes >= (hasOwnSegments ? 1 : OWN_SEGMENT_CHUNK_BYTES)) yield draft.finish([], true);
   }
   const absent = [...lacking];
   for (const { frames, spans } of batches(store.since(covered.have))) {
@@ -94,24 +108,30 @@ export async function* buildMissingSegments(
   if (draft.hasContent) yield draft.finish(absent);
 }
 
+/** Deeper folders share segments, or a tree of many small folders would cost a request for each. */
+function upperFoldersOf(path: string): string {
+  return path.split('/').slice(0, -1).slice(0, 2).join('/');
+}
+
 /** Yields the chunks that the storage may lack. */
 async function* chunksToStore(
   { absent, lostChunks, have, strong }: StorageCoverage,
   store: StorageSyncReplica,
   isStored: (hash: string) => boolean,
-): AsyncIterable<string> {
+): AsyncIterable<NamedChunk> {
   // A full list names only some of the chunks that are absent. The others go first, so that the list
   // is still full after an interruption.
   if (absent.length >= STORED_ABSENT_CHUNKS_MAX && absent.some((hash) => store.holdsBlob(hash))) {
     const listed = new Set(absent);
-    for await (const hash of store.blobsNamedSince([])) if (!listed.has(hash)) yield hash;
+    for await (const chunk of store.blobsNamedSince([])) if (!listed.has(chunk.hash)) yield chunk;
   }
   for (const hash of absent) {
-    if (!isStored(hash) && store.holdsBlob(hash)) yield* withListedChunks(store, hash);
+    if (isStored(hash) || !store.holdsBlob(hash)) continue;
+    for (const each of withListedChunks(store, hash)) yield { hash: each };
   }
   const lost = new Set([...eachChunkId(lostChunks)].filter((id) => !isStored(id)));
   if (lost.size > 0) {
-    for await (const hash of store.blobsSince([])) if (lost.has(chunkIdOf(hash))) yield hash;
+    for await (const hash of store.blobsSince([])) if (lost.has(chunkIdOf(hash))) yield { hash };
   }
   yield* store.blobsNamedSince(have, strong);
 }
@@ -166,7 +186,18 @@ class Draft {
   strong: StrongSpan | null = null;
   lastTime = 0n;
   bytes = 0;
+  /** Of the files whose chunks it has. */
+  readonly folders = new Set<string>();
   private frames: TimedFrame[] = [];
+
+  /**
+   * Whether a chunk from this folder belongs into the next segment. Folders share only small
+   * segments, so that a copy which leaves one out doesn't download it with its neighbour.
+   */
+  isFullBefore(folder: string): boolean {
+    const isMixed = this.folders.size > 1 || !this.folders.has(folder);
+    return this.bytes >= (isMixed ? OWN_SEGMENT_CHUNK_BYTES : CHUNK_SEGMENT_BYTES_TARGET);
+  }
 
   get isFull(): boolean {
     return this.bytes >= STORED_SEGMENT_BYTES_TARGET;
@@ -186,6 +217,7 @@ class Draft {
     const { frames, strong } = this;
     const spans = joinSpans(this.spans);
     [this.frames, this.spans, this.strong, this.bytes] = [[], [], null, 0];
+    this.folders.clear();
     return { frames, spans, strong, absent, isCatalogued };
   }
 }

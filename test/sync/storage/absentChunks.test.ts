@@ -19,7 +19,7 @@ describe('absent chunks', () => {
       have: () => [],
       since: () => [],
       async *blobsNamedSince(_have, strongAfter = 0) {
-        if (strongAfter === 0) yield* hashes;
+        if (strongAfter === 0) yield* hashes.map((hash) => ({ hash, path: null }));
       },
     };
     const absent = hashes.slice(0, STORED_ABSENT_CHUNKS_MAX);

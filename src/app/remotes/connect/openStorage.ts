@@ -14,7 +14,8 @@ import { sshCommand } from './sshCall.js';
 import { createHash } from 'node:crypto';
 import { deviceHomeFolder } from '../../../node/home.js';
 import { RequestPause } from '../../../node/net/requestPause.js';
-import { isSlotWriter } from '../../../sync/storage/names.js';
+import { isSlotWriter, workspaceFolderName } from '../../../sync/storage/names.js';
+import { omitsFolders } from '../../../repo/omittedFolders.js';
 
 type Copy = Pick<Repository, 'replica' | 'location'>;
 
@@ -44,6 +45,8 @@ export function openStorage(
     cache: cache && isOvertaking ? { ...cache, save: () => Promise.resolve() } : cache,
     downloads: isOvertaking || onlySlots ? undefined : downloads,
     isFetched: onlySlots ? (folder) => folder.split('/').some(isSlotWriter) : undefined,
+    defersLargeFiles: omitsFolders(here.replica.config),
+    workspaceFolder: workspaceFolderName(here.replica.ws),
     pause: new RequestPause(pause, waitMsMax),
   });
 }
@@ -56,12 +59,13 @@ export class OpenedStorage {
   readonly storage: FileStorage;
   private cache: CacheFile | null = null;
 
-  constructor(context: Context, address: StorageAddress) {
+  constructor(context: Context, address: StorageAddress, defersLargeFiles = false) {
     const name = createHash('sha256').update(JSON.stringify(address)).digest('hex').slice(0, 32);
     this.storage = openWith(context, address, undefined, {
       cache: { load: async () => null, save: async (bytes) => this.cache?.save(bytes) },
       // A clone that fails leaves no folder, so its download waits in the device's home.
       downloads: join(deviceHomeFolder(context.env), 'downloads', name),
+      defersLargeFiles,
     });
   }
 
@@ -85,7 +89,7 @@ function openWith(
   context: Context,
   address: StorageAddress,
   here: Copy | undefined,
-  options: Pick<StorageOptions, 'cache' | 'downloads' | 'isFetched' | 'pause'>,
+  options: Omit<StorageOptions, 'env' | 'folder' | 'interactive' | 'ssh'>,
 ): FileStorage {
   const { env, interactive } = context;
   const folder = here?.location.root ?? context.cwd;

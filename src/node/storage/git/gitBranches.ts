@@ -109,17 +109,18 @@ export function decodeBranches(bytes: Uint8Array | null): Map<string, Branch> {
   }
 }
 
-/** The branch with these files; null if one is missing. `old` tells the sizes of known files. */
+/** The branch with these files; null if one is missing. `old` and `listed` tell the sizes of files that weren't sent. */
 export function branchIn(
   objects: ReadonlyMap<ObjectId, PackedObject>,
   tip: ObjectId,
   entries: readonly GitTreeEntry[],
   old: Branch | undefined,
+  listed: ReadonlyMap<ObjectId, number>,
 ): Branch | null {
   const sizes = new Map([...(old?.files.values() ?? [])].map(({ id, size }) => [id, size]));
   const files = new Map<string, File>();
   for (const { name, id } of entries) {
-    const size = objects.get(id)?.size ?? sizes.get(id);
+    const size = objects.get(id)?.size ?? sizes.get(id) ?? listed.get(id);
     if (size === undefined) return null;
     files.set(name, { id, size });
   }
