@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { defaultFetchAddresses, resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
+import { declareTicketAddresses } from '../app/anchors/declareAddress.js';
 import { pushCommitsForTicket } from '../app/remotes/pushForNewDevice.js';
 import {
   issueTicket,
@@ -29,7 +30,8 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     'With --out, wn writes it to a file that only you can read. Use it on the other device with ' +
     'wn join. When the ticket expires, the rights of all who joined with it end, too. If wn ' +
     'can’t print the ticket, it revokes it.\n\n' +
-    'wn pushes your commits to the remotes among the ticket’s addresses, so that a new copy has them.\n\n' +
+    'wn pushes your commits to the remotes among the ticket’s addresses, so that a new copy has them. ' +
+    'If --via names a second address of the storage that decides, wn tests that, and declares it.\n\n' +
     'The right write includes read, create and delete. Name others as well, as in --act ' +
     'write,strong.';
   static override readonly flags = {
@@ -75,7 +77,11 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     const issued = await issueTicket(repository, options, file);
     if (file === null) revokeTicketIfPrintFails(this.context, repository.location, issued.cap);
     const unreached = await pushCommitsForTicket(this.context, repository, issued.addresses);
-    const warnings = [...issued.warnings, ...unreached];
+    const isDue = via !== undefined && unreached.length === 0;
+    const undeclared = isDue
+      ? await declareTicketAddresses(this.context, repository, issued.addresses)
+      : [];
+    const warnings = [...issued.warnings, ...unreached, ...undeclared];
     for (const warning of warnings) await this.notice(warning);
     return {
       ticket: file === null ? issued.ticket : null,

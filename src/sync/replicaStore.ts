@@ -281,7 +281,7 @@ function mayRead({ act }: Cap): boolean {
   return hasRights(act, RIGHT_BITS.read);
 }
 
-function shownCaps(
+export function shownCaps(
   credential: Uint8Array,
 ): { readonly all: readonly ReceivedCap[]; readonly leaf: SignedCap } | null {
   const all = orNull(() => readCredential(credential)) ?? [];

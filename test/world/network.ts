@@ -129,6 +129,12 @@ export class SimNetwork {
     return this.#statusPages.get(machine)!(path);
   }
 
+  /** An address that contains one of these texts leads to its bucket. */
+  readonly aliases = new Map<string, SimBucket>();
+
+  /** Each is a machine, a space, and a part of the storage addresses that it can't reach. */
+  readonly barred = new Set<string>();
+
   /** The buckets and Git repositories that commands have opened. */
   get buckets(): readonly SimBucket[] {
     return [...this.#buckets.values()];
@@ -209,13 +215,17 @@ export class SimNetwork {
 
   #openBucket(process: SimProcess, address: StorageAddress): FileStorage {
     const name = JSON.stringify(address);
-    const bucket = this.#buckets.get(name) ?? new SimBucket();
+    const [, same] = [...this.aliases].find(([part]) => name.includes(part)) ?? [];
+    const bucket = same ?? this.#buckets.get(name) ?? new SimBucket();
     if (address.kind !== 'git-ssh') bucket.timeMs = () => Math.floor(this.wallMs() / 1_000) * 1_000;
     this.#buckets.set(name, bucket);
     const travel = async (): Promise<void> => {
       bucket.requesters.push(process.machine);
       await process.sleep(process.random.float() * this.latencyMs);
-      const isGone = this.#goneStorages.some((gone) => name.includes(gone));
+      const barred = [...this.barred].map((each) => each.split(' '));
+      const isGone =
+        this.#goneStorages.some((gone) => name.includes(gone)) ||
+        barred.some(([machine, part]) => machine === process.machine && name.includes(part!));
       if (!isGone && !this.#cuts.has(pairOf(process.machine, this.storageHost))) return;
       throw noConnectionError({ host: this.storageHost, port: 443 }, 'ENETUNREACH');
     };

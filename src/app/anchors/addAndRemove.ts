@@ -30,7 +30,7 @@ import {
   showWnAddress,
 } from '../remotes/connect/address.js';
 import { withConfiguredS3Endpoint } from '../remotes/connect/storageAddress.js';
-import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { decidingRemoteOf, storageAddressOf } from '../remotes/decidingStorage.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
@@ -52,6 +52,11 @@ import {
   takeDecisionsBack,
   tellFormerPlaces,
 } from './moveDecisions.js';
+import {
+  checkSecondAddress,
+  declareSecondAddress,
+  withdrawSecondAddress,
+} from './declareAddress.js';
 import { currentRemotes, freeRemoteName } from '../remotes/learnedRemotes.js';
 import { letSshCopyDecide } from './sshCopy.js';
 import { grantRightToVote, rightToVote } from './votingRight.js';
@@ -79,6 +84,8 @@ export interface AddAnchorOptions {
   /** An address, the name of a remote, or `.` for this repository. */
   readonly url: string;
   readonly keepFounder: boolean;
+  /** Other addresses of the same storage. */
+  readonly also?: readonly string[] | undefined;
   /** The timeout for each step of adding the anchor. */
   readonly timeoutMs: number;
 }
@@ -90,9 +97,17 @@ export interface AddAnchorOptions {
 export async function addAnchor(
   context: Context,
   group: ConsensusClient,
-  { url, keepFounder, timeoutMs }: AddAnchorOptions,
+  { url, keepFounder, also = [], timeoutMs }: AddAnchorOptions,
 ): Promise<AddAnchorResult> {
   const { repository } = group;
+  const seconds = also.map((typed) =>
+    checkSecondAddress(
+      context,
+      repository,
+      storageAddressOf(remoteFor(context, repository, url).url),
+      typed,
+    ),
+  );
   if (url === '.') {
     const notes = await letRepositoryDecide(context, group, timeoutMs);
     const device = showDevice(repository.replica.device);
@@ -117,7 +132,11 @@ export async function addAnchor(
   }
   if (storage !== null) {
     if (keepFounder) throw decidesAloneError('a storage');
-    const notes = await letStorageDecide(context, group, { remote: given, storage, timeoutMs });
+    const notes = [
+      ...(await letStorageDecide(context, group, { remote: given, storage, timeoutMs })),
+    ];
+    for (const second of seconds)
+      notes.push(await declareSecondAddress(context, repository, second, timeoutMs));
     const [device, address] = [showDevice(STORAGE_DEVICE), given.url];
     return {
       device,
@@ -335,6 +354,8 @@ export interface RemoveAnchorResult {
   readonly voters: number;
   /** Present if the anchor was a storage. This repository decides then. */
   readonly storage?: true;
+  /** Present if only a second address of the storage was removed. The storage still decides. */
+  readonly secondAddress?: true;
   /** Present if the anchor may have the last copy of something. Says how to save it. */
   readonly warning?: string;
 }
@@ -351,6 +372,8 @@ export async function removeAnchor(
 ): Promise<RemoveAnchorResult> {
   const { replica } = group.repository;
   const before = (await group.ledger()).state.configuration;
+  if (await withdrawSecondAddress(context, group.repository, who, timeoutMs))
+    return { device: showDevice(STORAGE_DEVICE), voters: 1, secondAddress: true };
   const storage = decidingRemoteOf(group.repository);
   if (
     storage !== null &&

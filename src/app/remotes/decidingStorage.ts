@@ -1,5 +1,6 @@
 /** Finds the remote of the storage that decides, and says what to do if its slots are wrong. */
 import { orNull, WnError } from '../../core/errors.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import type { SlotLogState } from '../../sync/storage/slots.js';
@@ -25,11 +26,15 @@ export function decidingRemoteOf({ replica }: Pick<Repository, 'replica'>): Remo
   const address = storage && storageAddressOf(storage.address);
   // The address comes from another device, so it must not name a folder of this machine.
   if (storage === null || address === null || address.kind === 'folder') return null;
-  const known = replica.config.remotes.find(({ url }) => leadsToStorage(url, address));
+  const { remotes } = replica.config;
+  const direct = remotes.find(({ url }) => leadsToStorage(url, address));
+  const second = remotes.find(({ sameAs }) => sameAs === storage.address);
+  // A second address has worked on this device. A learned one may need a login that it lacks.
+  const known = direct === undefined || direct.learned ? (second ?? direct) : direct;
   if (known !== undefined) return known;
   const name = `storage-${storage.seat.slice(0, 8)}`;
   // `wn remote set-url` may have given that name another address, and a remote's state goes by name.
-  const isTaken = replica.config.remotes.some((remote) => remote.name === name);
+  const isTaken = remotes.some((remote) => remote.name === name);
   return { name: isTaken ? `${name}-old` : name, url: storage.address };
 }
 
@@ -47,7 +52,8 @@ export function storageAddressOf(url: string): StorageAddress | null {
   return orNull(() => parseAddressOfKind('storage', url, '/'))?.storage ?? null;
 }
 
-function placeOf(address: StorageAddress): string {
+/** What identifies a storage. Signed statements contain it, so it can't change (`secondAddress.ts`). */
+export function placeOf(address: StorageAddress): string {
   const trimmed = (path: string): string => path.replace(/^\/+|(\.git)?\/*$/g, '');
   switch (address.kind) {
     case 'folder':
@@ -77,6 +83,10 @@ function placeOf(address: StorageAddress): string {
 /** The hint for a deciding storage that isn't at the address in the ledger. */
 export function newAddressHint(name: string): string {
   return `if it has a new address: wn remote set-url ${name} ADDRESS, and once, as an administrator: wn anchors add ${name}`;
+}
+
+export function secondAddressCommand(deciding: string, second: string): string {
+  return `wn anchors add ${shellQuoteIfNeeded(deciding)} --also ${shellQuoteIfNeeded(second)}`;
 }
 
 const GO_ON = 'wn anchors recover, then wn anchors add';

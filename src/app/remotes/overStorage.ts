@@ -31,7 +31,8 @@ import { openStorage } from './connect/openStorage.js';
 import { leadsToStorage, slotLogError, type StorageRemote } from './decidingStorage.js';
 import { gapsOfStorage } from './gaps.js';
 import { MISSING_KEY_HINT } from './lag.js';
-import { saveMissingKeyState } from './remotes.js';
+import { changeRemotes, saveMissingKeyState } from './remotes.js';
+import { SecondAddress } from './secondAddress.js';
 import { healingOptions, reportHealing } from './storageHealing.js';
 import { stateForTurn, takeStorageTurn, type StorageTurn } from './storageTurn.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
@@ -136,6 +137,7 @@ async function exchangeInTurn(
     for (const { why } of unread) others[why === 'missing' ? 'late' : why] = 0;
     warnings.push(...warningsAbout(others).map((warning) => `${remote.name}: ${warning}`));
     await reportHealing(exchange, remote.name, outcome);
+    if (outcome.sameAs !== undefined) await noteSameAs(exchange, remote, outcome.sameAs);
     if (slots !== undefined) slots.outcome = outcome.slots;
     if (outcome.slots?.state === 'lost' || outcome.slots?.state === 'absent') {
       const { message, hint } = slotLogError(remote.name, outcome.slots.state);
@@ -162,6 +164,23 @@ async function exchangeInTurn(
   }
 }
 
+/** Lets `decidingRemoteOf` choose this remote. Each exchange checks the declaration again. */
+async function noteSameAs(
+  { here: { replica }, shared }: ExchangeContext,
+  { name }: Remote,
+  sameAs: string | null,
+): Promise<void> {
+  const known = replica.config.remotes.find((each) => each.name === name);
+  if (known === undefined || (known.sameAs ?? null) === sameAs) return;
+  const noted = ({ sameAs: _, ...rest }: Remote): Remote => ({
+    ...rest,
+    ...(sameAs !== null && { sameAs }),
+  });
+  await shared.write(() =>
+    changeRemotes(replica, (all) => all.map((each) => (each.name === name ? noted(each) : each))),
+  );
+}
+
 function slotOptions(
   { here: { replica }, settings: { slots } }: ExchangeContext,
   { inPlaceOf }: StorageRemote,
@@ -170,6 +189,15 @@ function slotOptions(
   return {
     isThisStorage: (url) =>
       url === inPlaceOf || (address.kind !== 'folder' && leadsToStorage(url, address)),
+    declarationFor: (deciding) => {
+      const second = new SecondAddress(replica.ws, deciding, address);
+      const isValid = async (statement: Uint8Array): Promise<boolean> => {
+        const signer = second.signerOf(statement, (await openLedger(replica)).state.group);
+        const chain = signer && replica.authority.chainOf(signer.cap);
+        return signer !== null && (chain === null || !replica.authority.isRevoked(chain, null));
+      };
+      return { fileName: second.fileName, isValid };
+    },
     trustsEntries: inPlaceOf !== undefined,
     endedPeriods: async () => (await openLedger(replica)).endedStoragePeriods(),
     entryHash: async (index) => {
@@ -195,7 +223,7 @@ export async function slotSealingInputs(
 }
 
 /** Gives up the requests of a decision after `ms` of silence. Segments and packs may be large, and take their time. */
-function impatient(storage: FileStorage, clock: Clock, ms: number): FileStorage {
+export function impatient(storage: FileStorage, clock: Clock, ms: number): FileStorage {
   const { conditional } = storage;
   const limited = <T>(request: Promise<T>): Promise<T> =>
     new Promise((resolve, reject) => {

@@ -270,7 +270,7 @@ export async function deleteRemoteState({ ports }: Replica, name: string): Promi
     await ports.storage.remove(file);
 }
 
-async function changeRemotes(
+export async function changeRemotes(
   replica: Replica,
   change: (remotes: readonly Remote[]) => readonly Remote[],
 ): Promise<void> {

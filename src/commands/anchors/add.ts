@@ -46,10 +46,17 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     'keep-founder': Flags.boolean({
       description: 'Keep the vote of the repository in which the workspace was made.',
     }),
+    also: Flags.string({
+      multiple: true,
+      helpValue: 'ADDRESS',
+      description:
+        'Declare a second address of the same storage, such as HTTPS beside SSH. Never name a mirror.',
+    }),
     timeout: timeoutFlag,
   };
   static override readonly examples = [
     'wn anchors add origin',
+    'wn anchors add origin --also https://git.example/team/app.git',
     'wn anchors add wn://z6Mk…@anchor-1.example:5000',
     'wn anchors add .',
   ];
@@ -59,11 +66,12 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
 
   protected async execute(): Promise<AddAnchorResult | ResultWithExitCode<AddAnchorResult>> {
     const group = new ConsensusClient(this.context, await this.repository());
-    const { timeout, 'keep-founder': keepFounder } = this.flags;
+    const { timeout, also, 'keep-founder': keepFounder } = this.flags;
     const result = await addAnchor(this.context, group, {
       // In the line that an anchor prints, a comma follows its address.
       url: this.args.url.replace(/^(wn:\/\/.*),$/, '$1'),
       keepFounder,
+      also,
       timeoutMs: timeout,
     });
     return partlyIfUnseeded(group.repository.replica, result.remote, result);

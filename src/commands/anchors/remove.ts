@@ -13,7 +13,8 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
     'If only this anchor has some commits or old versions, wn copies them to the other anchors, ' +
     'or to this copy if no anchor is left. It warns you if it can’t, or if the anchor doesn’t ' +
     'answer.\n\n' +
-    'If a storage decides, removing it lets this repository decide. The storage stays a remote.\n\n' +
+    'If a storage decides, removing it lets this repository decide. The storage stays a remote. ' +
+    'Removing a second address of it changes nothing else.\n\n' +
     'If the anchor is gone for good, also run wn remote remove and wn device revoke.';
   static override readonly args = {
     device: Args.string({
@@ -24,7 +25,7 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   static override readonly flags = { timeout: timeoutFlag };
   static override readonly examples = ['wn anchors remove anchor-2'];
   static override readonly reports = true;
-  static override readonly result = '{device, voters, storage?, warning?}';
+  static override readonly result = '{device, voters, storage?, secondAddress?, warning?}';
 
   protected async execute(): Promise<RemoveAnchorResult> {
     const group = new ConsensusClient(this.context, await this.repository());
@@ -33,8 +34,12 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
     });
   }
 
-  protected render({ voters, storage, warning }: RemoveAnchorResult, out: TextOutput): void {
-    if (storage === true) out.line`it no longer decides; this repository does`;
+  protected render(
+    { voters, storage, secondAddress, warning }: RemoveAnchorResult,
+    out: TextOutput,
+  ): void {
+    if (secondAddress === true) out.line`the storage no longer decides at that address`;
+    else if (storage === true) out.line`it no longer decides; this repository does`;
     else out.line`it no longer votes; voters: ${voters}`;
     if (warning !== undefined) out.line(warning);
   }

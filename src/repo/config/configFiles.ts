@@ -29,6 +29,8 @@ export interface Remote {
   readonly learned?: true;
   /** Set if `wn anchors add` ran in this copy. Scripts expect exit 3 if several such remotes fail. */
   readonly addedHere?: true;
+  /** The address in the ledger of the deciding storage, if this remote was last seen to be a second address of it. */
+  readonly sameAs?: string;
 }
 
 export interface Config {

@@ -84,6 +84,8 @@ export interface StorageSyncOutcome extends Pick<
   readonly have: readonly AdvertisedLogHead[];
   /** Null unless this storage decides. */
   readonly slots: SlotOutcome | null;
+  /** See `SlotLog.sameAs`. */
+  readonly sameAs?: string | null | undefined;
 }
 
 export type StorageSyncMode = 'sync' | 'push' | 'pull';
@@ -109,6 +111,7 @@ class Exchange {
   private readonly slots: SlotLog;
   private slotOutcome: SlotOutcome | null = null;
   private sent = 0;
+  private listing: readonly StoredFile[] = [];
 
   constructor(private readonly session: StorageSession) {
     this.intake = new FrameImporter(session.given.store);
@@ -139,7 +142,17 @@ class Exchange {
     const damaged = [...this.damaged].filter((name) => !healer.isSettled(name)).length;
     const troubles = { ...this.troubles, gone: healer.awaited(), damaged };
     const healing = { healed: healer.healed, deleted: healer.deleted, lost: healer.unhealed() };
-    return { ...taken, ...healing, error, sent, troubles, unread: this.unreadFiles(), have, slots };
+    return {
+      ...taken,
+      ...healing,
+      error,
+      sent,
+      troubles,
+      unread: this.unreadFiles(),
+      have,
+      slots,
+      sameAs: this.slots.sameAs,
+    };
   }
 
   /**
@@ -268,6 +281,8 @@ class Exchange {
     // This copy's record of used segment numbers may be lost or outdated, so the list counts too.
     const next = Math.max(session.memory.next, ...own.map(({ last }) => last + 1));
     session.memory = { ...session.memory, next };
+    await this.slots.readDeclaration(files);
+    this.listing = files;
     await this.readNew(listed, mode !== 'push' || this.slots.hasRevoked);
     return (
       hasKeys && !this.healer.isAnyMissing() && troubles.late === 0 && intake.pending <= pending
@@ -359,6 +374,8 @@ class Exchange {
     session.given.storage.willGet?.(unread.map((part) => session.nameOf(part)));
     const imported = await importSegments(unread, fetch, this.intake);
     const { fault } = imported;
+    // The segments may have brought the move that names the deciding storage.
+    if (fault === null) await this.slots.readDeclaration(this.listing);
     const read = await this.slots.takeEntries(imported.read, fault === null);
     const [held, index] = [heldBy(store), store.strong?.index() ?? 0];
     // The entries before a segment's own may have arrived only after it was read.

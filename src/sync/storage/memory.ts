@@ -74,6 +74,12 @@ export interface KnownStorageState {
   readonly lostChunks?: ChunkIds;
   /** If the storage decides: the number of revocations that its last slot has taken into account. */
   readonly revocations?: number;
+  /** The statement that this address is a second one of the deciding storage, in hex. */
+  readonly secondAddress?: {
+    readonly name: string;
+    readonly tag: string;
+    readonly statement: string;
+  };
   /** Up to this entry, the storage has each move together with the entries that it vouches for. */
   readonly vouchedUpTo?: number;
   /** The epochs of the moved logs that `segments` takes into account. */

@@ -7,7 +7,9 @@
  * again. So a slot counts only if a listing that began after it was read or written has no pack
  * with its number.
  */
+import { fromHex, toHex } from '../../core/bytes.js';
 import { orNull, WnError } from '../../core/errors.js';
+import type { StoredFile } from '../../core/ports.js';
 import type { DecidingStorage } from '../../repo/strongLog.js';
 import { decodeMessage } from '../session/frames.js';
 import { StrongRecordAssembler } from '../session/strongRecords.js';
@@ -46,6 +48,11 @@ export type SlotLogState = 'current' | 'late' | 'locked' | 'damaged' | 'lost' | 
 export interface SlotOptions {
   /** True if this address leads to the storage of this exchange. */
   readonly isThisStorage: (address: string) => boolean;
+  /** The file that would declare this exchange's address to be a second one of `address`. */
+  readonly declarationFor?: (address: string) => {
+    readonly fileName: string;
+    readonly isValid: (statement: Uint8Array) => Promise<boolean>;
+  };
   /** True to take a storage's entries also from ordinary segments, which any member can write. */
   readonly trustsEntries: boolean;
   /** The parts of the strong log that storages have ordered, each from one move up to the next. */
@@ -76,25 +83,61 @@ export class SlotLog {
   private readonly files: (readonly [name: string, bytes: Uint8Array])[] = [];
   private readonly failures = new Set<SegmentOrFailure>();
   private hasForked = false;
+  /** The ledger's address of which this exchange's is a second one. Undefined until that is known. */
+  sameAs: string | null | undefined;
   /** Segments that an earlier exchange has read, but couldn't store whole. */
   private readonly triedBefore: readonly KnownSegment[];
   /** The ledger's end before the storage is listed. */
   private readonly indexBefore: number;
-  /** True if this copy knows of a revocation that didn't come from this storage. */
-  readonly hasRevoked: boolean;
+  private readonly hasNewRevocations: boolean;
+  private readonly wasDeciding: boolean;
 
   constructor(private readonly session: StorageSession) {
     this.triedBefore = session.memory.segments.filter(({ tried }) => Boolean(tried));
     this.indexBefore = session.given.store.strong?.index() ?? 0;
     const { revocations = 0 } = session.memory;
-    this.hasRevoked = this.deciding() !== null && revocations < session.given.slots!.revocations();
+    const isStorageDeciding = (session.given.store.strong?.storage?.() ?? null) !== null;
+    this.hasNewRevocations =
+      isStorageDeciding && revocations < (session.given.slots?.revocations() ?? 0);
+    this.wasDeciding = this.deciding() !== null;
+  }
+
+  /** True if this copy knows of a revocation that didn't come from this storage. */
+  get hasRevoked(): boolean {
+    return this.hasNewRevocations && (this.wasDeciding || typeof this.sameAs === 'string');
+  }
+
+  /** Looks whether an administrator has declared this address. Call it again once the ledger has grown. */
+  async readDeclaration(files: readonly StoredFile[]): Promise<void> {
+    const { session } = this;
+    const { store, slots } = session.given;
+    const address = store.strong?.storage?.()?.address;
+    if (address === undefined || address === this.sameAs || slots?.declarationFor === undefined)
+      return;
+    if (slots.isThisStorage(address)) return;
+    const { fileName: name, isValid } = slots.declarationFor(address);
+    const tag = files.find((file) => file.name === name)?.tag;
+    this.sameAs = null;
+    if (tag === undefined) return;
+    let known = session.memory.secondAddress;
+    if (known?.name !== name || known.tag !== tag) {
+      const bytes = await session.request((storage) => storage.get(name));
+      const opened = bytes === null ? 'missing' : session.unseal(bytes, name);
+      if (typeof opened === 'string' || opened.frames[0] === undefined) return;
+      known = { name, tag, statement: toHex(opened.frames[0].frame) };
+      await session.keep({ secondAddress: known });
+    }
+    if (await isValid(fromHex(known.statement))) this.sameAs = address;
   }
 
   /** The storage that decides, if it is the one of this exchange. */
   deciding(): DecidingStorage | null {
     const { store, slots } = this.session.given;
     const storage = store.strong?.storage?.() ?? null;
-    return storage !== null && slots?.isThisStorage(storage.address) === true ? storage : null;
+    if (storage === null) return null;
+    return storage.address === this.sameAs || slots?.isThisStorage(storage.address) === true
+      ? storage
+      : null;
   }
 
   /** True if a known segment must be read again, because the ledger lacks its entries. */

@@ -42,11 +42,14 @@ import {
 } from '../../../core/retry.js';
 import type { Remote } from '../../../repo/config/configFiles.js';
 import { commitDeviceIntroduction } from '../../../repo/introduction.js';
+import { loadStorageState } from '../../../sync/storage/memory.js';
+import { slotWriterName } from '../../../sync/storage/names.js';
 import type { SlotOptions, SlotOutcome } from '../../../sync/storage/slots.js';
 import {
   decidingRemoteOf,
   isBrokenSlotLog,
   newAddressHint,
+  secondAddressCommand,
   slotLogError,
   storageAddressOf,
   type StorageRemote,
@@ -204,8 +207,28 @@ export class StorageDecider extends DeciderWrapper {
       // A host may answer for a deleted repository or bucket as it does for a wrong password.
       const mayBeGone = answer.code === 'no_quorum' || (isStorage && answer.code === 'denied');
       const isForked = answer.cause instanceof WnError && isRefusedRecordsError(answer.cause);
-      if (!mayBeGone || isForked || !(await this.lookForMove(timeoutMs))) throw answer;
+      if (!mayBeGone || isForked) throw answer;
+      if (!(await this.lookForMove(timeoutMs))) throw await this.withSecondAddressHint(answer);
     }
+  }
+
+  /** Another remote that has the slots is a mirror, or the same storage. Only its owner knows. */
+  private async withSecondAddressHint(error: WnError): Promise<WnError> {
+    const { strong, config, ports } = this.copy.repository.replica;
+    const [{ storage }, deciding] = [strong, this.remote()];
+    if (storage === null || String(error.details['reason']).startsWith('slots_')) return error;
+    for (const { name, url } of config.remotes) {
+      if (name === deciding?.name || storageAddressOf(url)?.kind === 'folder') continue;
+      const { segments } = await loadStorageState(ports.storage, name);
+      if (!segments.some(({ writer }) => writer === slotWriterName(storage.seat))) continue;
+      const hint = `${error.hint ?? 'nothing was changed'}; if ${name} is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(storage.address, url)}`;
+      return new WnError(error.code, error.message, {
+        hint,
+        details: error.details,
+        cause: error.cause,
+      });
+    }
+    return error;
   }
 
   /** Null if the storage has handed over to voters, which must answer instead. */
@@ -234,21 +257,23 @@ export class StorageDecider extends DeciderWrapper {
     return isAnswered ? ledger.head().index : null;
   }
 
-  /** A copy that hasn't synced since a move finds it at a remote. True if others decide now. */
+  /** A copy that hasn't synced since a move finds it at a remote. True if another place decides now. */
   private async lookForMove(timeoutMs: number): Promise<boolean> {
     const { copy, carrier } = this;
     const nowMs = this.context.clock.monotonicMs();
     if (nowMs - this.lookedMs < LOOK_FOR_MOVE_EVERY_MS) return false;
     this.lookedMs = nowMs;
     const before = (await copy.open()).state.configuration;
-    const others = (await carrier.sources()).filter(({ url }) => url !== this.remote()?.url);
+    const asked = this.remote()?.url;
+    const others = (await carrier.sources()).filter(({ url }) => url !== asked);
     await Promise.all(
       others.map((remote) => {
         const share = storageAddressOf(remote.url) === null ? LOOK_AT_DEVICES_SHARE : 1;
         return carrier.exchangeSlots(remote, undefined, share * timeoutMs).catch(rethrowIfBug);
       }),
     );
-    return !sameConfiguration(before, (await copy.open()).state.configuration);
+    const { configuration } = (await copy.open()).state;
+    return !sameConfiguration(before, configuration) || this.remote()?.url !== asked;
   }
 
   /** The entries for the requests, after those that end expired claims. Throws `denied` or `clock`. */
@@ -317,6 +342,9 @@ export class StorageDecider extends DeciderWrapper {
       urgency = afterReading(urgency, outcome);
       const ledger = await copy.open();
       if (isDone?.(ledger) === true) return;
+      // The declaration of this second address was withdrawn, so nothing was read.
+      if (outcome === null && remote.sameAs !== undefined && this.remote()?.url !== remote.url)
+        continue;
       const nowMs = clock.monotonicMs();
       const isRead = !(outcome instanceof WnError) && (outcome?.state ?? 'current') === 'current';
       if (isRead && isDone === null && outcome?.lostRace !== true) return;
