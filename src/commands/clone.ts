@@ -36,9 +36,11 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   static override readonly description =
     'wn clone ADDRESS makes a copy here, and the address becomes its remote origin. If the folder ' +
     'has files already, wn merges them as wn join does.\n\n' +
-    'wn clone . HOST:DIR makes a copy on a machine that ssh reaches, and that has wn. That machine ' +
+    'wn clone . HOST:DIR makes a copy on a machine that ssh reaches. That machine ' +
     'gets a right, and becomes a remote here: origin, or the host’s name if origin is taken. If ' +
     'the transfer stops, repeat the command.\n\n' +
+    'That machine needs only Node.js. If it has no wn, this command offers to upload one. In ' +
+    'scripts, add --install. The same flag updates wn there later, but never to an older version.\n\n' +
     'A new device needs a right. wn clone HOST:DIR offers to get one, by running wn cap grant ' +
     'there with your login. In scripts, add --grant. Without such a login, use wn pair or wn invite.\n\n' +
     'In both directions, the new device may write, claim and add devices for ever, as far as the ' +
@@ -55,6 +57,11 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     grant: Flags.boolean({
       exclusive: ['as'],
       description: 'If this device has no right, get one through the SSH login without asking.',
+    }),
+    install: Flags.boolean({
+      exclusive: ['as', 'serve-command'],
+      description:
+        'With HOST:DIR as the target: upload this wn to that machine, or update it there.',
     }),
     as: Flags.string({
       helpValue: 'NAME',
@@ -82,19 +89,20 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   static override readonly examples = [
     'wn clone ~/notes /media/stick/notes',
     'wn clone . me@server:notes',
+    'wn clone . me@server:notes --install',
     'wn clone me@server:notes --grant',
     'wn clone . ../a1 --as a1 --act write,strong --path tasks/ --for 8h',
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{workspace, path, commits, remote?: {name, url}, granted?: {cap, device, deviceName, act, path, expires}, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
+    '{workspace, path, commits, remote?: {name, url}, installed?: {path, version}, granted?: {cap, device, deviceName, act, path, expires}, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<Cloned | ResultWithExitCode<Cloned>> {
     const { context } = this;
     // An open batch could hold the lock of the workspace to copy.
     await closeRepositorySession(context);
-    const { as, grant, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
+    const { as, grant, install, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
     const { address, dir } = this.args;
     const limits = { act, path, forMs };
     const config = parseGivenSettings(context, this.flags.config);
@@ -120,7 +128,12 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
           hint: 'nothing was changed; leave it out, or run wn clone or wn join with it on that machine',
         });
       }
-      return cloneToHost(context, address, dir, { limits, serveCommand });
+      return cloneToHost(context, address, dir, { limits, serveCommand, install });
+    }
+    if (install) {
+      throw new WnError('usage', '--install is for a copy that you make on another machine', {
+        hint: 'nothing was changed; leave it out, or run this in a workspace: wn clone . HOST:DIR --install',
+      });
     }
     if (!grant && (act ?? path ?? forMs) !== undefined) {
       throw new WnError('usage', '--act, --path and --for limit the right of a new device', {
@@ -145,6 +158,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   protected render(result: Cloned, out: TextOutput): void {
     const { path, commits, name, granted, folder, unwritten, note } = result;
     const remote = 'remote' in result ? result.remote : null;
+    if ('installed' in result && result.installed !== undefined)
+      out.line`installed wn ${result.installed.version} there, as ${result.installed.path}`;
     out.line`cloned ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${remote?.url ?? path}`;
     if (granted !== undefined)
       out.line`${granted.deviceName} may ${rightText(granted, out.style.time)}`;

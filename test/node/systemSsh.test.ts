@@ -46,10 +46,9 @@ describe('an ssh that brings no answer', () => {
     await eventually('it has ended', () => !isRunning(asked));
   });
 
-  it('tells what a start-up file prints in place of an answer', async () => {
+  it('tells the error rather than the text of a start-up file', async () => {
     const fault = await call('echo Welcome; echo cut >&2; exit 1', {});
-    assert.match(fault?.message ?? '', /prints text before wn answers: Welcome$/);
-    assert.match(fault?.hint ?? '', /start-up file/);
+    assert.match(fault?.message ?? '', /doesn’t answer as wn: cut$/);
   });
 
   it('tells a refused login from a host that is out of reach', async () => {

@@ -5,7 +5,7 @@
 import type { Member } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -100,10 +100,10 @@ async function seatAt(
   return askForSeat(context, repository, remote).catch((error: unknown) => {
     const { code, details } = rethrowIfBug(error);
     if (details['refusal'] !== 'version') throw error;
-    const upload = `wn clone . ${shellQuoteIfNeeded(remote.url)} --install`;
-    const how = remote.servePath === undefined ? `: ${upload}` : ' (see wn help update)';
+    const how =
+      remote.servePath === undefined ? `: ${uploadCommand(remote.url)}` : ' (see wn help update)';
     throw new WnError(code, `wn at ${remote.name} is too old to decide`, {
-      hint: `nothing was changed; update it, then repeat this command${how}`,
+      hint: `nothing was changed; repeat this command after you have updated it${how}`,
       details,
     });
   });

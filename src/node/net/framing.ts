@@ -43,6 +43,7 @@ const [FRAME, CREDIT, END] = [0, 1, 2];
 const OPENING = Buffer.concat([MAGIC, encodeHead(CREDIT, 0)]);
 /** Up to this size, a copy is cheaper than a second write. */
 const JOINED_BYTES_MAX = 32_768;
+const LEADING_TEXT_BYTES_MAX = 65_536;
 const HUNG_UP = 'the other side hung up';
 
 export interface StreamPair {
@@ -57,6 +58,8 @@ export interface FramedOptions {
   readonly dispose?: (broken: boolean) => Promise<void>;
   /** The stream that really buffers data for a slow reader; the writable itself if absent. */
   readonly buffered?: Writable;
+  /** True if other text may come before the stream, as from a shell's start-up files. */
+  readonly skipsLeadingText?: boolean;
 }
 
 export class FramedChannel implements SecureChannel {
@@ -81,6 +84,8 @@ export class FramedChannel implements SecureChannel {
   /** Whether nothing can be written any more, whatever the state. */
   private gone = false;
   private why = '';
+  /** What has arrived before the magic. Null once nothing more is skipped. */
+  private leading: Buffer | null;
   private readonly buffered: Writable;
   private waiting: (() => void)[] = [];
   private closing: Promise<void> | null = null;
@@ -90,6 +95,7 @@ export class FramedChannel implements SecureChannel {
     private readonly options: FramedOptions,
   ) {
     this.peer = options.peer;
+    this.leading = options.skipsLeadingText === true ? Buffer.alloc(0) : null;
     this.buffered = options.buffered ?? duplex.writable;
     const { readable, writable } = duplex;
     readable.on('data', (bytes: Buffer) => this.take(bytes));
@@ -220,11 +226,20 @@ export class FramedChannel implements SecureChannel {
     if (this.state !== 'open' && this.state !== 'closed') return;
     this.arrivedBytes += bytes.byteLength;
     try {
-      for (const record of this.reader.take(bytes)) if (record !== null) this.onRecord(record);
+      for (const record of this.reader.take(this.withoutLeadingText(bytes)))
+        if (record !== null) this.onRecord(record);
     } catch (error) {
       this.breakOff(error instanceof Error ? error.message : String(error));
     }
     this.wake();
+  }
+
+  private withoutLeadingText(bytes: Buffer): Buffer {
+    if (this.leading === null) return bytes;
+    const all = Buffer.concat([this.leading, bytes]);
+    const start = all.indexOf(MAGIC);
+    this.leading = start < 0 && all.byteLength <= LEADING_TEXT_BYTES_MAX ? all : null;
+    return this.leading === null ? all.subarray(Math.max(0, start)) : Buffer.alloc(0);
   }
 
   private onRecord({ kind, length, body }: StreamRecord): void {

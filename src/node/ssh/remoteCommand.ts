@@ -5,6 +5,7 @@
 import type { Readable } from 'node:stream';
 import { WnError } from '../../core/errors.js';
 import { shellQuote, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { launched, NEEDS_NODE_TEXT, NOT_INSTALLED_TEXT } from './hostLauncher.js';
 
 /** Length of a remote program's standard error that is kept. */
 const REMOTE_STDERR_BYTES_MAX = 8 * 1024;
@@ -12,19 +13,37 @@ const REMOTE_STDOUT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** `details.reason` if the host was reached but refuses this user. */
 export const LOGIN_REFUSED_REASON = 'login_refused';
+/** `details.reason` if the launcher finds no `wn`, or no Node.js that is new enough. */
+export const WN_MISSING_REASON = 'wn_missing';
+export const NODE_MISSING_REASON = 'node_missing';
 
-export const INSTALL_HINT =
+const INSTALL_HINT =
   'install it with Node.js 20.19 or newer: run npm pack in a checkout of wn, copy the file there, ' +
   'and run there npm install -g ./wn-sync-wn-*.tgz';
 
 export interface RemoteServeCommand {
   /** The program there, and the user's words after it. */
   readonly words: readonly string[];
+  /** True to start the program through the script in `hostLauncher.ts`. */
+  readonly isLaunched?: boolean;
   readonly path: string;
+  /** The remote's address, for hints. */
+  readonly url?: string;
 }
 
-export function serveCommandLine({ words, path }: RemoteServeCommand): string {
-  return [...[...words, 'serve', '--stdio'].map(shellQuoteIfNeeded), shellQuote(path)].join(' ');
+export type RemoteProgramCall = Pick<RemoteServeCommand, 'words' | 'isLaunched'>;
+
+export function commandLine(
+  { words, isLaunched }: RemoteProgramCall,
+  args: readonly string[],
+): string {
+  return [...(isLaunched === true ? launched(words) : words), ...args]
+    .map(shellQuoteIfNeeded)
+    .join(' ');
+}
+
+export function serveCommandLine(remote: RemoteServeCommand): string {
+  return `${commandLine(remote, ['serve', '--stdio'])} ${shellQuote(remote.path)}`;
 }
 
 /** What a command on a host has printed by its end. */
@@ -70,27 +89,49 @@ export function stderrSuffix(stderr: string): string {
   return stderr === '' ? '' : `: ${stderr.split(/\r?\n/).slice(-LINES_SHOWN).join(' · ')}`;
 }
 
-/** Creates the error for a host that prints other text, as from `.bashrc`, before `wn` answers. */
-export function unexpectedOutputError(host: string, text: string): WnError {
-  const [line = ''] = text.trim().split(/\r?\n/);
-  return new WnError('unreachable', `${host} prints text before wn answers: ${line}`, {
-    hint: 'nothing was exchanged; if a start-up file of the shell there prints it (~/.bashrc, ~/.profile), have it do so at a terminal only',
-    details: { host },
-  });
+/** The command that uploads this program to the host of `url`. */
+export function uploadCommand(url = 'HOST:DIR'): string {
+  return `wn clone . ${shellQuoteIfNeeded(url)} --install`;
+}
+
+const NO_REPOSITORY = 'no wn repository';
+
+/** True if the login worked, but no `wn` ran there. */
+export function isNoWnAnswer({ details }: WnError): boolean {
+  return 'program' in details && !String(details['stderr']).includes(NO_REPOSITORY);
 }
 
 /** Creates the error for a host that was reached, but on which `wn` didn't answer. */
 export function noWnAnswerError(
   host: string,
-  { words }: RemoteServeCommand,
+  { words, url }: Pick<RemoteServeCommand, 'words' | 'url'>,
   stderr: string,
 ): WnError {
   const [program = 'wn'] = words;
-  const remedy = stderr.includes('no wn repository')
+  const details = { host, stderr, program };
+  const found = stderr.split(`${NEEDS_NODE_TEXT}, but found `)[1]?.split('\n')[0];
+  if (found !== undefined) {
+    return new WnError('unreachable', `on ${host}, ${NEEDS_NODE_TEXT}, but found ${found}`, {
+      hint: 'nothing was exchanged; install the current LTS release there, for example with nvm, then repeat this command',
+      details: { ...details, reason: NODE_MISSING_REASON },
+    });
+  }
+  const elsewhere =
+    'if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn';
+  const git = 'for a Git repository, write git+ssh://HOST/PATH';
+  const upload = `upload it from a copy of the workspace: ${uploadCommand(url)}`;
+  if (stderr.includes(NOT_INSTALLED_TEXT)) {
+    return new WnError('unreachable', `${host} has Node.js, but no wn`, {
+      hint: `nothing was exchanged; ${upload}; ${elsewhere}; ${git}`,
+      details: { ...details, reason: WN_MISSING_REASON },
+    });
+  }
+  const install = String(words) === 'wn' ? `${upload}; or ${INSTALL_HINT}` : INSTALL_HINT;
+  const remedy = stderr.includes(NO_REPOSITORY)
     ? 'correct the path, or make a first copy there: wn clone . HOST:FOLDER'
-    : `if wn is missing there, ${INSTALL_HINT}; if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn`;
+    : `if wn is missing there, ${install}; ${elsewhere}`;
   return new WnError('unreachable', `${host} doesn’t answer as ${program}${stderrSuffix(stderr)}`, {
-    hint: `nothing was exchanged; ${remedy}; for a Git repository, write git+ssh://HOST/PATH`,
-    details: { host, stderr },
+    hint: `nothing was exchanged; ${remedy}; ${git}`,
+    details,
   });
 }

@@ -76,12 +76,13 @@ export async function openSsh2(
   return new Ssh2Connection(client, stream, socket, target.host, remote);
 }
 
-/** Runs a command without input on a host, until it ends or `signal` aborts. Throws as `openSsh2`. */
+/** Runs a command on a host, until it ends or `signal` aborts. Throws as `openSsh2`. */
 export async function runBySsh2(
   target: SshTarget,
   remoteLine: string,
   options: Ssh2Options,
   signal: AbortSignal,
+  input?: string,
 ): Promise<RemoteOutput> {
   const { client, stream, socket } = await startCommand(target, remoteLine, options);
   const hangUp = (): void => {
@@ -89,6 +90,7 @@ export async function runBySsh2(
     socket.destroy();
   };
   signal.addEventListener('abort', hangUp);
+  if (input !== undefined) stream.write(input);
   stream.end();
   const output = await collectOutput(
     { stdout: stream, stderr: stream.stderr },
@@ -256,7 +258,12 @@ class Ssh2Connection implements Connection {
     this.ended = endOf(stream, socket);
     this.channel = new FramedChannel(
       { readable: stream, writable: stream },
-      { peer: null, buffered: socket, dispose: async (broken) => this.hangUp(broken) },
+      {
+        peer: null,
+        skipsLeadingText: true,
+        buffered: socket,
+        dispose: async (broken) => this.hangUp(broken),
+      },
     );
   }
 

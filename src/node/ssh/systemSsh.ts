@@ -19,7 +19,6 @@ import {
   serveCommandLine,
   StderrTail,
   noWnAnswerError,
-  unexpectedOutputError,
   LOGIN_REFUSED_REASON,
   type RemoteOutput,
   type RemoteServeCommand,
@@ -148,7 +147,7 @@ export async function openSystemSsh(
 }
 
 /**
- * Runs a command without input on a host, until it ends or `signal` aborts. Returns null if `ssh`
+ * Runs a command on a host, until it ends or `signal` aborts. Returns null if `ssh`
  * isn't installed. Throws `unreachable` if the login fails.
  */
 export async function runBySystemSsh(
@@ -156,6 +155,7 @@ export async function runBySystemSsh(
   target: SshTarget,
   remoteLine: string,
   signal: AbortSignal,
+  input?: string,
 ): Promise<RemoteOutput | null> {
   const start = buildSshSpawnOptions(command, target, remoteLine);
   const process = startSsh(start);
@@ -165,7 +165,7 @@ export async function runBySystemSsh(
   const askpassMs = askpassMsOf(command, start);
   const timer = askpassMs === null ? undefined : setTimeout(end, askpassMs);
   signal.addEventListener('abort', end);
-  child.stdin.on('error', () => undefined).end();
+  child.stdin.on('error', () => undefined).end(input);
   const output = await collectOutput(child, endOf(child));
   signal.removeEventListener('abort', end);
   clearTimeout(timer);
@@ -229,7 +229,7 @@ class SshProcessConnection implements Connection {
     child.stdout.once('data', (bytes: Buffer) => (this.first = bytes.toString('utf8')));
     this.channel = new FramedChannel(
       { readable: child.stdout, writable: child.stdin },
-      { peer: null, dispose: (broken) => this.dispose(broken) },
+      { peer: null, skipsLeadingText: true, dispose: (broken) => this.dispose(broken) },
     );
     if (askpassMs !== null) {
       setTimeout(() => this.channel.opened || process.end(), askpassMs).unref();
@@ -275,9 +275,8 @@ class SshProcessConnection implements Connection {
     const stderr = this.stderr.text;
     if (this.askpassMs !== null && this.child.signalCode !== null)
       return unansweredPromptError(this.target);
-    if (this.first !== '') return unexpectedOutputError(host, this.first);
     if (this.child.exitCode !== SSH_FAILURE_EXIT_CODE)
-      return noWnAnswerError(host, this.remote, stderr);
+      return noWnAnswerError(host, this.remote, stderr || this.first.trim());
     return sshFailedError(this.target, stderr);
   }
 }

@@ -39,7 +39,7 @@ describe('a hint on the ssh program', () => {
         ssh('echo "ssh: connect to host far port 22: Connection refused" >&2; exit 255'),
         ['sync far', /try by hand: ssh/, ssh()],
         ssh('echo Welcome; exit 0'),
-        ['sync far', /have it do so at a terminal only/, ssh()],
+        ['sync far', /if wn is missing there/, ssh()],
         ({ root, env }) => {
           fs.symlinkSync('no-ssh', join(root, 'ssh'));
           Object.assign(env, { WN_SSH_COMMAND: join(root, 'ssh'), SSH_ASKPASS: '/bin/false' });

@@ -8,7 +8,7 @@ import { decodeCapRequest, type CapRequest } from '../../../caps/request.js';
 import { WnError } from '../../../core/errors.js';
 import { showId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
-import { INSTALL_HINT } from '../../../node/ssh/remoteCommand.js';
+import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../../repo/config/configFiles.js';
 import { isWnUrl, parseAddressOfKind, type SshAddress } from '../../remotes/connect/address.js';
 import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
@@ -29,25 +29,37 @@ import { repositoryLocationAt, type RepositoryLocation } from '../../workspace/l
 import type { ResultWithExitCode } from '../../workspace/outcome.js';
 import { withRepositoryAt, type Repository } from '../../workspace/repository.js';
 import type { CloneResult, RightLimits } from './getRight.js';
+import {
+  confirmUpload,
+  installOnHost,
+  type InstalledProgram,
+  type InstallOutcome,
+} from './installOnHost.js';
 import type { ReceivedCopy } from './receiveCopy.js';
 import { runOnHost, type SshLogin } from './runOnHost.js';
 
 /** `path`, `device` and the reports on files are those of the host. */
 export interface HostCloneResult extends CloneResult {
   readonly remote: Pick<Remote, 'name' | 'url'>;
+  /** Present if this command has uploaded `wn`. */
+  readonly installed?: InstalledProgram;
 }
 
 interface HostCloneOptions {
   readonly limits: RightLimits;
   readonly serveCommand: string | undefined;
+  /** True to upload `wn` without a question, also if the host has this or an older version. */
+  readonly install: boolean;
 }
+
+const WN_TOO_OLD_REASON = 'wn_too_old';
 
 /** Throws `usage` unless `source` is a local folder and `target` an SSH address. */
 export async function cloneToHost(
   context: Context,
   source: string,
   target: string,
-  { limits, serveCommand }: HostCloneOptions,
+  { limits, serveCommand, install }: HostCloneOptions,
 ): Promise<HostCloneResult | ResultWithExitCode<HostCloneResult>> {
   const address = targetAddress(context, target);
   const location = sourceLocation(context, source, target);
@@ -66,15 +78,23 @@ export async function cloneToHost(
       ...checkServeCommand(serveCommand, target),
     };
     const login = { address, remote, config };
-    const request = decodeCapRequest((await receiveOnHost(context, repository, login)).request);
-    const granted = await grantUnlessHeld(repository, request, terms);
+    const { received, installed, notes } = await prepareHost(context, repository, login, install);
+    const request = decodeCapRequest(received.request);
+    // An update must not widen the limited right of a host.
+    const isUpdate = install && Object.values(limits).every((limit) => limit === undefined);
+    const granted =
+      isUpdate && holdsAnyRight(repository, request)
+        ? null
+        : await grantUnlessHeld(repository, request, terms);
     // The host may have been wiped since the last sync with this remote.
     await deleteRemoteState(replica, remote.name);
     await putRemote(replica, remote);
-    return fillCopy(context, repository, login, {
+    const member = {
       device: request.name,
       ...(granted && { granted }),
-    }).catch((error: unknown) => {
+      ...(installed && { installed }),
+    };
+    return fillCopy(context, repository, login, member, notes).catch((error: unknown) => {
       throw withResumeHint(rethrowIfBug(error));
     });
   });
@@ -123,6 +143,26 @@ function remoteFor(remotes: readonly Remote[], url: string, { host }: SshAddress
   }
 }
 
+/** Has the host make its empty copy. Offers to upload `wn` if the host needs that. */
+async function prepareHost(
+  context: Context,
+  repository: Repository,
+  login: SshLogin,
+  install: boolean,
+): Promise<InstallOutcome & { readonly received: ReceivedCopy }> {
+  if (!install) {
+    const received = await receiveOnHost(context, repository, login).catch(rethrowIfBug);
+    if (!(received instanceof WnError)) return { received, notes: [] };
+    const { reason } = received.details;
+    const wouldHelp =
+      login.remote.servePath === undefined &&
+      (reason === WN_MISSING_REASON || reason === WN_TOO_OLD_REASON);
+    if (!wouldHelp || !(await confirmUpload(context, received))) throw received;
+  }
+  const outcome = await installOnHost(context, login);
+  return { ...outcome, received: await receiveOnHost(context, repository, login) };
+}
+
 async function receiveOnHost(
   context: Context,
   { replica }: Repository,
@@ -137,10 +177,17 @@ async function receiveOnHost(
     const { code, message, details } = rethrowIfBug(error);
     if (code !== 'usage' || !message.includes('receive-copy')) throw error;
     throw new WnError('unreachable', `wn on ${host} is too old to receive a first copy`, {
-      hint: `nothing was changed; to update wn there, ${INSTALL_HINT}`,
-      details,
+      hint: `nothing was changed; to upload this version: ${uploadCommand(login.remote.url)}`,
+      details: { ...details, reason: WN_TOO_OLD_REASON },
     });
   }
+}
+
+function holdsAnyRight(
+  { replica: { authority, ports } }: Repository,
+  { device }: CapRequest,
+): boolean {
+  return authority.actingCap(device, ports.clock.wallMs(), () => true) !== null;
 }
 
 async function grantUnlessHeld(
@@ -160,7 +207,8 @@ async function fillCopy(
   context: Context,
   repository: Repository,
   login: SshLogin,
-  member: Pick<CloneResult, 'device' | 'granted'>,
+  member: Pick<HostCloneResult, 'device' | 'granted' | 'installed'>,
+  hostNotes: readonly string[],
 ): Promise<HostCloneResult | ResultWithExitCode<HostCloneResult>> {
   const { replica, work } = repository;
   const { remote } = login;
@@ -180,6 +228,7 @@ async function fillCopy(
   const { refusedCommits, gaps = [], notes: syncNotes } = await sync();
   const { length: uncommitted } = (await work.status()).changes;
   const notes = [
+    ...hostNotes,
     ...withoutGapNotes(syncNotes, gaps),
     ...(await admitToDecidingStorage(context, repository)),
     ...(uncommitted > 0

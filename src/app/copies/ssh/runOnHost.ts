@@ -3,14 +3,19 @@
  * rights go this way and never through `wn serve`, so a key that may only serve can do neither.
  */
 import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
-import { noWnAnswerError } from '../../../node/ssh/remoteCommand.js';
+import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
+import {
+  commandLine,
+  noWnAnswerError,
+  type RemoteProgramCall,
+} from '../../../node/ssh/remoteCommand.js';
 import type { Config, Remote } from '../../../repo/config/configFiles.js';
 import type { SshAddress } from '../../remotes/connect/address.js';
 import { builtInSshOptions } from '../../remotes/connect/dialSsh.js';
+import { clearerError, isWorthSecondAttempt } from '../../remotes/connect/secondAttempt.js';
 import { sshAndRemoteCommands } from '../../remotes/connect/sshCall.js';
 import type { Context } from '../../workspace/context.js';
-import { interruptedError } from '../../workspace/failure.js';
+import { interruptedError, rethrowIfBug } from '../../workspace/failure.js';
 
 export interface SshLogin {
   readonly address: SshAddress;
@@ -34,16 +39,37 @@ export async function runOnHost<Result>(
   args: readonly string[],
 ): Promise<Result> {
   const { address, config } = login;
+  const { remote } = sshAndRemoteCommands(context, config, login.remote, address);
+  const run = (call: RemoteProgramCall): Promise<Result | WnError> =>
+    runWordsOnHost<Result>(context, login, call, { args: [...args, '--json'] }).catch(rethrowIfBug);
+  const first = await run(remote);
+  if (!(first instanceof WnError)) return first;
+  if (!isWorthSecondAttempt(first, remote)) throw first;
+  const isLaunched = remote.isLaunched !== true;
+  const second = await run({ ...remote, isLaunched });
+  if (second instanceof WnError) throw clearerError(remote, first, second);
+  noteNeedsLauncher(context.env, address, remote.words, isLaunched);
+  return second;
+}
+
+/** Like `runOnHost`, but makes one attempt, with any program that prints such a result. */
+export async function runWordsOnHost<Result>(
+  context: Context,
+  login: SshLogin,
+  call: RemoteProgramCall,
+  { args = [], input }: { readonly args?: readonly string[]; readonly input?: string },
+): Promise<Result> {
+  const { address, config } = login;
   const { host } = address;
   const {
     network,
     interruption: { signal },
   } = context;
   const { command, remote } = sshAndRemoteCommands(context, config, login.remote, address);
-  const line = [...remote.words, ...args, '--json'].map(shellQuoteIfNeeded).join(' ');
+  const line = commandLine(call, args);
   const { stdout, stderr } =
-    (await network.runBySystemSsh(command, address, line, signal)) ??
-    (await network.runBySsh2(address, line, builtInSshOptions(context, command), signal));
+    (await network.runBySystemSsh(command, address, line, signal, input)) ??
+    (await network.runBySsh2(address, line, builtInSshOptions(context, command), signal, input));
   if (signal.aborted) throw interruptedError();
   const { result, error } = jsonDocumentIn(stdout);
   if (error !== undefined) {

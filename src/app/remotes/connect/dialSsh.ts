@@ -10,27 +10,30 @@ import { hasControlCharacters } from '../../../node/ssh/sshLocation.js';
 import type { SshAddress } from './address.js';
 import type { Context } from '../../workspace/context.js';
 import { splitWords } from '../../../core/text/shellWords.js';
+import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
+import type { RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
+import { ConnectionWithSecondAttempt } from './secondAttempt.js';
 import { sshAndRemoteCommands } from './sshCall.js';
 
 /** Throws `unreachable`. Most failures appear later, in `Connection.fault`. */
 export async function dialSsh(
   context: Context,
   config: Config | null,
-  served: Pick<Remote, 'servePath'>,
+  served: Partial<Pick<Remote, 'servePath' | 'url'>>,
   address: SshAddress,
   dialOptions?: DialOptions,
 ): Promise<Connection> {
   const { command, remote } = sshAndRemoteCommands(context, config, served, address, dialOptions);
-  const connection = await context.network.dialSystemSsh(
-    command,
-    address,
-    remote,
-    context.earlyLogin,
-  );
-  return (
-    connection ??
-    context.network.dialSsh2(address, remote, builtInSshOptions(context, command, dialOptions))
-  );
+  const { network, earlyLogin, env } = context;
+  const dial = async (call: RemoteServeCommand): Promise<Connection> =>
+    (await network.dialSystemSsh(command, address, call, earlyLogin)) ??
+    network.dialSsh2(address, call, builtInSshOptions(context, command, dialOptions));
+  const isLaunched = remote.isLaunched !== true;
+  return new ConnectionWithSecondAttempt(await dial(remote), {
+    tried: remote,
+    dial: () => dial({ ...remote, isLaunched }),
+    onAnswer: () => noteNeedsLauncher(env, address, remote.words, isLaunched),
+  });
 }
 
 /**

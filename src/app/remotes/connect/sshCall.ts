@@ -1,5 +1,6 @@
 /** Builds the `ssh` command for a remote, and the command to run there. */
 import { CONNECT_MS } from '../../../core/limits.js';
+import { needsLauncher } from '../../../node/ssh/launchedHosts.js';
 import type { RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
 import { sshConfigMaySet } from '../../../node/ssh/sshConfig.js';
 import type { SystemSshSettings } from '../../../node/ssh/systemSsh.js';
@@ -23,12 +24,14 @@ const SLOW_ROUTE_OPTIONS = 'ConnectTimeout|Proxy(Command|Jump)';
 export function sshAndRemoteCommands(
   context: Pick<Context, 'env' | 'interactive' | 'sshLogin'>,
   config: Config | null,
-  { servePath = 'wn' }: Pick<Remote, 'servePath'>,
-  { path }: SshAddress,
+  { servePath = 'wn', url }: Partial<Pick<Remote, 'servePath' | 'url'>>,
+  address: SshAddress,
   dialOptions?: DialOptions,
 ): { readonly command: SystemSshSettings; readonly remote: RemoteServeCommand } {
   const command = sshCommand(context, config, dialOptions);
-  return { command, remote: { words: splitWords(servePath), path } };
+  const words = splitWords(servePath);
+  const isLaunched = needsLauncher(context.env, address, words);
+  return { command, remote: { words, isLaunched, path: address.path, ...(url && { url }) } };
 }
 
 /**

@@ -1,0 +1,90 @@
+/** Uploads this program to a host that has only Node.js, or an older `wn`. */
+import { WnError } from '../../../core/errors.js';
+import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
+import { VERSION } from '../../../core/version.js';
+import { UPLOAD_FOLDER } from '../../../node/ssh/hostLauncher.js';
+import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
+import {
+  isNoWnAnswer,
+  NODE_MISSING_REASON,
+  uploadCommand,
+} from '../../../node/ssh/remoteCommand.js';
+import { uploadScript } from '../../../node/ssh/uploadScript.js';
+import { readStandaloneFile } from '../../../node/standalone.js';
+import type { Context } from '../../workspace/context.js';
+import { rethrowIfBug } from '../../workspace/failure.js';
+import { runWordsOnHost, type SshLogin } from './runOnHost.js';
+
+export interface InstalledProgram {
+  /** The command that starts `wn` on the host. */
+  readonly path: string;
+  readonly version: string;
+}
+
+export interface InstallOutcome {
+  /** Absent if the host has a newer version, which stays. */
+  readonly installed?: InstalledProgram;
+  readonly notes: readonly string[];
+}
+
+/** Asks the user at a terminal. Without one, returns false. */
+export async function confirmUpload(context: Context, why: WnError): Promise<boolean> {
+  const text = `${why.message}. Upload version ${VERSION} to ~/${UPLOAD_FOLDER} there`;
+  return context.interactive && context.prompter.confirm(context, { text, flag: '--install' });
+}
+
+/** Throws `usage`, `denied`, `failed`, or `unreachable`, also if the host lacks Node.js. */
+export async function installOnHost(context: Context, login: SshLogin): Promise<InstallOutcome> {
+  const { address, remote } = login;
+  const { host } = address;
+  if (remote.servePath !== undefined) throw ownProgramError(login);
+  const launched = await versionOnHost(context, login, true);
+  const plain = await versionOnHost(context, login, false);
+  const newer = [launched, plain].find((version) => version !== null && isNewer(version));
+  if (newer !== undefined) {
+    noteNeedsLauncher(context.env, address, ['wn'], newer !== plain);
+    return { notes: [`${host} keeps its wn ${newer}, which is newer than this one`] };
+  }
+  const input = uploadScript(readStandaloneFile());
+  const { path } = await runWordsOnHost<{ readonly path: string }>(
+    context,
+    login,
+    { words: ['node', '-'], isLaunched: true },
+    { input },
+  );
+  noteNeedsLauncher(context.env, address, ['wn'], true);
+  const other = `${host} also has wn ${plain} in its PATH, which each of your other devices uses until it runs: ${uploadCommand(remote.url)}`;
+  return { installed: { path, version: VERSION }, notes: plain === null ? [] : [other] };
+}
+
+/** Null if no `wn` answers. */
+async function versionOnHost(
+  context: Context,
+  login: SshLogin,
+  isLaunched: boolean,
+): Promise<string | null> {
+  const answer = await runWordsOnHost<{ readonly version: string }>(
+    context,
+    login,
+    { words: ['wn'], isLaunched },
+    { args: ['--version', '--json'] },
+  ).catch(rethrowIfBug);
+  if (!(answer instanceof WnError)) return answer.version;
+  const lacksNode = isLaunched && answer.details['reason'] === NODE_MISSING_REASON;
+  if (lacksNode || !isNoWnAnswer(answer)) throw answer;
+  return null;
+}
+
+function isNewer(version: string): boolean {
+  const numbers = (text: string): readonly number[] =>
+    text.split('.', 3).map((part) => parseInt(part, 10));
+  const own = numbers(VERSION);
+  const differences = numbers(version).map((number, at) => number - own[at]!);
+  return (differences.find((difference) => difference !== 0) ?? 0) > 0;
+}
+
+function ownProgramError({ remote: { name, url, servePath } }: SshLogin): WnError {
+  return new WnError('usage', `${name} runs a program that you have named: ${servePath}`, {
+    hint: `nothing was changed; update that program (see wn help update), or drop it: wn remote remove ${shellQuoteIfNeeded(name)}, then ${uploadCommand(url)}`,
+  });
+}

@@ -1,0 +1,85 @@
+/**
+ * A shell script that finds Node.js and `wn` on a host. A command by SSH often gets a short `PATH`,
+ * because version managers add their folders only in interactive shells. The script searches on
+ * each start, so it still works after the user has switched to another version of Node.js.
+ *
+ * The login shell may be fish or csh, so the script goes to `sh -c` as one quoted word. Those shells
+ * don't pass on a line break, a backslash, `!` or `'` unchanged, so it must have none of them.
+ */
+
+/** The folder of the uploaded program, in the home folder. It has `wn.cjs`, and the script as `wn`. */
+export const UPLOAD_FOLDER = '.wn-program';
+
+export const NEEDS_NODE_TEXT = 'wn needs Node.js 20.19 or newer';
+export const NOT_INSTALLED_TEXT = 'wn is not installed';
+/** Versions 21.0 to 22.2 lack functions that 20.19 has. */
+const SUPPORTED_VERSIONS =
+  'v20.19.*|v20.[2-9][0-9].*|v22.[3-9].*|v22.[1-9][0-9].*|v2[3-9].*|v[3-9][0-9].*|v[1-9][0-9][0-9].*';
+
+/** Where nvm, fnm, Volta, asdf, mise, nodenv, n, Nix, npm and pnpm put programs. */
+const IN_HOME = [
+  '.nvm/versions/node/*/bin',
+  '.config/nvm/versions/node/*/bin',
+  '.local/share/nvm/*/bin',
+  '.local/share/fnm/node-versions/*/installation/bin',
+  '.fnm/node-versions/*/installation/bin',
+  'Library/App*Support/fnm/node-versions/*/installation/bin',
+  '.volta/tools/image/node/*/bin',
+  '.volta/tools/image/packages/*/*/bin',
+  '.asdf/installs/nodejs/*/bin',
+  '.local/share/mise/installs/node/*/bin',
+  '.nodenv/versions/*/bin',
+  'n/bin',
+  '.nix-profile/bin',
+  '.npm-global/bin',
+  '.local/share/pnpm',
+  '.local/bin',
+  'bin',
+];
+
+/** Homebrew, MacPorts, Entware, unpacked archives, Snap, and Synology's packages. */
+const IN_SYSTEM = [
+  '/usr/local/bin',
+  '/opt/homebrew/bin',
+  '/opt/homebrew/opt/node*/bin',
+  '/home/linuxbrew/.linuxbrew/bin',
+  '/opt/local/bin',
+  '/opt/bin',
+  '/opt/node*/bin',
+  '/snap/bin',
+  '/var/packages/Node.js*/target/usr/local/bin',
+];
+
+/**
+ * Runs its arguments with a supported Node.js first in the `PATH`. If the first one is `wn`, runs the
+ * uploaded program, or else the `wn` that was installed last. The login shell's `PATH` is the last
+ * resort, because that shell may take a second to start.
+ */
+export const LAUNCHER_SCRIPT = [
+  `w=$1; shift; up=$HOME/${UPLOAD_FOLDER}/wn.cjs; node=; old=none; program=; beside=`,
+  'case $w in */*) beside=${w%/*};; esac',
+  'if [ "$w" = wn ]; then [ -f "$up" ] && program=$up; else program=$w; fi; given=$program',
+  'look() { [ -n "$1" ] || return 0',
+  'if [ -z "$given" ] && [ -f "$1/wn" ] && [ -x "$1/wn" ]',
+  'then if [ -z "$program" ] || [ "$1/wn" -nt "$program" ]; then program=$1/wn; fi; fi',
+  'if [ -z "$node" ] && [ -x "$1/node" ]; then v=$("$1/node" -v 2>/dev/null </dev/null)',
+  `case $v in ${SUPPORTED_VERSIONS}) node=$1;; v*) old="only $v";; esac; fi; }`,
+  'look "$beside"; IFS=:; for d in $PATH; do look "$d"; done; unset IFS',
+  `for d in ${[...IN_HOME.map((folder) => `~/${folder}`), ...IN_SYSTEM].join(' ')}; do look "$d"; done`,
+  'if [ -z "$node" ] || [ -z "$program" ]',
+  // An interactive shell would take the terminal away from the caller.
+  'then if (: </dev/tty) 2>/dev/null; then flags=-lc; else flags=-lic; fi',
+  'login=$("${SHELL:-sh}" $flags env 2>/dev/null </dev/null | sed -n s/^PATH=//p); IFS=:',
+  // Each `sshd` has these two folders in its own `PATH`.
+  'for d in $login; do case $d in /bin|/usr/bin) ;; *) look "$d";; esac; done; unset IFS; fi',
+  `[ -n "$node" ] || { echo "${NEEDS_NODE_TEXT}, but found $old" >&2; exit 127; }`,
+  `[ -n "$program" ] || { echo "${NOT_INSTALLED_TEXT}" >&2; exit 127; }`,
+  'PATH=$node:$PATH; export PATH',
+  '[ "$program" = "$up" ] && exec node "$up" "$@"',
+  'exec "$program" "$@"',
+].join('; ');
+
+/** The words that run `words` through the script. */
+export function launched(words: readonly string[]): readonly string[] {
+  return ['sh', '-c', LAUNCHER_SCRIPT, 'sh', ...words];
+}
