@@ -16,7 +16,7 @@ import { runUnderClaim } from '../app/strong/runUnderClaim.js';
 import { taskDetails, taskPath, type TaskDetails } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
-import { pathFromTop } from '../app/runner/access.js';
+import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;

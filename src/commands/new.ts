@@ -11,7 +11,7 @@ import { baseName, parentPath } from '../tree/paths/names.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
-import { pathFromTop } from '../app/runner/access.js';
+import { pathFromTop } from '../app/runnerHost/reading.js';
 
 /** `path` is present with `--task`. */
 type Created = CommitCommandResult & { readonly path?: string };

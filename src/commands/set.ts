@@ -16,7 +16,7 @@ import { withWorkspacePaths } from '../app/tasks/references.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { readForDecoding } from '../tree/text/fileBytes.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
-import { pathFromTop } from '../app/runner/access.js';
+import { pathFromTop } from '../app/runnerHost/reading.js';
 
 export default class Set extends CommitCommand<typeof Set> {
   static override readonly summary = 'Change fields of a file';

@@ -28,7 +28,7 @@ import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { tagDetails, type TagDetails } from '../app/history/tagStates.js';
 import { renderTagDetails } from '../cli/render/tag.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
-import { pathFromTop } from '../app/runner/access.js';
+import { pathFromTop } from '../app/runnerHost/reading.js';
 
 type ShowResult = WorknodeResult | ShownCommit | TagDetails;
 

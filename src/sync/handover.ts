@@ -15,9 +15,13 @@ import {
   type HelloMessage,
 } from './session/frames.js';
 import { channelWithReplay, sendErrorAndClose, type Greeting } from './session/readHello.js';
-import { admitAndPickVersion, makeHello, type GreetingConfig } from './session/hello.js';
+import {
+  admitAndPickVersion,
+  makeHello,
+  type GreetingConfig,
+  type GreetingStore,
+} from './session/hello.js';
 import { connectionLostError, refusalError, refusedByPeerError } from './session/refusal.js';
-import type { SyncStoreQueries } from './session/store.js';
 import { overrideChannel } from '../core/channels.js';
 import { encodeCanonical } from '../core/encoding/canonical.js';
 
@@ -35,7 +39,7 @@ export interface AdmittedChannel {
  */
 export async function greetForPurpose(
   purpose: HelloMessage['mode'],
-  store: SyncStoreQueries,
+  store: GreetingStore,
   channel: SecureChannel,
   { clock, rng }: SyncClockAndRng,
   {
@@ -93,7 +97,7 @@ export function greetWithoutWaiting(...greeting: Parameters<typeof greetForPurpo
 /** A greeting whose answer the caller reads itself. */
 export function greetingFrame(
   purpose: HelloMessage['mode'],
-  store: SyncStoreQueries,
+  store: GreetingStore,
   rng: Rng,
 ): Uint8Array {
   const config = greetingConfig(store, { peer: null }, rng.bytes(NONCE_BYTES), null);
@@ -103,7 +107,7 @@ export function greetingFrame(
 /** Returns the member that answered for the same purpose. Throws for anything else. */
 function answererOf(
   frame: Uint8Array,
-  config: GreetingConfig,
+  config: GreetingConfig<GreetingStore>,
   purpose: HelloMessage['mode'],
 ): DeviceId {
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
@@ -124,7 +128,7 @@ function answererOf(
 
 /** Admits a caller, or refuses it and throws the reason. */
 export async function admitAndAnswerGreeting(
-  store: SyncStoreQueries,
+  store: GreetingStore,
   { hello, rest }: Greeting,
   { rng }: Pick<SyncClockAndRng, 'rng'>,
 ): Promise<AdmittedChannel> {
@@ -140,10 +144,10 @@ export async function admitAndAnswerGreeting(
 }
 
 function greetingConfig(
-  store: SyncStoreQueries,
+  store: GreetingStore,
   { peer }: Pick<SecureChannel, 'peer'>,
   nonce: Uint8Array,
   expected: DeviceId | null,
-): GreetingConfig {
+): GreetingConfig<GreetingStore> {
   return { store, peer, expected, likely: null, nonce, versions: SYNC_VERSIONS };
 }

@@ -3,7 +3,6 @@
  * queue. Instead, a waiter that has lost more turns is a little quicker than the others.
  */
 import { WnError } from '../../core/errors.js';
-import type { NodeId } from '../../core/model/ids.js';
 import { isRetryable, requestedPauseMs, sleep } from '../../core/retry.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -41,7 +40,16 @@ export function claimTask(
     if (warned.size < warned.add(text).size) await options.warn?.(text);
   };
   const node = 'path' in task ? nodeAt(group.repository.replica, task.path) : null;
-  return claimWhenFree(context, group, { ...options, node }, async (resendMs) => {
+  const { replica } = group.repository;
+  const watch: ClaimWatch = {
+    holder: node === null ? null : () => claimOn(replica, node)?.entry,
+    get isPolled() {
+      return replica.strong.storage !== null;
+    },
+    waitForEntry: (waitMs, signal) => group.waitForEntry(waitMs, signal),
+    refresh: () => group.refresh(options.timeoutMs),
+  };
+  return claimWhenFree(context, watch, options.waitMs, async (resendMs) => {
     const sinceMs = context.clock.monotonicMs();
     const terms = { ...options, resendMs, warn };
     const claimed = await ('path' in task
@@ -57,41 +65,44 @@ export function claimTask(
   });
 }
 
-interface WaitOptions {
-  /** The file to claim. Null for a query, which may match another file after any decision. */
-  readonly node: NodeId | null;
-  readonly waitMs: number;
-  readonly timeoutMs: number;
+/** How a waiter hears of the group's decisions. */
+export interface ClaimWatch {
+  /** The entry that made the claim in the way. Null for a query, which may match after any decision. */
+  readonly holder: (() => number | undefined) | null;
+  /** True if a storage decides. */
+  readonly isPolled: boolean;
+  waitForEntry(waitMs: number, signal: AbortSignal): Promise<void>;
+  /** Brings `holder` up to date. */
+  refresh(): Promise<void>;
 }
 
 /**
  * Calls `claim` until it no longer fails because the task is taken or the group is away. `claim`
  * gets the time that is left. Throws its last error when the time is over, or `interrupted`.
  */
-async function claimWhenFree<T>(
+export async function claimWhenFree<T>(
   { clock, interruption: { signal } }: Context,
-  group: ConsensusClient,
-  { node, waitMs, timeoutMs }: WaitOptions,
+  watch: ClaimWatch,
+  waitMs: number,
   claim: (leftMs: number) => Promise<T>,
 ): Promise<T> {
-  const { replica } = group.repository;
+  const { holder } = watch;
   const untilMs = clock.monotonicMs() + waitMs;
   const leftMs = (): number => Math.max(0, untilMs - clock.monotonicMs());
   const pause = (ms: number): Promise<void> => sleep(clock, Math.min(leftMs(), ms), signal);
-  const holder = (): number | undefined => (node && claimOn(replica, node)?.entry) || undefined;
   let turnsLost = 0;
   const sleepUntilNews = async (): Promise<void> => {
-    const before = holder();
+    const before = holder?.();
     // A storage's decider chooses the pause by itself.
-    const mostMs = replica.strong.storage === null ? ASK_AGAIN_MS : Infinity;
-    await group.waitForEntry(Math.min(leftMs(), mostMs), signal);
+    const mostMs = watch.isPolled ? Infinity : ASK_AGAIN_MS;
+    await watch.waitForEntry(Math.min(leftMs(), mostMs), signal);
     await pause(Math.max(0, FIRST_PAUSE_MS - PAUSE_STEP_MS * turnsLost));
     // The claim for a query begins with a refresh of its own, and storages count requests.
-    if (node !== null && !signal.aborted) await group.refresh(timeoutMs);
-    if (node === null || holder() !== before) turnsLost += 1;
+    if (holder !== null && !signal.aborted) await watch.refresh();
+    if (holder === null || holder() !== before) turnsLost += 1;
   };
   const waitForTurn = async (): Promise<void> => {
-    if (node === null) return sleepUntilNews();
+    if (holder === null) return sleepUntilNews();
     while (holder() !== undefined && leftMs() > 0 && !signal.aborted) await sleepUntilNews();
   };
   const waitAfterFailure = (error: unknown): Promise<void> => {

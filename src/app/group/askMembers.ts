@@ -10,22 +10,26 @@ import { backOffMs, isDeviceRefused, isRetryable, sleep } from '../../core/retry
 import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import { firstConnection } from '../../core/firstConnection.js';
 import { rethrowIfBug, toWnError } from '../workspace/failure.js';
-import type { Contact, Dialer, DialerTiers } from './contacts.js';
+import type { Contact } from './contacts.js';
 
 /** If the best contact hasn't greeted after this time, the others are asked too, one after another. */
 const HEAD_START_MS = 700;
 const NEXT_CONTACT_MS = 100;
 
-export interface AskMembersOptions<T> {
+/** What failing over needs of a connection. */
+type Closable = Pick<Contact, 'greeted' | 'close'>;
+type Dialer<Asked> = (signal: AbortSignal) => Promise<Asked>;
+
+export interface AskMembersOptions<T, Asked = Contact> {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly timeoutMs: number;
   /** Called again for each round, because a sync may bring new members meanwhile. */
-  readonly contacts: () => Promise<DialerTiers>;
+  readonly contacts: () => Promise<readonly (readonly Dialer<Asked>[])[]>;
   /** Names of remotes that only keep files, for the message if there is nobody to ask. */
   readonly storages?: readonly string[];
   /** `unwanted` is aborted if the call began before the contact's greeting, and that doesn't come. */
-  readonly ask: (contact: Contact, leftMs: number, unwanted: AbortSignal) => Promise<T>;
+  readonly ask: (contact: Asked, leftMs: number, unwanted: AbortSignal) => Promise<T>;
   /** Called for each contact that fails, if another may be tried. */
   readonly onFailure?: (error: WnError) => void;
 }
@@ -34,7 +38,9 @@ export interface AskMembersOptions<T> {
  * Throws `no_quorum`, `unknown_outcome`, `denied` or `clock`, and at once any error for which
  * asking another member wouldn't help.
  */
-export async function askUntilAnswered<T>(options: AskMembersOptions<T>): Promise<T> {
+export async function askUntilAnswered<T, Asked extends Closable = Contact>(
+  options: AskMembersOptions<T, Asked>,
+): Promise<T> {
   const { clock, rng, timeoutMs, contacts, storages = [] } = options;
   const deadline = new Deadline(clock, timeoutMs);
   const failures = new Failures();
@@ -86,7 +92,7 @@ class Deadline {
 
 interface Round {
   /** The contacts that haven't failed in this round. */
-  readonly left: Set<Dialer>;
+  readonly left: Set<Dialer<unknown>>;
   readonly deadline: Deadline;
   readonly failures: Failures;
 }
@@ -97,14 +103,14 @@ interface GreetedContact<T> {
 }
 
 /** Null if the next contact should be asked. */
-async function askFirstToGreet<T>(
-  options: AskMembersOptions<T>,
-  tier: readonly Dialer[],
+async function askFirstToGreet<T, Asked extends Closable>(
+  options: AskMembersOptions<T, Asked>,
+  tier: readonly Dialer<Asked>[],
   round: Round,
 ): Promise<{ readonly answer: T } | null> {
   const { clock, onFailure } = options;
   const { left, deadline, failures } = round;
-  const fail = (dialer: Dialer, error: WnError, wasAsked: boolean): void => {
+  const fail = (dialer: Dialer<Asked>, error: WnError, wasAsked: boolean): void => {
     left.delete(dialer);
     failures.add(error, wasAsked);
     onFailure?.(error);
@@ -144,10 +150,10 @@ async function askFirstToGreet<T>(
 }
 
 /** Connects, and resolves with the contact's greeting. If it can, the call leaves before that. */
-async function greet<T>(
-  { clock, ask }: AskMembersOptions<T>,
+async function greet<T, Asked extends Closable>(
+  { clock, ask }: AskMembersOptions<T, Asked>,
   { left, deadline, failures }: Round,
-  dialer: Dialer,
+  dialer: Dialer<Asked>,
   signal: AbortSignal,
 ): Promise<GreetedContact<T>> {
   const dialledMs = clock.monotonicMs();

@@ -1,5 +1,4 @@
 /** What a CI job can ask of a workspace without a copy. `open.ts` chooses who answers. */
-import { posix } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';
@@ -64,20 +63,6 @@ export interface RunnerAccess {
   ): Promise<{ readonly path: string; readonly token: number }>;
   /** Leaves nothing on disk. */
   close(): Promise<void>;
-}
-
-/** Converts an argument to a path in the workspace. The current folder plays no part. Throws `usage`. */
-export function pathFromTop(argument: string): string {
-  if (argument === '') {
-    throw new WnError('usage', 'the path is empty', {
-      hint: 'nothing was changed; is a variable not set?',
-    });
-  }
-  const path = posix.normalize(argument).replace(/\/$/, '');
-  if (!/^(?:$|\/|\.\.(?:\/|$))/.test(path)) return path === '.' ? '' : path;
-  throw new WnError('usage', `${argument} is outside the workspace`, {
-    hint: 'nothing was changed; with --ticket, a path begins at the top of the workspace',
-  });
 }
 
 /** The error for a command or flag that can't work with `--ticket`. */

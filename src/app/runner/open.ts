@@ -1,7 +1,9 @@
 /** Opens a workspace for one command with `--ticket`. */
 import { WnError } from '../../core/errors.js';
+import { note } from '../claims/keeper.js';
 import type { Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
+import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
 import type { Runner } from './identity.js';
 import { TemporaryCopy } from './temporaryCopy.js';
 
@@ -11,7 +13,7 @@ export async function withRunnerAccess<T>(
   runner: Runner,
   work: (access: RunnerAccess) => Promise<T>,
 ): Promise<T> {
-  const access = await openRunnerAccess(context, runner);
+  const access = new AnchorsOrCopy(context, runner);
   try {
     return await work(access);
   } catch (error) {
@@ -21,8 +23,45 @@ export async function withRunnerAccess<T>(
   }
 }
 
-function openRunnerAccess(context: Context, runner: Runner): Promise<RunnerAccess> {
-  return TemporaryCopy.open(context, runner);
+/** Asks the anchors. If they can't serve a call, makes a temporary copy for it and all later ones. */
+class AnchorsOrCopy implements RunnerAccess {
+  private readonly anchors: AnchorAccess;
+  private copy: RunnerAccess | null = null;
+
+  constructor(
+    private readonly context: Context,
+    private readonly runner: Runner,
+  ) {
+    this.anchors = new AnchorAccess(context, runner);
+  }
+
+  show: RunnerAccess['show'] = (...asked) => this.ask((access) => access.show(...asked));
+  readFile: RunnerAccess['readFile'] = (...asked) =>
+    this.ask((access) => access.readFile(...asked));
+  setFields: RunnerAccess['setFields'] = (...asked) =>
+    this.ask((access) => access.setFields(...asked));
+  create: RunnerAccess['create'] = (...asked) => this.ask((access) => access.create(...asked));
+  claim: RunnerAccess['claim'] = (...asked) => this.ask((access) => access.claim(...asked));
+  renew: RunnerAccess['renew'] = (...asked) => this.ask((access) => access.renew(...asked));
+  release: RunnerAccess['release'] = (...asked) => this.ask((access) => access.release(...asked));
+
+  async close(): Promise<void> {
+    await Promise.all([this.anchors.close(), this.copy?.close()]);
+  }
+
+  private async ask<T>(call: (access: RunnerAccess) => Promise<T>): Promise<T> {
+    if (this.copy !== null) return call(this.copy);
+    try {
+      return await call(this.anchors);
+    } catch (error) {
+      if (!(error instanceof NeedsCopy)) throw error;
+      if (error.message !== '')
+        await note(this.context, `making a temporary copy: ${error.message}`);
+    }
+    await this.anchors.close();
+    this.copy = await TemporaryCopy.open(this.context, this.runner);
+    return call(this.copy);
+  }
 }
 
 /** Replaces advice that holds only for a device with one copy of its own. */

@@ -41,7 +41,7 @@ import type {
   RunnerRead,
 } from './access.js';
 import type { Runner } from './identity.js';
-import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
+import { fileForRunner, nodeForRunner, showForRunner } from '../runnerHost/reading.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 

@@ -166,7 +166,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     if (voter === null)
       return this.voters.diskFailures.has(shared.replica.ws) ? DISK_FAILED : NOT_A_VOTER;
     // The caller asks another voter at once. A worker stays, since it keeps its decider for long.
-    if (voter.isDiskFull && hello.mode === 'group') return NOT_A_VOTER;
+    if (voter.isDiskFull && hello.mode !== 'jobs') return NOT_A_VOTER;
     const { authority, ports } = shared.replica;
     const isWorker = (): boolean =>
       hello.mode === 'jobs' &&
@@ -215,6 +215,11 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly beforeExchange = async ({ shared }: HostedWorkspace): Promise<void> => {
     await this.voters.votingIn(shared.replica.ws)?.voter.applyEntries();
   };
+
+  readonly spreadCommits: NonNullable<SessionHost<HostedWorkspace>['spreadCommits']> = async (
+    { shared },
+    ...sent
+  ) => (await this.voters.of(shared.replica.ws))?.spread(...sent) ?? true;
 
   /**
    * Commits the anchor's name and capability, if it hasn't yet. Members get them with their next

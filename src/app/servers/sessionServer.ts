@@ -33,6 +33,8 @@ import { EarlyRequestGate } from '../group/earlyRequests.js';
 import { serveRpc } from '../../consensus/driver/rpcServer.js';
 import { answerSeatCall } from '../anchors/seatCall.js';
 import { ConsensusClient } from '../group/client.js';
+import type { Basis } from '../../consensus/strong/basis.js';
+import { answerRunner, type RunnerHost } from '../runnerHost/answerRunner.js';
 import { checkForDamage } from '../workspace/healing.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
@@ -95,6 +97,12 @@ export interface SessionHost<Workspace extends ServedWorkspace> {
   readonly beforeExchange?: (workspace: Workspace) => Promise<void>;
   /** Runs once both sides are up to date, also if the caller stays to follow. Must not reject. */
   readonly afterExchange?: (workspace: Workspace) => Promise<void>;
+  /** Resolves true once a majority of the voters has the commits. Only an anchor does that. */
+  readonly spreadCommits?: (
+    workspace: Workspace,
+    commits: Basis,
+    timeoutMs: number,
+  ) => Promise<boolean>;
   /** Receives the errors of work that no session waits for. */
   readonly onError: (error: unknown) => void;
 }
@@ -166,6 +174,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       }
       if (mode === 'jobs' && host.acceptWorker !== undefined)
         return await asCall(this.answerWorker(workspace, greeting, caller));
+      if (mode === 'runner') return await asCall(this.answerRunner(workspace, greeting, caller));
       if (mode === 'start') {
         const { shared } = workspace;
         const answer = (channel: SecureChannel): Promise<void> =>
@@ -243,6 +252,32 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         },
       });
     });
+  }
+
+  /** Answers a job without a copy. */
+  private answerRunner(workspace: Workspace, greeting: Greeting, caller: Caller): Promise<void> {
+    const { host } = this;
+    const { shared, live } = workspace;
+    const { rateLimiter, signal } = caller;
+    const runnerHost: RunnerHost = {
+      ...{ shared, signal, device: greeting.hello.device },
+      decider: () => host.deciderFor(workspace, greeting, caller),
+      mayAsk: admissionCheck(shared, greeting),
+      applyEntries: async () => host.beforeExchange?.(workspace),
+      async ingest(runs) {
+        const result = await shared.store(undefined, rateLimiter).ingest(runs);
+        host.onCommits?.(result.added, 0);
+        shared.announce();
+        await live?.files.flush().catch(host.onError);
+        return result;
+      },
+      spread: async (...sent) => host.spreadCommits?.(workspace, ...sent) ?? true,
+      // An anchor that stops mustn't wait for a job whose command runs for an hour.
+      setIdle: (isIdle) => (caller.isFollowing = isIdle),
+    };
+    return whileAdmitted(shared, greeting, caller, (channel) =>
+      answerRunner(runnerHost, shared.channel(channel, rateLimiter)),
+    );
   }
 
   private async exchange(

@@ -4,6 +4,7 @@ import { isOwned } from '../../repo/fold/strong.js';
 import { relativeKeys, setFields, type SetFieldsRequest } from '../../tree/commit/setFields.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { firstStrongOnlyField } from '../../tree/fields/owned.js';
+import type { Schema } from '../../tree/fields/schema.js';
 import { tokenFromFlagOrEnv } from '../claims/token.js';
 import { schemaOrEmpty } from '../results/worknode.js';
 import type { Context } from '../workspace/context.js';
@@ -17,7 +18,12 @@ export async function assignFields(
   request: SetFieldsRequest,
   flags: CommitLevelFlags,
 ): Promise<CommitOutcome> {
-  const strong = flags.strong === true || needsStrongCommit(context, repository, request, flags);
+  const { token, expect = [] } = flags;
+  const cannotSplit = (): boolean =>
+    expect.length > 0 || tokenFromFlagOrEnv(context, repository, token) === undefined;
+  const strong =
+    flags.strong === true ||
+    needsGroupForFields(schemaOrEmpty(repository.work), request, cannotSplit);
   if (strong && takesOverCount(repository, request)) {
     await catchUpWithRemotes(context, repository, (flags.timeout ?? STRONG_TIMEOUT_MS) / 2);
   }
@@ -29,18 +35,14 @@ export async function assignFields(
  * Fields that `wn.yaml` declares as strong need the group even without the flag. But a strong commit
  * would take over the counters and sets beside them, too. A commit under a claim needn't do that.
  */
-function needsStrongCommit(
-  context: Context,
-  repository: Repository,
+export function needsGroupForFields(
+  schema: Schema,
   { path, assignments }: SetFieldsRequest,
-  { token, expect = [] }: CommitLevelFlags,
+  cannotSplit: () => boolean,
 ): boolean {
-  const schema = schemaOrEmpty(repository.work);
   const isDeclared = (key: string): boolean => firstStrongOnlyField(schema, path, [key]) !== null;
   if (!assignments.some(({ key }) => isDeclared(key))) return false;
-  if (expect.length > 0 || tokenFromFlagOrEnv(context, repository, token) === undefined)
-    return true;
-  return [...relativeKeys(assignments)].every(isDeclared);
+  return cannotSplit() || [...relativeKeys(assignments)].every(isDeclared);
 }
 
 /**

@@ -39,15 +39,17 @@ export function committerOf(
   }: CommitLevelFlags,
 ): Committer | Promise<Committer> {
   const token = takeToken(context, repository, flag);
-  if (!strong && expect.length > 0) {
-    throw new WnError('usage', '--expect works only with --strong', {
-      hint: 'add --strong, so that the group compares and writes in one step',
-    });
-  }
+  if (!strong && expect.length > 0) throw expectWithoutStrongError();
   if (strong) return strongCommitter(context, repository, { expect, token, timeoutMs });
   return token === undefined
     ? repository.own
     : fencedCommitter(context, repository, token, timeoutMs);
+}
+
+export function expectWithoutStrongError(): WnError {
+  return new WnError('usage', '--expect works only with --strong', {
+    hint: 'add --strong, so that the group compares and writes in one step',
+  });
 }
 
 /**

@@ -29,7 +29,7 @@ import { schemaOrEmpty } from '../results/worknode.js';
  * known to be false.
  */
 export function parseExpectation(
-  repository: Repository,
+  repository: Pick<Repository, 'replica' | 'work' | 'path'>,
   text: string,
   saves: Pick<TakenSaves, 'valuesBefore'>,
 ): Expectation {

@@ -67,7 +67,7 @@ export function guardWrites(
 export type WritesRequest = StrongRequestOptions & Pick<GuardedWrites, 'relative'>;
 
 /** A rejection that only says that somebody else counted or added first. */
-class LostRaceError extends WnError {}
+export class OvertakenError extends WnError {}
 
 /**
  * Like `sendStrongRequest`. A rejection names the field whose expectation failed, or else what
@@ -93,7 +93,7 @@ export async function sendWrites(
     const failed = request.expects?.filter((each) => !expectationHolds(replica, each)) ?? [];
     if (relative.size === 0 || !failed.every((each) => relative.has(each))) throw error;
     const hint = 'nothing was changed, because others were faster each time; run it again';
-    throw new LostRaceError(error.code, error.message, { hint, details: error.details });
+    throw new OvertakenError(error.code, error.message, { hint, details: error.details });
   }
 }
 
@@ -104,11 +104,14 @@ const RACES_MAX = 200;
  * Repeats `attempt` while it loses races in `sendWrites`. The group has certainly rejected those
  * requests. After an unknown outcome nothing is repeated, since that could count twice.
  */
-export function retryLostRaces<T>({ ports }: Replica, attempt: () => Promise<T>): Promise<T> {
+export function retryLostRaces<T>(
+  { ports }: { readonly ports: Pick<Replica['ports'], 'clock' | 'rng'> },
+  attempt: () => Promise<T>,
+): Promise<T> {
   const policy = {
     backOff: { firstMs: 5, maxMs: 1_000 },
     retriesMax: RACES_MAX,
-    retryIf: (error: WnError) => error instanceof LostRaceError,
+    retryIf: (error: WnError) => error instanceof OvertakenError,
   };
   return retry(ports, policy, attempt);
 }

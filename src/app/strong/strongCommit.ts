@@ -229,7 +229,7 @@ function lostName(
  * True if a strong write may override ordinary commits: they have written the field so far, or the
  * field is owned and has ordinary writes that are being ignored.
  */
-function mayOverrule({ view }: Replica, write: StrongWrite): boolean {
+export function mayOverrule({ view }: Replica, write: StrongWrite): boolean {
   if (write.action !== 'set') return false;
   const { fields, document, strong } = view.record(write.node);
   const owned = strong?.fields.get(pathKey(write.path));

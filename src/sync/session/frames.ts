@@ -128,6 +128,7 @@ const CALL_KINDS = [
   'sessions',
   'start',
   'seat',
+  'runner',
 ] as const;
 /**
  * Other uses of a channel after the greetings (`handover.ts`): ask the consensus group, connect as

@@ -16,8 +16,14 @@ import {
 import { refusalError, UPDATE_HINT } from './refusal.js';
 import type { SyncStoreQueries } from './store.js';
 
-export interface GreetingConfig {
-  readonly store: SyncStoreQueries;
+/** What a greeting needs of a store. A job without a copy has no more than this. */
+export type GreetingStore = Pick<
+  SyncStoreQueries,
+  'workspace' | 'device' | 'credential' | 'admit' | 'checkpoint' | 'strong'
+>;
+
+export interface GreetingConfig<Store extends GreetingStore = SyncStoreQueries> {
+  readonly store: Store;
   /** The device proven by the transport; null if there is no proof. */
   readonly peer: DeviceId | null;
   /** The device that the dialler wants to reach; null for any. */
@@ -36,7 +42,10 @@ export function notAdmittedError(): WnError {
   return refusalError('denied', 'no such workspace here, or no right to it');
 }
 
-export function makeHello(config: GreetingConfig, mode: HelloMessage['mode']): HelloMessage {
+export function makeHello(
+  config: GreetingConfig<GreetingStore>,
+  mode: HelloMessage['mode'],
+): HelloMessage {
   const { store, versions, nonce } = config;
   const credential = store.credential();
   assert(
@@ -54,7 +63,10 @@ export function makeHello(config: GreetingConfig, mode: HelloMessage['mode']): H
  * for every other reason. The store is asked even for a wrong workspace, so that timing reveals
  * nothing.
  */
-export function admitAndPickVersion(config: GreetingConfig, hello: HelloMessage): number {
+export function admitAndPickVersion(
+  config: GreetingConfig<GreetingStore>,
+  hello: HelloMessage,
+): number {
   const { store, peer, expected, versions } = config;
   const common = hello.versions.filter((version) => versions.includes(version));
   if (common.length === 0) {

@@ -36,7 +36,7 @@ interface Files {
 
 /** What the entry `index` has bound. Leaves out fields that `wn.yaml` reserves anyway. */
 export function filesBoundBy(
-  work: Files,
+  work: Omit<Files, 'dir'>,
   index: number,
   nodes: readonly NodeId[],
 ): readonly BoundFile[] {

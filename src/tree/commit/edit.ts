@@ -29,7 +29,9 @@ import { deferDateQuoting, requireFieldSupport, replaceTextOps } from './setFiel
 import { textOps } from '../text/textOps.js';
 import { withQuotedDates } from '../text/quotedDate.js';
 import { keysWithUnsupportedValues } from '../fields/unsupportedValues.js';
-import { applyAssignments, parseAssignment } from '../fields/assignments.js';
+import { applyAssignments, parseAssignment, type Assignment } from '../fields/assignments.js';
+import type { FieldEdits } from '../fields/field.js';
+import type { Schema } from '../fields/schema.js';
 import { addOpsUnlessOwned, refuseIgnoredOp } from '../fields/owned.js';
 import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
@@ -74,15 +76,7 @@ export function createWorknode<Done>(
     }
     const parent = foldersFor(work, draft, parentPath(made.path));
     const node = draft.create(parent, baseName(made.path), made.folder ? 'folder' : 'file');
-    const body = made.body === '' ? '' : withFinalNewline(made.body);
-    if (made.assignments.length > 0) keysWithUnsupportedValues(made.path, body);
-    const schema = work.schema();
-    const defaults = schema.defaultsOf(made.path, made.type);
-    const assigned = made.assignments.map(parseAssignment);
-    const { set, unset } = applyAssignments(assigned, new Map(), schema, made.path, made.type);
-    const kept = [...defaults].filter(([key]) => !unset.has(key));
-    const edits = { set: new Map([...kept, ...set]), unset: new Set<string>() };
-    const quoted = withQuotedDates(body, assigned, edits);
+    const { body, quoted, assigned, edits } = initialContent(work.schema(), made);
     // A strong commit writes the text only if the user gave one. Quotes around dates can follow in
     // an ordinary commit.
     const isLater =
@@ -95,6 +89,26 @@ export function createWorknode<Done>(
     }
     for (const op of fieldOps(replica, node, new Map(), edits)) draft.add(op);
   });
+}
+
+/** A new file's fields, and its text without and with the quotes that dates need. Throws `invalid`. */
+export function initialContent(
+  schema: Schema,
+  made: CreateWorknodeRequest,
+): {
+  readonly body: string;
+  readonly quoted: string;
+  readonly assigned: readonly Assignment[];
+  readonly edits: FieldEdits;
+} {
+  const body = made.body === '' ? '' : withFinalNewline(made.body);
+  if (made.assignments.length > 0) keysWithUnsupportedValues(made.path, body);
+  const defaults = schema.defaultsOf(made.path, made.type);
+  const assigned = made.assignments.map(parseAssignment);
+  const { set, unset } = applyAssignments(assigned, new Map(), schema, made.path, made.type);
+  const kept = [...defaults].filter(([key]) => !unset.has(key));
+  const edits = { set: new Map([...kept, ...set]), unset: new Set<string>() };
+  return { body, quoted: withQuotedDates(body, assigned, edits), assigned, edits };
 }
 
 /** A colon is allowed in existing folders, and in the name that a moved file has already. */

@@ -115,7 +115,7 @@ function refuseUnseen(
  * The previous values of the assigned fields, as the user saw them. Includes lists that exist only
  * as text in the front matter, so that `+=` keeps their items.
  */
-function assignedFields(
+export function assignedFields(
   { replica }: WorkCopyWithoutCommit,
   node: NodeId,
   { assignments, seen }: SetFieldsRequest,
@@ -150,7 +150,7 @@ export function replaceTextOps(
 }
 
 /** A folder's fields are in its README.md. */
-function fieldHolder(
+export function fieldHolder(
   work: WorkCopyWithoutCommit,
   path: string,
 ): { readonly path: string; readonly node: NodeId } {

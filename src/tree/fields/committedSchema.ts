@@ -12,14 +12,23 @@ export const SCHEMA_PATH = 'wn.yaml';
 
 const parsed = new WeakMap<View, { readonly text: string; readonly schema: Schema }>();
 
-/** An invalid schema declares nothing. */
-export function committedSchema({ view }: FoldedState): Schema {
+export function committedSchema(folded: FoldedState): Schema {
+  const text = committedSchemaText(folded);
+  const known = parsed.get(folded.view);
+  if (known?.text === text) return known.schema;
+  const schema = schemaOfText(text);
+  parsed.set(folded.view, { text, schema });
+  return schema;
+}
+
+/** Empty if there is none. */
+export function committedSchemaText({ view }: FoldedState): string {
   const entry = view.entry(SCHEMA_PATH);
   const content = entry === null ? null : view.content(entry.node);
-  const text = content?.kind === 'text' ? content.text : '';
-  const known = parsed.get(view);
-  if (known?.text === text) return known.schema;
-  const schema = orNull(() => parseSchema(text)) ?? new Schema([]);
-  parsed.set(view, { text, schema });
-  return schema;
+  return content?.kind === 'text' ? content.text : '';
+}
+
+/** An invalid schema declares nothing. */
+export function schemaOfText(text: string): Schema {
+  return orNull(() => parseSchema(text)) ?? new Schema([]);
 }

@@ -3,7 +3,7 @@
  * that arrived unseen stays beside it as a conflict.
  */
 import type { Canonical } from '../../core/encoding/canonical.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
 import { counter, counterIncrementArg } from '../../crdt/counter.js';
 import { register, registerWriteArg } from '../../crdt/register.js';
@@ -27,6 +27,18 @@ export function fieldOps(
     ...[...set].flatMap(([name, field]) => setOps(replica, node, [name], field, seen.get(name))),
     ...[...unset].flatMap((name) => unsetOps(replica, node, [name], seen.get(name))),
   ];
+}
+
+/** What `fieldOps` gives for a worknode that the same commit creates. Needs no replica. */
+export function firstFieldOps(node: NodeId, fields: FieldEdits['set'], log: LogId): readonly Op[] {
+  return [...fields].flatMap(([name, { crdt, value }]) => {
+    const op = <State, Arg>(type: FieldType<State, Arg>, arg: Arg): readonly Op[] => [
+      { op: 'field', node, path: [name], type: type.number, arg: type.encode(arg, log) },
+    ];
+    if (crdt === 'register') return op(register, { replaces: [], value });
+    if (crdt === 'counter') return op(counter, counterIncrementArg(value));
+    return value.length === 0 ? [] : op(set, add(value));
+  });
 }
 
 function setOps(

@@ -39,39 +39,57 @@ export function newTaskFile(
   work: WorkCopyWithoutCommit,
   { title, body, priority, blockedBy }: NewTask,
 ): { readonly path: string; readonly assignments: readonly string[]; readonly body: string } {
+  const file = taskFileIn(work.schema(), title, {
+    nextNumber: (type) => nextTaskNumber(replica, work, type),
+    isTaken: (path) => replica.view.entry(path) !== null || work.dir.stat(path) !== null,
+    blockers: (idField) =>
+      blockedBy.map(
+        ({ node, path }) => (idField && readField(replica, node, path, idField)) ?? path,
+      ),
+  });
+  const assignments = priority === undefined ? [] : [`${PRIORITY}=${priority}`];
+  return { path: file.path, assignments, body: file.body + body };
+}
+
+/** What the path and the fields of a new task depend on, besides `wn.yaml`. */
+interface TaskLookUps {
+  readonly nextNumber: (type: WorknodeTypeSpec) => number;
+  readonly isTaken: (path: string) => boolean;
+  /** The names of the tasks that block it. */
+  readonly blockers?: (idField: string | null) => readonly FieldValue[];
+}
+
+/** The path of a new task, and its front matter as `body`. Throws `usage` without a title. */
+export function taskFileIn(
+  schema: Schema,
+  title: string,
+  { nextNumber, isTaken, blockers }: TaskLookUps,
+): { readonly path: string; readonly body: string } {
   if (title.trim() === '')
     throw new WnError('usage', 'the title is empty', { hint: 'nothing was changed' });
-  const schema = work.schema();
   const { type, folder, prefix } = placeOfNewTasks(schema);
-  const id =
-    type?.task.id == null ? null : `${prefix || 'task-'}${nextNumber(replica, work, type)}`;
+  const id = type?.task.id == null ? null : `${prefix || 'task-'}${nextNumber(type)}`;
   const words = title.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? ['task'];
   const slug = [...words.join('-')].slice(0, NAME_CHARS_MAX).join('');
   const stem = joinPath(folder.replace(/\/$/, ''), id === null ? prefix + slug : `${id} - ${slug}`);
   let path = `${stem}.md`;
-  const isTaken = (): boolean => replica.view.entry(path) !== null || work.dir.stat(path) !== null;
-  for (let count = 2; isTaken(); count++) path = `${stem}-${count}.md`;
+  for (let count = 2; isTaken(path); count++) path = `${stem}-${count}.md`;
   const rules = schema.taskRulesOf(path);
   const spec = schema.fieldOf(path, null, STATUS);
   const status = spec?.default ?? (rules.open === 'any' ? spec?.values : rules.open)?.[0] ?? 'todo';
-  const nameOf = (task: Task): FieldValue =>
-    (rules.id && readField(replica, task.node, task.path, rules.id)) ?? task.path;
+  const blockedBy = blockers?.(rules.id) ?? [];
   const fields: (readonly [string, FieldValue])[] = [
     ...(id === null || rules.id === null ? [] : [[rules.id, id.toUpperCase()] as const]),
     ['title', title.trim()],
     [STATUS, status],
-    ...(blockedBy.length === 0 ? [] : [[rules.blockedBy, blockedBy.map(nameOf)] as const]),
+    ...(blockedBy.length === 0 ? [] : [[rules.blockedBy, blockedBy] as const]),
   ];
   const lines = fields.map(([key, value]) => `${formatYamlKey(key)}: ${flowText(value)}\n`);
-  return {
-    path,
-    assignments: priority === undefined ? [] : [`${PRIORITY}=${priority}`],
-    body: `---\n${lines.join('')}---\n${body}`,
-  };
+  return { path, body: `---\n${lines.join('')}---\n` };
 }
 
 /** Finished tasks count too, wherever they lie. */
-function nextNumber(
+export function nextTaskNumber(
   replica: Replica,
   work: WorkCopyWithoutCommit,
   { task }: WorknodeTypeSpec,

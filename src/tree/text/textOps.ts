@@ -72,8 +72,17 @@ export function markedIfLog(schema: Schema, path: string, ops: readonly Op[]): r
 /** The one op with a new file's text. Null for an empty text, and for one that needs several ops. */
 export function firstTextOp(node: NodeId, text: string): Op | null {
   if (text === '' || text.length * 3 > TEXT_OP_BYTES_TARGET) return null;
+  return opOfNewText(node, [[0, text]]);
+}
+
+/** What `textOps` gives for the text of a file that the same change creates. Needs no replica. */
+export function firstTextOps(node: NodeId, text: string): readonly Op[] {
+  return text === '' ? [] : cutRuns([[0, text]]).map((runs) => opOfNewText(node, runs));
+}
+
+function opOfNewText(node: NodeId, runs: readonly TextRun[]): Op {
   const rules = MERGE_RULES.cautious;
-  return { op: 'text', node, base: null, runs: [[0, text]], tombstones: false, instead: [], rules };
+  return { op: 'text', node, base: null, runs, tombstones: false, instead: [], rules };
 }
 
 function endingOf(name = ''): string {

@@ -6,8 +6,8 @@ import type { SimWorld } from '../world.js';
 
 export const TICKET = ['--ticket', 'env:WN_TICKET'];
 
-/** `decider` is the number of anchors, or a bucket. */
-export async function setUp(world: SimWorld, decider: number | 'bucket') {
+/** `decider` is the number of anchors, a bucket, or the first copy under `wn serve`. */
+export async function setUp(world: SimWorld, decider: number | 'bucket' | 'serve') {
   const desk = world.machine('desk');
   desk.write('counters.md', '---\nbuild: 0\n---\n');
   desk.write('deploy.md', 'The lock.\n');
@@ -15,10 +15,13 @@ export async function setUp(world: SimWorld, decider: number | 'bucket') {
   await desk.ok('init', '--no-recovery-key');
   await desk.ok('commit', '-m', 'start');
   const anchors = [];
+  const via: string[] = [];
   if (decider === 'bucket') {
     await desk.ok('remote', 'add', 'origin', 's3://bucket/state');
     await desk.ok('sync');
     await desk.ok('anchors', 'add', 'origin');
+  } else if (decider === 'serve') {
+    via.push('--via', (await desk.serve('serve', '--listen', 'desk:5000')).address);
   } else {
     for (let number = 1; number <= decider; number++) {
       anchors.push(await world.machine(`a${number}`).serveAnchor());
@@ -29,8 +32,8 @@ export async function setUp(world: SimWorld, decider: number | 'bucket') {
   let tickets = 0;
   const invite = async (...flags: string[]): Promise<string> => {
     const file = join(world.root, `ticket${++tickets}`);
-    const { cap } = await desk.ok('invite', ...flags, '--out', file);
-    await desk.ok('sync');
+    const { cap } = await desk.ok('invite', ...flags, ...via, '--out', file);
+    if (decider !== 'serve') await desk.ok('sync');
     await world.advance(1_000);
     job.env.WN_TICKET = readFileSync(file, 'utf8');
     return cap;

@@ -118,12 +118,28 @@ function encodeProposal(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,
-  { nonce, handsIn = false, placeholders: given = [], ...wanted }: Proposal,
+  proposal: Proposal,
   cache: CreationStepCache,
   unfetched?: Unfetched,
 ): Uint8Array {
   checkSignerOwnsCopy(replica.device, signer);
-  const author = signer.publicKey;
+  const request = requestWithoutCaps(replica, ledger, proposal, cache, unfetched);
+  const chain = capChainForRequest(replica, ledger.state.group, request);
+  const cap = chain.at(-1)?.id;
+  assert(cap !== undefined, `the capability chain for a request of ${request.author} is empty`);
+  const caps = chain.filter(({ sig }) => sig !== null).map(carried);
+  return encodeRequest({ ...request, cap, caps });
+}
+
+/** The request of the replica's device, with its time, its proofs and its basis. Throws `not_found`. */
+export function requestWithoutCaps(
+  replica: Replica,
+  ledger: Ledger,
+  { nonce, handsIn = false, placeholders: given = [], ...wanted }: Proposal,
+  cache: CreationStepCache = new Map(),
+  unfetched?: Unfetched,
+): Omit<Request, 'cap' | 'caps'> {
+  const author = replica.device;
   const { group } = ledger.state;
   const entryOf = ({ node, token }: { readonly node: NodeId; readonly token: number }): number => {
     const told = unfetched?.claims.get(token);
@@ -143,7 +159,7 @@ function encodeProposal(
     handsIn || restsOnCommits(wanted.actions)
       ? (unfetched?.basisFor(replica, named, hlc) ?? basisForRequest(replica, hlc))
       : null;
-  const request = {
+  return {
     group: group.id,
     author,
     hlc,
@@ -156,11 +172,6 @@ function encodeProposal(
       }),
     ...(basis === null ? withEntries : withBasis(withEntries, basis)),
   };
-  const chain = capChainForRequest(replica, group, request);
-  const cap = chain.at(-1)?.id;
-  assert(cap !== undefined, `the capability chain for a request of ${author} is empty`);
-  const caps = chain.filter(({ sig }) => sig !== null).map(carried);
-  return encodeRequest({ ...request, cap, caps });
 }
 
 /**

@@ -1,0 +1,405 @@
+/**
+ * Serves a job from the anchors. They plan each change on their own replica, and the job checks the
+ * plan and signs. So its cost depends neither on the history nor on the files.
+ */
+import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
+import { requestId } from '../../consensus/strong/request.js';
+import type { Proof, Request } from '../../consensus/strong/types.js';
+import { utf8 } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
+import { TEXT_BYTES_MAX } from '../../core/limits.js';
+import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { logId, showDevice, type NodeId } from '../../core/model/ids.js';
+import { isPlaceholderWrite } from '../../core/model/strong.js';
+import { retry } from '../../core/retry.js';
+import { Draft } from '../../repo/draft.js';
+import { initialContent } from '../../tree/commit/edit.js';
+import type { StrongCommitInfo } from '../../tree/commit/workCopy.js';
+import { parseAssignment } from '../../tree/fields/assignments.js';
+import { schemaOfText } from '../../tree/fields/committedSchema.js';
+import { firstFieldOps } from '../../tree/fields/fieldOps.js';
+import { taskFileIn } from '../../tree/tasks/newTask.js';
+import { firstTextOps } from '../../tree/text/textOps.js';
+import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
+import { note } from '../claims/keeper.js';
+import { claimWhenFree, type ClaimWatch } from '../claims/wait.js';
+import { refusalFor } from '../group/requests/refusals.js';
+import { commitCommandResult } from '../results/committed.js';
+import type { WorknodeResult } from '../results/worknode.js';
+import type { CommitPlace, HostFacts, RunnerAnswer } from '../runnerHost/calls.js';
+import { OvertakenError, retryLostRaces } from '../strong/sendWrites.js';
+import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
+import type { Context } from '../workspace/context.js';
+import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
+import type {
+  RunnerAccess,
+  RunnerChange,
+  RunnerClaimOptions,
+  RunnerNewFile,
+  RunnerRead,
+} from './access.js';
+import { AnchorCalls } from './anchorCalls.js';
+import {
+  checkFieldsPlan,
+  onlyAction,
+  plannedRequest,
+  provenOutcome,
+  signAsRunner,
+  type ProvenClaim,
+} from './checkPlans.js';
+import type { Runner } from './identity.js';
+import { signRunnerCommits, type RunnerCommits } from './ownCommits.js';
+
+/** A job can't ask for an outcome later, so it asks for this many time-outs more than a copy. */
+const RESEND_TIMEOUTS = 6;
+
+type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
+type Decision = RunnerAnswer<'submit'> & { readonly proof: Proof; readonly request: string };
+
+/** Says that the anchors can't serve a call. Nothing was changed. The message says why, or is empty. */
+export class NeedsCopy extends Error {}
+
+export class AnchorAccess implements RunnerAccess {
+  private readonly anchors: AnchorCalls;
+  private facts: HostFacts | null = null;
+  /** The claims that the voters have signed for this process, by token. */
+  private readonly claims = new Map<number, ProvenClaim>();
+
+  constructor(
+    private readonly context: Context,
+    private readonly runner: Runner,
+  ) {
+    this.anchors = new AnchorCalls(context, runner);
+  }
+
+  async show(read: RunnerRead): Answer<'show'> {
+    await this.reach(read.strong, read.timeoutMs);
+    return (await this.anchors.call('show', read, read)) as WorknodeResult;
+  }
+
+  async readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void> {
+    await this.reach(read.strong, read.timeoutMs);
+    let first: string | undefined;
+    for (let offset = 0; ;) {
+      const { hash, size, bytes } = await this.anchors.call('read', { ...read, offset }, read);
+      // Only a change of anchor can lead to another version.
+      if (hash !== (first ??= hash) || (bytes.byteLength === 0 && offset < size)) {
+        throw new WnError('conflict', `${read.path} was changed while it was being read`, {
+          hint: 'the output is incomplete; run the command again',
+        });
+      }
+      await write(bytes);
+      if ((offset += bytes.byteLength) >= size) return;
+      if (this.context.interruption.signal.aborted) throw interruptedError();
+    }
+  }
+
+  async setFields(change: RunnerChange): Answer<'setFields'> {
+    const { context, anchors } = this;
+    const { expect, token = null, timeoutMs } = change;
+    const assignments = change.assignments.map(parseAssignment);
+    await this.reach(true, timeoutMs);
+    return retryLostRaces({ ports: context }, async () => {
+      if (context.interruption.signal.aborted) throw interruptedError();
+      const nonce = this.newNonce();
+      const asked = { assignments, expect, isUnderClaim: token !== null };
+      const plan = await anchors.call('planFields', { ...change, token, nonce }, change, (it) => {
+        const checked = it && checkFieldsPlan(plannedRequest(it.draft, nonce), it, asked);
+        return it && checked && { ...it, ...checked };
+      });
+      if (plan === null) throw new NeedsCopy('this change needs an ordinary commit');
+      await this.introduce(timeoutMs);
+      const resendMs = RESEND_TIMEOUTS * timeoutMs;
+      const decision = await this.decide(plan.request, 'the strong commit', timeoutMs, resendMs);
+      const { entry, outcome } = decision.proof;
+      if (outcome.outcome !== 'accepted') throw rejectionOf(decision, plan.relative);
+      if (change.message !== null || plan.overrules)
+        await this.recordMessage(change, plan.node, entry.index);
+      const { bound = [], claimed = [] } = decision.notes as Partial<StrongCommitInfo>;
+      const strong = {
+        ...{ index: entry.index, term: entry.term, hlc: plan.request.hlc, bound, claimed },
+        ...{ request: decision.request, receipt: decision.receipt, values: plan.values },
+      };
+      const ops = outcome.effects.filter((one) => !isPlaceholderWrite(one)).length;
+      return commitCommandResult({ ...NOTHING_COMMITTED, ops, strong });
+    });
+  }
+
+  async create(file: RunnerNewFile): Answer<'create'> {
+    const { title, token, timeoutMs } = file;
+    if (file.strong) throw new NeedsCopy('the group is to create the file');
+    if (utf8(file.body).byteLength > TEXT_BYTES_MAX) throw new NeedsCopy('the text is very long');
+    await this.reach(token !== undefined, timeoutMs);
+    if (token !== undefined) await this.confirmClaim(token, timeoutMs);
+    const plan = await this.anchors.call('planFile', file, file);
+    const { draft, path } = this.draftOfFile(file, plan);
+    const ops = draft.size;
+    const claim = token === undefined ? null : (this.claims.get(token) ?? null);
+    const { last } = await this.store(plan.place, draft, claim, timeoutMs);
+    const result = commitCommandResult({ ...NOTHING_COMMITTED, commit: last, ops });
+    if (token !== undefined) {
+      await this.lease('handIn', token, null, timeoutMs).catch((error: unknown) => {
+        const why = rethrowIfBug(error).message;
+        throw new WnError('partly', `the commit is made, but not handed in: ${why}`, {
+          hint: 'don’t repeat the command; the next holder may begin without the commit',
+          cause: error,
+          result,
+        });
+      });
+    }
+    return title === null || result instanceof ResultWithExitCode ? result : { ...result, path };
+  }
+
+  async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
+    const { context, anchors } = this;
+    const { leaseMs, timeoutMs, warn } = options;
+    const seen = { holder: null as number | null, index: 0 };
+    const watch: ClaimWatch = {
+      holder: () => seen.holder ?? undefined,
+      isPolled: false,
+      waitForEntry: (waitMs, signal) =>
+        this.waitForEntry(path, seen.index, waitMs, options, signal),
+      refresh: async () =>
+        void Object.assign(seen, await anchors.call('watchClaim', { path, after: null }, options)),
+    };
+    return claimWhenFree(context, watch, options.waitMs, async (leftMs) => {
+      await this.reach(true, timeoutMs);
+      const nonce = this.newNonce();
+      const plan = await anchors.call('planClaim', { path, leaseMs, nonce }, options, (it) => {
+        const request = plannedRequest(it.draft, nonce);
+        const isAsked = (one: { leaseMs: number; nodes: readonly NodeId[] }): boolean =>
+          one.leaseMs === leaseMs && one.nodes.length === 1;
+        return { ...it, request, node: onlyAction(request, 'claim', isAsked).nodes[0]! };
+      });
+      await this.introduce(timeoutMs);
+      const [sinceMs, sinceWallMs] = [context.clock.monotonicMs(), context.clock.wallMs()];
+      const resendMs = Math.max(leftMs, RESEND_TIMEOUTS * timeoutMs);
+      const decision = await this.decide(plan.request, path, timeoutMs, resendMs);
+      const { token, proof } = decision;
+      if (proof.outcome.outcome === 'rejected') {
+        Object.assign(seen, { holder: proof.outcome.winner?.index, index: proof.entry.index });
+        throw rejectionOf(decision);
+      }
+      if (token === null) {
+        const hint = 'claim it again if it is free: wn claim PATH';
+        throw new WnError('fenced', 'the claim was made, but has expired since', { hint });
+      }
+      this.claims.set(token, { node: plan.node, entry: proof.entry.index });
+      if (plan.isDone) await warn(`${path} is done already`);
+      return { claimed: this.claimResult(path, token, sinceWallMs + leaseMs), sinceMs };
+    });
+  }
+
+  async renew(token: number, { leaseMs, timeoutMs }: LeaseOptions): Answer<'renew'> {
+    const untilMs = this.context.clock.wallMs() + leaseMs;
+    return this.claimResult(await this.lease('renew', token, leaseMs, timeoutMs), token, untilMs);
+  }
+
+  async release(token: number, timeoutMs: number): Answer<'release'> {
+    return { path: await this.lease('unclaim', token, null, timeoutMs), token };
+  }
+
+  close(): Promise<void> {
+    return this.anchors.close();
+  }
+
+  /** Connects to the first anchor. Throws `NeedsCopy` if the anchors can't serve the job. */
+  private async reach(needsGroup: boolean, timeoutMs: number): Promise<void> {
+    const { anchors } = this;
+    if (anchors.given.length === 0) throw new NeedsCopy();
+    this.facts ??= await anchors.facts(timeoutMs).catch((error: unknown) => {
+      const { code, cause } = rethrowIfBug(error);
+      if (code !== 'no_quorum') throw error;
+      if (anchors.hasMetOldAnchor) throw new NeedsCopy('an anchor runs an earlier version of wn');
+      if (anchors.given.length < this.runner.ticket.addresses.length)
+        throw new NeedsCopy('no anchor answers');
+      const why = cause instanceof WnError ? cause.message : 'no answer came in time';
+      throw new WnError(
+        needsGroup ? code : 'unreachable',
+        `no anchor of the ticket answers: ${why}`,
+        {
+          hint: 'nothing was changed; try again later; if all anchors have moved, ask for a new ticket: wn invite',
+          cause,
+        },
+      );
+    });
+    if (!this.facts.isCurrent) throw new NeedsCopy();
+    if (needsGroup && !this.facts.reachesGroup) throw new NeedsCopy('no anchor votes');
+  }
+
+  /** Sends the same signed request until its outcome is proven. The group decides it only once. */
+  private decide(
+    request: Request,
+    about: string,
+    timeoutMs: number,
+    resendMs: number,
+  ): Promise<Decision> {
+    const { runner, anchors } = this;
+    const signed = signAsRunner(runner, request);
+    return this.untilKnown(resendMs, () =>
+      anchors.call('submit', { signed, about }, { timeoutMs }, (answer) => ({
+        ...answer,
+        request: requestId(signed.bytes),
+        proof: provenOutcome(runner, signed, answer.receipt),
+      })),
+    );
+  }
+
+  /** Repeats a call whose outcome is unknown. No later failure can show that it had no effect. */
+  private untilKnown<T>(forMs: number, call: () => Promise<T>): Promise<T> {
+    const { signal } = this.context.interruption;
+    const retryIf = ({ code }: WnError): boolean => code === 'unknown_outcome';
+    let unknown: WnError | null = null;
+    return retry(this.context, { backOff: REDIAL_BACK_OFF, retryIf, forMs, signal }, () =>
+      call().catch((error: unknown) => {
+        if (retryIf(rethrowIfBug(error))) unknown = error as WnError;
+        throw unknown ?? error;
+      }),
+    );
+  }
+
+  /** Renews or releases a claim, and returns its path. Throws `fenced`. */
+  private async lease(
+    action: 'renew' | 'handIn' | 'unclaim',
+    token: number,
+    leaseMs: number | null,
+    timeoutMs: number,
+  ): Promise<string> {
+    await this.reach(true, timeoutMs);
+    const [nonce, known] = [this.newNonce(), this.claims.get(token)];
+    const question = { action, token, leaseMs, nonce };
+    const plan = await this.anchors.call('planLease', question, { timeoutMs }, (it) => {
+      const request = plannedRequest(it.draft, nonce);
+      const { node, token: entry } = onlyAction(
+        request,
+        action === 'unclaim' ? action : 'renew',
+        (one) =>
+          (known === undefined || (one.node === known.node && one.token === known.entry)) &&
+          (leaseMs === null || ('leaseMs' in one && one.leaseMs === leaseMs)),
+      );
+      return { ...it, request, claim: { node, entry } };
+    });
+    // The keeper repeats a renewal by itself, and must not wait for one beyond the lease.
+    const resendMs = action === 'unclaim' ? timeoutMs * 2 : 0;
+    const decision = await this.decide(plan.request, plan.path, timeoutMs, resendMs);
+    if (decision.proof.outcome.outcome !== 'accepted') throw rejectionOf(decision);
+    this.claims.set(token, plan.claim);
+    return plan.path;
+  }
+
+  /** Throws `fenced`, or `no_quorum`: only the renewal may be in doubt, not the change. */
+  private async confirmClaim(token: number, timeoutMs: number): Promise<void> {
+    await this.lease('renew', token, null, timeoutMs).catch((error: unknown) => {
+      if (rethrowIfBug(error).code !== 'unknown_outcome') throw error;
+      throw new WnError('no_quorum', 'the consensus group didn’t confirm the claim in time', {
+        hint: 'nothing was changed; run the command again once the group can be reached',
+        cause: error,
+      });
+    });
+  }
+
+  private async waitForEntry(
+    path: string,
+    after: number,
+    waitMs: number,
+    { timeoutMs }: LeaseOptions,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const limits = { timeoutMs, waitMs: Math.max(1, waitMs), signal };
+    await this.anchors.call('watchClaim', { path, after }, limits);
+  }
+
+  /** Gives the device its name in `wn log`. That takes one commit for all its jobs. */
+  private async introduce(timeoutMs: number): Promise<void> {
+    if (this.facts?.isIntroduced !== false) return;
+    const place = await this.anchors.call('planCommit', { node: null }, { timeoutMs });
+    await this.store(place, this.newDraft('join'), null, timeoutMs).catch((error: unknown) => {
+      const { code, message } = rethrowIfBug(error);
+      const hint = 'nothing was changed; try again later';
+      throw code === 'unknown_outcome' ? new WnError('no_quorum', message, { hint }) : error;
+    });
+    this.facts = { ...this.facts, isIntroduced: true };
+  }
+
+  /** As `recordStrongCommitMessage`. The group has accepted the change, so this must not fail it. */
+  private async recordMessage(change: RunnerChange, node: NodeId, index: number): Promise<void> {
+    const draft = this.newDraft(change.message);
+    draft.add({ op: 'seen', index });
+    try {
+      const place = await this.anchors.call('planCommit', { node }, change);
+      await this.store(place, draft, null, change.timeoutMs);
+    } catch (error) {
+      const { message } = rethrowIfBug(error);
+      if (change.message !== null) await note(this.context, `the message may be lost: ${message}`);
+    }
+  }
+
+  private draftOfFile(
+    file: RunnerNewFile,
+    plan: RunnerAnswer<'planFile'>,
+  ): { readonly draft: Draft; readonly path: string } {
+    const schema = schemaOfText(plan.schema);
+    let taken = Math.min(plan.taken, TAKEN_NAMES_MAX);
+    const lookUps = { nextNumber: () => plan.number, isTaken: () => taken-- > 0 };
+    const task = file.title === null ? null : taskFileIn(schema, file.title, lookUps);
+    const made = task === null ? file : { ...file, path: task.path, body: task.body + file.body };
+    const draft = this.newDraft(file.message);
+    const names = made.path.split('/').slice(-1 - plan.missing);
+    const node = names.reduce(
+      (parent, name, at) =>
+        draft.create(parent, name, file.folder || at < names.length - 1 ? 'folder' : 'file'),
+      plan.parent,
+    );
+    const { quoted, edits } = initialContent(schema, made);
+    const log = logId(this.runner.signer.publicKey, plan.place.epoch);
+    for (const op of [...firstTextOps(node, quoted), ...firstFieldOps(node, edits.set, log)])
+      draft.add(op);
+    return { draft, path: made.path };
+  }
+
+  private async store(
+    place: CommitPlace,
+    draft: Draft,
+    claim: ProvenClaim | null,
+    timeoutMs: number,
+  ): Promise<RunnerCommits> {
+    const commits = signRunnerCommits(this.runner, this.context.rng, place, draft, claim);
+    await this.untilKnown(RESEND_TIMEOUTS * timeoutMs, () =>
+      this.anchors.call('store', commits.toStore, { timeoutMs }),
+    );
+    return commits;
+  }
+
+  private newDraft(message: string | null): Draft {
+    return new Draft(this.runner.signer.publicKey, this.context.rng, message);
+  }
+
+  private newNonce(): Uint8Array {
+    return this.context.rng.bytes(16);
+  }
+
+  private claimResult(path: string, token: number, untilMs: number): ClaimResult {
+    const { signer, name } = this.runner;
+    const owner = showDevice(signer.publicKey);
+    return { path, owner, ownerName: name, token, until: showTime(hlcFromMs(untilMs)) };
+  }
+}
+
+/** Bounds the search for a task's name, which an anchor's answer steers. */
+const TAKEN_NAMES_MAX = 1_000_000;
+
+/** The error of a proven rejection, in the anchor's words if they fit it. */
+function rejectionOf(
+  { proof: { outcome }, refusal, failed }: Decision,
+  relative: ReadonlySet<number> = new Set(),
+): WnError {
+  const reason = outcome.outcome === 'rejected' ? outcome.reason : 'malformed';
+  const plain = refusalFor(reason);
+  const error =
+    refusal?.code === plain.code && refusal.details['reason'] === reason ? refusal : plain;
+  const isRace = ['index', 'value', 'owned'].includes(reason) && relative.size > 0;
+  if (!isRace || !failed.every((at) => relative.has(at))) return error;
+  const hint = 'nothing was changed, because others were faster each time; run it again';
+  return new OvertakenError(error.code, error.message, { hint, details: error.details });
+}

@@ -1,0 +1,339 @@
+/** Answers the calls of one job without a copy, for an anchor, `wn serve` and `wn up` alike. */
+import type { CallOptions, Decider } from '../../consensus/driver/decider.js';
+import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
+import { STRONG_RPC_IDLE_MS, STRONG_RPC_TIMEOUT_MS_MAX } from '../../consensus/limits.js';
+import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
+import type { Basis } from '../../consensus/strong/basis.js';
+import { decodeRequest, requestId } from '../../consensus/strong/request.js';
+import type { Canonical } from '../../core/encoding/canonical.js';
+import { WnError } from '../../core/errors.js';
+import { CBOR_BYTES_MAX } from '../../core/limits.js';
+import { decodeGroup } from '../../core/model/commit.js';
+import { decodePayload } from '../../core/model/frame.js';
+import { logId, type DeviceId } from '../../core/model/ids.js';
+import type { SecureChannel } from '../../core/ports.js';
+import { sleep } from '../../core/retry.js';
+import type { Replica } from '../../repo/replica.js';
+import { denied } from '../../repo/rights/denied.js';
+import { notAdmittedError } from '../../sync/session/hello.js';
+import type { CommitRun, IngestResult } from '../../sync/session/store.js';
+import type { SharedReplica } from '../../sync/shared.js';
+import { filesBoundBy } from '../../tree/commit/boundFiles.js';
+import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
+import { committedSchema } from '../../tree/fields/committedSchema.js';
+import { GATEWAY_HOPS_MAX } from '../group/gateway.js';
+import { claimOn, tokenOfEntry } from '../group/requests/claimsHere.js';
+import { effectsOrThrow } from '../group/requests/refusals.js';
+import {
+  expectationHolds,
+  failedExpectationText,
+  withValueOfFailedField,
+} from '../strong/expectations.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { openLedger } from '../workspace/ledger.js';
+import {
+  decodeCall,
+  encodeAnswer,
+  encodeFailure,
+  HOST_FACTS,
+  type HostFacts,
+  type RunnerAnswer,
+  type RunnerCall,
+  type RunnerQuestion,
+} from './calls.js';
+import { returnLog, takeLog, type RunnerLog } from './logPool.js';
+import { CallChannel } from './callChannel.js';
+import { RunnerPlanner, type PlannedPlace } from './planning.js';
+import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
+
+const PIECE_BYTES = 1024 * 1024;
+const POLL_MS = 5;
+
+/** What a server supplies for one job's connection. */
+export interface RunnerHost {
+  readonly shared: SharedReplica;
+  readonly device: DeviceId;
+  readonly signal: AbortSignal;
+  /** Asked for each call, because an anchor may begin or stop voting. */
+  decider(): Promise<Decider>;
+  /** Checks the job's right again, since it can end during a connection. */
+  mayAsk(): Promise<boolean>;
+  /** Applies the entries that a voter has decided but not yet folded. */
+  applyEntries(): Promise<void>;
+  ingest(runs: readonly CommitRun[]): Promise<IngestResult>;
+  /** Resolves true once a majority of the voters has the commits, or if this host is no anchor. */
+  spread(commits: Basis, timeoutMs: number): Promise<boolean>;
+  /** True while ending the connection would interrupt nothing. */
+  setIdle(isIdle: boolean): void;
+}
+
+/** Resolves when the connection ends. */
+export async function answerRunner(host: RunnerHost, opened: SecureChannel): Promise<void> {
+  const { clock } = host.shared.replica.ports;
+  const channel = new CallChannel(opened, clock, CBOR_BYTES_MAX);
+  const session = new RunnerSession(host);
+  try {
+    await channel.send(HOST_FACTS.encode(await session.facts()), STRONG_RPC_IDLE_MS);
+    for (;;) {
+      host.setIdle(true);
+      const message = await channel.receive(STRONG_RPC_IDLE_MS);
+      host.setIdle(false);
+      await channel.send(await session.answer(message), STRONG_RPC_IDLE_MS);
+    }
+  } catch (error) {
+    if (rethrowIfBug(error).code !== 'unreachable') throw error;
+  }
+}
+
+type Handlers = {
+  readonly [Call in RunnerCall]: (
+    question: RunnerQuestion<Call>,
+    limits: CallOptions,
+  ) => Promise<RunnerAnswer<Call>>;
+};
+
+class RunnerSession implements Handlers {
+  private readonly replica: Replica;
+  private readonly planner: RunnerPlanner;
+  /** The log that this job may write to, with the deps of its planned commit. */
+  private log: RunnerLog | null = null;
+  /** The file that the job reads, so that the next piece needn't begin at its start. */
+  private reading: FileCursor | null = null;
+
+  constructor(private readonly host: RunnerHost) {
+    this.replica = host.shared.replica;
+    this.planner = new RunnerPlanner(this.replica, host.device);
+  }
+
+  async facts(): Promise<HostFacts> {
+    const { replica, host } = this;
+    if (replica.genesis === null) throw new WnError('unreachable', 'the workspace isn’t here yet');
+    const { voters, outgoing } = (await openLedger(replica)).state.configuration;
+    const addresses = [...voters, ...outgoing].flatMap(({ address }) => address || []);
+    return host.shared.read(() => ({
+      voters: replica.strong.storage === null ? addresses : [],
+      isAnchor: replica.ports.isBare === true,
+      isCurrent: replica.strong.storage === null,
+      reachesGroup: addresses.length > 0 || replica.ports.isBare !== true,
+      isIntroduced: replica.authority.deviceOf(host.device).name !== null,
+    }));
+  }
+
+  async answer(message: Canonical): Promise<Canonical> {
+    try {
+      const { call, question, timeoutMs } = decodeCall(message);
+      if (!(await this.host.mayAsk())) throw notAdmittedError();
+      const limits = {
+        timeoutMs: Math.min(timeoutMs, STRONG_RPC_TIMEOUT_MS_MAX),
+        hops: GATEWAY_HOPS_MAX - 1,
+      };
+      return encodeAnswer(call, await this[call](question as never, limits));
+    } catch (error) {
+      return encodeFailure(rethrowIfBug(error));
+    }
+  }
+
+  async show(
+    { path, strong }: RunnerQuestion<'show'>,
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'show'>> {
+    await (strong ? this.refresh(limits) : this.host.applyEntries());
+    return this.host.shared.read(() => showForRunner(this.replica, path));
+  }
+
+  async read(
+    { path, strong, offset }: RunnerQuestion<'read'>,
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'read'>> {
+    const { host, reading } = this;
+    if (reading?.path === path && reading.offset === offset)
+      return host.shared.read(() => reading.next(offset));
+    await (strong ? this.refresh(limits) : host.applyEntries());
+    return host.shared.read(() => (this.reading = new FileCursor(this.replica, path)).next(offset));
+  }
+
+  async planFields(
+    question: RunnerQuestion<'planFields'>,
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'planFields'>> {
+    const ledger = await this.refresh(limits);
+    return this.host.shared.read(() => this.planner.fields(ledger, question));
+  }
+
+  async planClaim(
+    question: RunnerQuestion<'planClaim'>,
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'planClaim'>> {
+    const ledger = await this.refresh(limits);
+    return this.host.shared.read(() => this.planner.claim(ledger, question));
+  }
+
+  async planLease(
+    question: RunnerQuestion<'planLease'>,
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'planLease'>> {
+    const ledger = await this.refresh(limits);
+    return this.host.shared.read(() => this.planner.lease(ledger, question));
+  }
+
+  async submit(
+    { signed, about }: RunnerQuestion<'submit'>,
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'submit'>> {
+    const { host, replica } = this;
+    const decider = await host.decider();
+    const last = await decider.submit([signed], limits);
+    try {
+      // Makes a voter write the entries that it has decided.
+      await decider.records(last, limits);
+      const ledger = await this.untilApplied(last, limits);
+      const index = ledger.find(requestId(signed.bytes));
+      const settled = index === null ? null : ledger.settled(index);
+      if (settled === null) throw new WnError('failed', 'the ledger lacks the answer');
+      const receipt = encodeReceipt(await ledger.receipt(settled.index));
+      return await host.shared.read(() => {
+        const answer = { receipt, token: null, notes: {}, refusal: null, failed: [] };
+        try {
+          const subject = failedExpectationText(replica, signed, settled) ?? about;
+          const effects = effectsOrThrow(replica, settled, subject);
+          const nodes = effects.flatMap((one) => (one.effect === 'set' ? one.node : []));
+          const files = { replica, schemaOrNone: () => committedSchema(replica) };
+          const notes = {
+            bound: filesBoundBy(files, settled.index, nodes),
+            claimed: claimedByOthers(this.planner.replica, nodes),
+          };
+          return { ...answer, notes, token: tokenOfEntry(replica, settled.index) };
+        } catch (error) {
+          const { expects } = decodeRequest(signed.bytes);
+          const failed = expects.flatMap((one, at) => (expectationHolds(replica, one) ? [] : [at]));
+          const refusal = withValueOfFailedField(replica, signed, rethrowIfBug(error));
+          return { ...answer, refusal, failed };
+        }
+      });
+    } catch (error) {
+      throw unknownOutcomeError(rethrowIfBug(error));
+    }
+  }
+
+  async watchClaim(
+    { path, after }: RunnerQuestion<'watchClaim'>,
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'watchClaim'>> {
+    const { host, replica } = this;
+    if (after === null) await this.refresh(limits);
+    else {
+      host.setIdle(true);
+      await (await host.decider()).waitForEntry(after, { ...limits, signal: host.signal });
+    }
+    return host.shared.read(() => ({
+      holder: claimOn(replica, nodeForRunner(replica, path))?.entry ?? null,
+      index: replica.strong.index,
+    }));
+  }
+
+  async planFile(question: RunnerQuestion<'planFile'>): Promise<RunnerAnswer<'planFile'>> {
+    await this.host.applyEntries();
+    return this.host.shared.read(() => this.inOwnLog(this.planner.file(question)));
+  }
+
+  planCommit({ node }: RunnerQuestion<'planCommit'>): Promise<RunnerAnswer<'planCommit'>> {
+    return this.host.shared.read(
+      () => this.inOwnLog((log) => this.planner.commit(log, node)).place,
+    );
+  }
+
+  async store(
+    { epoch, seq, prev, cap, payloads }: RunnerQuestion<'store'>,
+    { timeoutMs }: CallOptions,
+  ): Promise<RunnerAnswer<'store'>> {
+    const { host, replica, log: taken } = this;
+    this.log = null;
+    const run = { dev: host.device, epoch, firstSeq: seq, prev, cap: prev && cap, payloads };
+    const [log, last] = [logId(host.device, epoch), seq + payloads.length - 1];
+    await host.shared.read(() => checkAllowed(replica, run));
+    const [rejected] = (await host.ingest([run])).rejected;
+    if (rejected !== undefined && rejected.followsGap !== true)
+      throw new WnError('failed', `the host has refused the commit: ${rejected.why}`);
+    const isFolded = await host.shared.read(() => (replica.history.log(log)?.folded ?? -1) >= last);
+    if (!isFolded) throw new WnError('unknown_outcome', 'the commit’s past isn’t here yet');
+    if (!(await host.spread(new Map([[log, last]]), timeoutMs)))
+      throw new WnError('unknown_outcome', 'no majority of the anchors has the commit yet');
+    if (taken?.epoch === epoch && taken.seq === seq)
+      returnLog(replica, { ...taken, seq: last + 1 });
+    return {};
+  }
+
+  private inOwnLog<Plan extends PlannedPlace>(plan: (log: RunnerLog) => Plan): Plan {
+    const log = takeLog(this.replica, this.host.device);
+    const planned = plan(log);
+    this.log = { ...log, named: planned.named };
+    return planned;
+  }
+
+  /** Resolves once the replica shows all that the group had decided before the call. */
+  private async refresh(limits: CallOptions): ReturnType<typeof openLedger> {
+    const { host } = this;
+    const ledger = await this.untilApplied(await (await host.decider()).refresh(limits), limits);
+    // The entries may have brought a revocation with their commits.
+    if (!(await host.mayAsk())) throw notAdmittedError();
+    return ledger;
+  }
+
+  private async untilApplied(
+    index: number,
+    { timeoutMs }: CallOptions,
+  ): ReturnType<typeof openLedger> {
+    const { host, replica } = this;
+    const { clock } = replica.ports;
+    const untilMs = clock.monotonicMs() + timeoutMs;
+    const isApplied = (): Promise<boolean> => host.shared.read(() => replica.strong.index >= index);
+    while (!(await isApplied())) {
+      if (host.signal.aborted || clock.monotonicMs() >= untilMs)
+        throw new WnError('no_quorum', 'this voter is behind the group');
+      await host.applyEntries();
+      if (!(await isApplied())) await sleep(clock, POLL_MS, host.signal);
+    }
+    return openLedger(replica);
+  }
+}
+
+/** Throws `denied`, so that a commit without the right isn't stored as a void one. */
+function checkAllowed({ ws, authority }: Replica, run: CommitRun): void {
+  const { dev, epoch } = run;
+  let { prev, cap } = run;
+  for (const [at, payload] of run.payloads.entries()) {
+    const commit = decodePayload(payload, { ws, dev, epoch, seq: run.firstSeq + at, prev, cap });
+    const groups = commit.groups.map((group) => group && decodeGroup(group));
+    const verdict = authority.judge(commit, groups);
+    if (verdict.state === 'dead' || verdict.state === 'held') throw denied(verdict.why);
+    [prev, cap] = [commit.id, commit.header.cap];
+  }
+}
+
+/** Reads one version of a file, piece by piece. */
+class FileCursor {
+  offset = 0;
+  private readonly file: ReturnType<typeof fileForRunner>;
+  private readonly pieces: Iterator<Uint8Array>;
+
+  constructor(
+    replica: Replica,
+    readonly path: string,
+  ) {
+    this.file = fileForRunner(replica, path);
+    this.pieces = this.file.pieces()[Symbol.iterator]();
+  }
+
+  next(from: number): RunnerAnswer<'read'> {
+    const parts: Uint8Array[] = [];
+    while (this.offset < from + PIECE_BYTES) {
+      const piece = this.pieces.next();
+      if (piece.done === true) break;
+      // A piece is only valid until the next.
+      if (this.offset + piece.value.byteLength > from)
+        parts.push(Buffer.from(piece.value.subarray(Math.max(0, from - this.offset))));
+      this.offset += piece.value.byteLength;
+    }
+    return { hash: this.file.hash, size: this.file.size, bytes: Buffer.concat(parts) };
+  }
+}

@@ -1,0 +1,245 @@
+/**
+ * The calls of a job without a copy, and their answers (docs/design/runners.md). A call's position in
+ * the table is its number on the wire, so the table only grows at its end.
+ */
+import { NODE_ID_CODEC } from '../../consensus/strong/actions.js';
+import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/entry.js';
+import { asArray, type Canonical } from '../../core/encoding/canonical.js';
+import {
+  bytes,
+  enumByName,
+  flag,
+  hex,
+  identityCodec,
+  list,
+  nullable,
+  record,
+  text,
+  uint,
+  type Codec,
+  type Decoded,
+} from '../../core/encoding/codec.js';
+import { asValue } from '../../core/encoding/value.js';
+import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../core/errors.js';
+import { HLC_CODEC } from '../../core/model/commit.js';
+import { toFieldValue } from '../../tree/fields/field.js';
+import { encodeJson } from '../workspace/outcome.js';
+
+const PATH = text('path');
+const TEXTS = list('texts', text('text'));
+const TOKEN = uint('token');
+const NONCE = bytes('nonce', 16);
+const POSITIONS = list('positions', uint('position'));
+const NOTHING = record('nothing', {});
+/** The committed `wn.yaml`. */
+const SCHEMA = text('schema');
+
+/** An object as `--json` shows it. */
+const JSON_OBJECT: Codec<object> = {
+  encode: encodeJson,
+  decode(value) {
+    try {
+      const parsed: unknown = JSON.parse(text('JSON').decode(value));
+      if (typeof parsed === 'object' && parsed !== null) return parsed;
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+    }
+    throw new WnError('invalid', 'an answer that is no JSON object');
+  },
+};
+
+const ERROR = record('error', {
+  code: text('code'),
+  message: text('message'),
+  hint: nullable(text('hint')),
+  details: JSON_OBJECT,
+});
+
+export const ERROR_CODEC: Codec<WnError> = {
+  encode: ({ code, message, hint = null, details }) =>
+    ERROR.encode({ code, message, hint, details }),
+  decode(value) {
+    const { code, message, hint, details } = ERROR.decode(value);
+    const known = Object.hasOwn(EXIT_BY_ERROR_CODE, code) ? (code as ErrorCode) : 'failed';
+    return new WnError(known, message, { details: { ...details }, ...(hint !== null && { hint }) });
+  },
+};
+
+/** The host's first message. */
+export const HOST_FACTS = record('host', {
+  /** The addresses of the group's voters now. */
+  voters: TEXTS,
+  isAnchor: flag,
+  /** False if a storage decides, which this host may be far behind. */
+  isCurrent: flag,
+  /** False if neither this host nor one of `voters` leads to the group. */
+  reachesGroup: flag,
+  /** True if a commit has given the job's device its name. */
+  isIntroduced: flag,
+});
+export type HostFacts = Decoded<typeof HOST_FACTS>;
+
+/** Where a job's next commit goes, and what it follows. The log is the job's until it stores there. */
+const COMMIT_PLACE = record('place of a commit', {
+  epoch: hex('epoch', 8),
+  seq: uint('seq'),
+  prev: nullable(hex('previous commit')),
+  deps: list('deps', hex('dep')),
+  hlc: HLC_CODEC,
+  /** The last entry of the strong log, and the number of the group's recoveries. */
+  index: uint('index'),
+  recoveries: uint('recoveries'),
+  /** True if the commit builds on a strong write, and must say so. */
+  needsEntry: flag,
+});
+export type CommitPlace = Decoded<typeof COMMIT_PLACE>;
+
+/** A request without its capabilities. The job checks it, adds those, and signs. */
+const DRAFT = bytes('request');
+
+const FIELD = record('field', {
+  key: text('name of a field'),
+  crdt: enumByName('type of field', ['register', 'set', 'counter']),
+  value: {
+    encode: (value: ReturnType<typeof toFieldValue>): Canonical => value,
+    decode: (value: Canonical | undefined) => toFieldValue(asValue(value)),
+  },
+});
+
+const CALLS = {
+  show: [record('show', { path: PATH, strong: flag }), JSON_OBJECT],
+  /** Returns the next piece from `offset` on. */
+  read: [
+    record('read', { path: PATH, strong: flag, offset: uint('offset') }),
+    record('piece', { hash: text('hash'), size: uint('size'), bytes: bytes('piece') }),
+  ],
+  /** Null if the change needs an ordinary commit. */
+  planFields: [
+    record('planFields', {
+      ...{ path: PATH, assignments: TEXTS, expect: TEXTS },
+      ...{ strong: flag, token: nullable(TOKEN), nonce: NONCE },
+    }),
+    nullable(
+      record('plan of fields', {
+        ...{ draft: DRAFT, node: NODE_ID_CODEC, path: PATH, schema: SCHEMA },
+        before: list('fields', FIELD),
+        /** The expectations that only fail if somebody else was faster. */
+        relative: POSITIONS,
+        overrules: flag,
+      }),
+    ),
+  ],
+  planClaim: [
+    record('planClaim', { path: PATH, leaseMs: uint('lease'), nonce: NONCE }),
+    record('plan of a claim', { draft: DRAFT, isDone: flag }),
+  ],
+  /** Without `leaseMs`, a renewal keeps the claim's lease. */
+  planLease: [
+    record('planLease', {
+      ...{ action: enumByName('action', ['renew', 'handIn', 'unclaim']), token: TOKEN },
+      ...{ leaseMs: nullable(uint('lease')), nonce: NONCE },
+    }),
+    record('plan of a lease', { draft: DRAFT, path: PATH }),
+  ],
+  submit: [
+    record('submit', { signed: SIGNED_REQUEST_CODEC, about: text('subject') }),
+    record('decision', {
+      receipt: text('receipt'),
+      /** The token of the claim that the request has made, while that is in force. */
+      token: nullable(TOKEN),
+      /** What the result of a strong commit says about other files and claims. */
+      notes: JSON_OBJECT,
+      /** The words for a rejection, and the expectations that don't hold. */
+      refusal: nullable(ERROR_CODEC),
+      failed: POSITIONS,
+    }),
+  ],
+  /** Returns the entry that made the claim on a path, once the strong log has an entry after `after`. */
+  watchClaim: [
+    record('watchClaim', { path: PATH, after: nullable(uint('index')) }),
+    record('claim', { holder: nullable(uint('entry')), index: uint('index') }),
+  ],
+  planFile: [
+    record('planFile', {
+      ...{ path: PATH, title: nullable(text('title')), folder: flag },
+      ...{ type: nullable(text('type')), assignments: TEXTS },
+    }),
+    record('plan of a file', {
+      ...{ place: COMMIT_PLACE, schema: SCHEMA },
+      /** The last folder on the path that exists, and the number of missing ones below it. */
+      ...{ parent: NODE_ID_CODEC, missing: uint('missing folders') },
+      /** For a task: its number, and how many of its possible names are taken. */
+      ...{ number: uint('number'), taken: uint('taken names') },
+    }),
+  ],
+  /** For a commit without changes. It follows all writes to `node`. */
+  planCommit: [record('planCommit', { node: nullable(NODE_ID_CODEC) }), COMMIT_PLACE],
+  /** Answers once a majority of the voters has the commits. */
+  store: [
+    record('store', {
+      ...{ epoch: hex('epoch', 8), seq: uint('seq'), prev: nullable(hex('previous commit')) },
+      ...{ cap: hex('capability'), payloads: list('commits', bytes('commit')) },
+    }),
+    NOTHING,
+  ],
+} as const;
+
+export type RunnerCall = keyof typeof CALLS;
+export type RunnerQuestion<Call extends RunnerCall> = Decoded<(typeof CALLS)[Call][0]>;
+export type RunnerAnswer<Call extends RunnerCall> = Decoded<(typeof CALLS)[Call][1]>;
+
+const ENVELOPE = record('call', {
+  number: uint('number of a call'),
+  timeoutMs: uint('time-out'),
+  question: identityCodec<Canonical>((value) => value ?? null),
+});
+
+function codecsOf<Call extends RunnerCall>(
+  call: Call,
+): readonly [Codec<RunnerQuestion<Call>>, Codec<RunnerAnswer<Call>>] {
+  return CALLS[call] as unknown as ReturnType<typeof codecsOf<Call>>;
+}
+
+export function encodeCall<Call extends RunnerCall>(
+  call: Call,
+  question: RunnerQuestion<Call>,
+  timeoutMs: number,
+): Canonical {
+  return ENVELOPE.encode({
+    number: Object.keys(CALLS).indexOf(call),
+    timeoutMs: Math.max(0, Math.floor(timeoutMs)),
+    question: codecsOf(call)[0].encode(question),
+  });
+}
+
+/** Throws `invalid`. */
+export function decodeCall(value: Canonical): {
+  readonly call: RunnerCall;
+  readonly question: RunnerQuestion<RunnerCall>;
+  readonly timeoutMs: number;
+} {
+  const { number, timeoutMs, question } = ENVELOPE.decode(value);
+  const call = Object.keys(CALLS)[number] as RunnerCall | undefined;
+  if (call === undefined) throw new WnError('invalid', 'a call that this version doesn’t know');
+  return { call, timeoutMs, question: codecsOf(call)[0].decode(question) };
+}
+
+export function encodeAnswer<Call extends RunnerCall>(
+  call: Call,
+  answer: RunnerAnswer<Call>,
+): Canonical {
+  return [true, codecsOf(call)[1].encode(answer)];
+}
+
+export function encodeFailure(error: WnError): Canonical {
+  return [false, ERROR_CODEC.encode(error)];
+}
+
+/** Returns the host's error if the call has failed there. Throws `invalid`. */
+export function decodeAnswer<Call extends RunnerCall>(
+  call: Call,
+  value: Canonical,
+): RunnerAnswer<Call> | WnError {
+  const [isDone, content] = asArray(value, 'answer', 2);
+  return isDone === true ? codecsOf(call)[1].decode(content) : ERROR_CODEC.decode(content);
+}

@@ -1,0 +1,203 @@
+/**
+ * Plans a job's changes on the host's replica, with the code that a copy uses for its own. Only
+ * reads. The job checks each plan before it signs.
+ */
+import type { Ledger } from '../../consensus/ledger/ledger.js';
+import { encodeRequest } from '../../consensus/strong/request.js';
+import type { Action, Expectation } from '../../consensus/strong/types.js';
+import { WnError } from '../../core/errors.js';
+import { nextHlc } from '../../core/model/hlc.js';
+import { logId, type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
+import { Draft, type OpSink } from '../../repo/draft.js';
+import { newestStrongDependency, type FoldedClaim } from '../../repo/fold/strong.js';
+import { frontierNow, type Frontier } from '../../repo/history/frontier.js';
+import type { Replica } from '../../repo/replica.js';
+import { logsToName } from '../../repo/runnerDeps.js';
+import { createWorknode, type WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
+import { assignedFields, fieldHolder, setFields } from '../../tree/commit/setFields.js';
+import { StrongDraft } from '../../tree/commit/strongDraft.js';
+import { parseAssignment } from '../../tree/fields/assignments.js';
+import { committedSchema, committedSchemaText } from '../../tree/fields/committedSchema.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { parentPath } from '../../tree/paths/names.js';
+import { nextTaskNumber, taskFileIn } from '../../tree/tasks/newTask.js';
+import { TaskReadiness } from '../../tree/tasks/readiness.js';
+import { claimOn, nodeOfToken } from '../group/requests/claimsHere.js';
+import { requestWithoutCaps, type Proposal } from '../group/requests/requests.js';
+import { needsGroupForFields } from '../strong/assignFields.js';
+import { expectWithoutStrongError } from '../strong/commitLevel.js';
+import { parseExpectation } from '../strong/expectations.js';
+import { NO_SAVES } from '../strong/savedEdits.js';
+import { guardWrites } from '../strong/sendWrites.js';
+import { mayOverrule } from '../strong/strongCommit.js';
+import type { CommitPlace, RunnerAnswer, RunnerQuestion } from './calls.js';
+import type { RunnerLog } from './logPool.js';
+import { nodeForRunner, pathFromTop } from './reading.js';
+
+/** A place for a commit, and the log as it is once a commit there has named the deps. */
+export interface PlannedPlace {
+  readonly place: CommitPlace;
+  readonly named: Frontier;
+}
+
+export class RunnerPlanner {
+  /** The host's replica, as the job's device sees it. */
+  readonly replica: Replica;
+  private readonly work: WorkCopyWithoutCommit;
+
+  constructor(
+    host: Replica,
+    private readonly device: DeviceId,
+  ) {
+    // Planning asks a replica for its device and its log, and a working copy for `wn.yaml` and for
+    // uncommitted files. The group and the verdict on commits check the job's rights later.
+    const author = { writingLog: () => logId(device, '0'.repeat(16)), held: [] };
+    const own = { device: { value: device }, author: { value: author } };
+    const replica = (this.replica = Object.create(host, own) as Replica);
+    const work = { replica, schema: () => committedSchema(host), dir: { stat: () => null } };
+    this.work = work as unknown as WorkCopyWithoutCommit;
+  }
+
+  fields(ledger: Ledger, question: RunnerQuestion<'planFields'>): RunnerAnswer<'planFields'> {
+    const { replica, work } = this;
+    const { token, nonce, expect } = question;
+    const change = {
+      path: question.path,
+      assignments: question.assignments.map(parseAssignment),
+      message: null,
+    };
+    nodeForRunner(replica, change.path);
+    const isAlone = expect.length > 0 || token === null;
+    if (!question.strong && !needsGroupForFields(work.schema(), change, () => isAlone)) {
+      if (expect.length > 0) throw expectWithoutStrongError();
+      return null;
+    }
+    const claim: readonly Expectation[] =
+      token === null ? [] : [{ expect: 'token', node: this.ownClaim(token).node, token }];
+    const draft = new StrongDraft(replica, nonce);
+    void setFields(work, change, fillerOf(draft));
+    const { writes } = draft;
+    if (writes.length === 0 || draft.later.length > 0) return null;
+    const files = { replica, work, path: pathFromTop };
+    const given = expect.map((text) => parseExpectation(files, text, NO_SAVES));
+    const guarded = guardWrites(replica, draft, writes, given);
+    const expects = [...claim, ...guarded.expects];
+    const { node, path } = fieldHolder(work, change.path);
+    return {
+      ...{ node, path, schema: committedSchemaText(replica) },
+      draft: this.draft(ledger, { actions: guarded.actions, expects, nonce }),
+      before: [...assignedFields(work, node, change)].flatMap(([key, field]) =>
+        field === 'unset' ? [] : [{ key, ...field }],
+      ),
+      relative: expects.flatMap((one, at) => (guarded.relative.has(one) ? [at] : [])),
+      overrules: writes.some((write) => mayOverrule(replica, write)),
+    };
+  }
+
+  claim(
+    ledger: Ledger,
+    { path, leaseMs, nonce }: RunnerQuestion<'planClaim'>,
+  ): RunnerAnswer<'planClaim'> {
+    const { replica, work } = this;
+    const actions = [{ action: 'claim', nodes: [nodeForRunner(replica, path)], leaseMs } as const];
+    return {
+      draft: this.draft(ledger, { actions, expects: [], nonce }),
+      isDone: new TaskReadiness(replica, work.schema()).isDone(replica.view.entry(path)),
+    };
+  }
+
+  lease(
+    ledger: Ledger,
+    { action: kind, token, leaseMs, nonce }: RunnerQuestion<'planLease'>,
+  ): RunnerAnswer<'planLease'> {
+    const { node, claim } = this.ownClaim(token);
+    const action: Action =
+      kind === 'unclaim'
+        ? { action: 'unclaim', node, token }
+        : { action: 'renew', node, token, leaseMs: leaseMs ?? claim.leaseMs };
+    const proposal = { actions: [action], expects: [], nonce, handsIn: kind === 'handIn' };
+    return { draft: this.draft(ledger, proposal), path: lastKnownPath(this.replica.view, node) };
+  }
+
+  /** Throws what `wn new` throws. Returns the plan once it has the log. */
+  file(
+    question: RunnerQuestion<'planFile'>,
+  ): (log: RunnerLog) => Omit<RunnerAnswer<'planFile'>, 'place'> & PlannedPlace {
+    const { replica, work } = this;
+    const { view, root, ports } = replica;
+    const { title } = question;
+    let [number, taken] = [0, 0];
+    const task =
+      title === null
+        ? null
+        : taskFileIn(work.schema(), title, {
+            nextNumber: (type) => (number = nextTaskNumber(replica, work, type)),
+            isTaken: (path) => view.entry(path) !== null && ++taken > 0,
+          });
+    const file = { ...question, body: '', message: null, ...task };
+    const draft = new Draft(this.device, ports.rng, null);
+    void createWorknode(work, file, fillerOf(draft));
+    let [folder, missing] = [parentPath(file.path), 0];
+    for (; folder !== '' && view.entry(folder) === null; folder = parentPath(folder)) missing++;
+    const parent = view.entry(folder)?.node ?? root;
+    const facts = { parent, missing, number, taken, schema: committedSchemaText(replica) };
+    const needsEntry = newestStrongDependency(view.record(parent).strong) > 0;
+    return (log) => ({ ...facts, ...this.place(log, logsToName(replica, draft), needsEntry) });
+  }
+
+  commit(log: RunnerLog, node: NodeId | null): PlannedPlace {
+    const writers = node === null ? [] : this.replica.view.record(node).touches.keys();
+    return this.place(log, new Set(writers), false);
+  }
+
+  /** Names the same commits as a runner with a copy would (`repo/runnerDeps.ts`). */
+  private place(
+    { epoch, seq, named }: RunnerLog,
+    needed: ReadonlySet<LogId> | 'all',
+    needsEntry: boolean,
+  ): PlannedPlace {
+    const { history, strong, ports } = this.replica;
+    const own = logId(this.device, epoch);
+    const covered = new Set(needed === 'all' ? [] : history.runnersNamedByOthers());
+    const deps = [...frontierNow(history)]
+      .map(([log, head]) => ({ log, seq: head }))
+      .filter(({ log, seq: head }) => log !== own && head > (named.get(log) ?? -1))
+      .filter(({ log }) => !covered.has(log) || (needed !== 'all' && needed.has(log)));
+    const before = seq === 0 ? null : { log: own, seq: seq - 1 };
+    const latest = [...deps, ...(before ? [before] : [])]
+      .map((ref) => history.lastTimeOf(ref))
+      .reduce((most, time) => (time > most ? time : most), 0n);
+    const place = {
+      ...{ epoch, seq, prev: (before && history.record(before)?.id) ?? null },
+      deps: deps.flatMap((ref) => history.record(ref)?.id ?? []),
+      hlc: nextHlc(ports.clock.wallMs(), latest),
+      ...{ index: strong.index, recoveries: strong.successions.length, needsEntry },
+    };
+    return { place, named: new Map([...named, ...deps.map((ref) => [ref.log, ref.seq] as const)]) };
+  }
+
+  /** Throws `fenced`. */
+  private ownClaim(token: number): { readonly node: NodeId; readonly claim: FoldedClaim } {
+    const node = nodeOfToken(this.replica, token);
+    const claim = node === null ? null : claimOn(this.replica, node);
+    if (node !== null && claim?.owner === this.device) return { node, claim };
+    const [message, next] =
+      claim === null
+        ? ['is over', 'claim it again if it is free: wn claim PATH']
+        : ['belongs to another device', 'give the same --ticket and --as as to wn claim'];
+    throw new WnError('fenced', `the claim with token ${token} ${message}`, {
+      hint: `nothing was changed; ${next}`,
+      details: { token },
+    });
+  }
+
+  private draft(ledger: Ledger, proposal: Proposal): Uint8Array {
+    const request = requestWithoutCaps(this.replica, ledger, proposal);
+    return encodeRequest({ ...request, cap: '0'.repeat(64), caps: [] });
+  }
+}
+
+/** A committer that only fills a draft. */
+function fillerOf(draft: OpSink): { change(_: unknown, fill: (draft: OpSink) => void): void } {
+  return { change: (_message, fill) => fill(draft) };
+}

@@ -1,0 +1,285 @@
+/** Jobs without a copy at anchors: what they cost, and what they do if an anchor fails or lies. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  decodeAnswer,
+  decodeCall,
+  encodeAnswer,
+  type RunnerCall,
+} from '../../../src/app/runnerHost/calls.js';
+import { decodeRequest, encodeRequest } from '../../../src/consensus/strong/request.js';
+import type { Request } from '../../../src/consensus/strong/types.js';
+import { overrideChannel } from '../../../src/core/channels.js';
+import { decodeCanonical, encodeCanonical } from '../../../src/core/encoding/canonical.js';
+import { orNull } from '../../../src/core/errors.js';
+import type { Json } from '../../commands/machine.js';
+import { inWorld } from '../load.js';
+import type { SimWorld } from '../world.js';
+import { setUp } from './places.js';
+
+const DRAW = ['set', 'counters.md', 'build++', '--strong'];
+
+/** Counts what the machine `job` sends and receives. `change` may replace answers, or lose them with null. */
+function tap(world: SimWorld) {
+  const wire = {
+    bytes: 0,
+    calls: [] as RunnerCall[],
+    change: null as ((call: RunnerCall, answer: Json) => Json) | null,
+  };
+  const of = world.network.of.bind(world.network);
+  world.network.of = (process) => {
+    const network = of(process);
+    if (process.machine !== 'job') return network;
+    const dial: typeof network.dial = async (...args) => {
+      const connection = await network.dial(...args);
+      const { channel } = connection;
+      let asked: RunnerCall | undefined;
+      const send = (frame: Uint8Array): Promise<void> => {
+        wire.bytes += frame.byteLength;
+        asked = orNull(() => decodeCall(decodeCanonical(frame.subarray(1))))?.call;
+        if (asked) wire.calls.push(asked);
+        return channel.send(frame);
+      };
+      async function* frames(): AsyncGenerator<Uint8Array> {
+        for await (const frame of channel.frames()) {
+          wire.bytes += frame.byteLength;
+          const call = frame.byteLength < 100_000 && wire.change !== null && asked;
+          const answer = call && decodeAnswer(call, decodeCanonical(frame.subarray(1)));
+          if (!call || answer instanceof Error) yield frame;
+          else {
+            const changed = wire.change!(call, answer);
+            if (changed === null) return;
+            yield Buffer.concat([Uint8Array.of(0), encodeCanonical(encodeAnswer(call, changed))]);
+          }
+        }
+      }
+      return { ...connection, channel: overrideChannel(channel, { send, frames }) };
+    };
+    return { ...network, dial };
+  };
+  return wire;
+}
+
+const withRequest = (plan: Json, change: (request: Request) => Partial<Request>): Json => {
+  const request = decodeRequest(plan.draft);
+  return { ...plan, draft: encodeRequest({ ...request, ...change(request) }) };
+};
+
+describe('a job without a copy, at anchors', () => {
+  it('moves few bytes whatever the workspace holds, and adds no log for each job', () =>
+    inWorld(async (world) => {
+      const wire = tap(world);
+      const { desk, ok, draw } = await setUp(world, 1);
+      const build = async (): Promise<number> => {
+        wire.bytes = 0;
+        const number = await draw();
+        await ok('claim', 'deploy.md', '--', 'true');
+        assert.equal((await ok('new', `builds/${number}.txt`, '--body', 'id')).notices, '');
+        return wire.bytes;
+      };
+      await build();
+      const early = await build();
+      for (let number = 0; number < 200; number++) desk.write(`notes/${number}.md`, `${number}\n`);
+      const large = Array.from({ length: 400_000 }, (_, at) => `\0${at}`).join('');
+      desk.write('large.bin', large);
+      await desk.ok('commit', 'large.bin', '--force', '-m', 'large');
+      await desk.ok('sync', '-m', 'more');
+      for (let count = 0; count < 4; count++) await build();
+      const late = await build();
+      assert(early < 30_000 && late < early + 1_000, `${early} bytes, later ${late}`);
+      assert((await ok('show', 'large.bin', '--raw')).text === large);
+      const long = 'a line of a long report\n'.repeat(30_000);
+      await ok('new', 'report.txt', '--body', long);
+      await desk.ok('sync');
+      await desk.ok('fsck');
+      assert(desk.read('report.txt') === long);
+      const logs = readdirSync(join(desk.folder, '.wn/logs'), {
+        recursive: true,
+        encoding: 'utf8',
+      });
+      const depth = (path: string): number => path.split(/[\\/]/).length;
+      assert.equal(logs.filter((path) => depth(path) === 2).length, 3, 'desk, anchor and ci');
+    }));
+
+  it('gives the results and errors that a copy gives', () =>
+    inWorld(async (world) => {
+      const { desk, job, ok, run } = await setUp(world, 1);
+      const schema = 'types:\n  task:\n    match: tasks/*.md\n    fields:\n';
+      const fields =
+        '      status: { values: [open, done], default: open }\n      n: { strong: true }\n';
+      desk.write('wn.yaml', schema + fields);
+      for (const name of ['a', 'b']) desk.write(`tasks/${name}.md`, '---\nn: 1\ntags: [x]\n---\n');
+      await desk.ok('sync', '-m', 'tasks');
+      const varying = /"(commit|hlc|index|receipt|time|owner|ownerName)":("[^"]*"|\d+)/g;
+      const shape = ({ exit, result, failure }: Json, name: string): string =>
+        JSON.stringify([exit, result, failure?.code, failure?.message.split(':')[0]])
+          .replace(varying, '$1')
+          .replaceAll(`tasks/${name}`, 'PATH');
+      for (const line of [
+        'set F.md n++',
+        'set F.md tags+=y votes++ title=007 --strong -m why',
+        'set F.md tags-=x votes-=3 title= --strong',
+        'set F.md status=done --strong --expect F.md#n=2',
+        'set F.md status=open --strong --expect F.md#n=7',
+        'set F.md status=wrong --strong',
+        'set F.md status=open --expect F.md#n=2',
+        'new F-2.md --set n=5 --set due=2026-12-01 --set votes++ --body text',
+        'new F-3/',
+        'new F.md/inner.md',
+        'new F-4.txt --set n=1',
+        'show F-2.md --get fields',
+      ]) {
+        const argv = (name: string): string[] => line.replaceAll('F', `tasks/${name}`).split(' ');
+        const [own, given] = [await desk.run(...argv('a')), await run(...argv('b'))];
+        if (line.startsWith('show')) assert.equal(given.text, own.text);
+        else assert.equal(shape(given, 'b'), shape(own, 'a'), line);
+        assert.doesNotMatch(given.notices, /temporary copy/, line);
+      }
+      for (const path of ['tasks/fix-it.md', 'tasks/fix-it-2.md'])
+        assert.equal((await ok('new', '--task', 'Fix it', '--get', 'path')).text, `${path}\n`);
+      assert.match((await ok('set', 'deploy.md', 'note=plain')).notices, /temporary copy/);
+      await desk.ok('sync');
+      for (const end of ['.md', '-2.md'])
+        assert.equal(desk.read(`tasks/b${end}`), desk.read(`tasks/a${end}`));
+      assert.match(desk.read('deploy.md'), /note: plain/);
+      assert.match(await desk.text('log', 'tasks/b.md'), / ci .*why/);
+      for (const argv of [['list'], ['claim', '--next', 'ready'], ['show', '.', '--at', '@']]) {
+        const { exit, failure } = await run(...argv);
+        assert.deepEqual([exit, failure?.hint?.includes('wn join')], [2, true]);
+      }
+      const { exit, failure } = await run(...DRAW, '--get', 'values.built');
+      assert.deepEqual([exit, failure?.hint], [3, 'it has: values.build']);
+      assert.equal(
+        (await job.run('show', '--ticket', 'env:UNSET')).failure?.code,
+        'invalid_ticket',
+      );
+    }));
+
+  it('draws each number once while answers get lost and anchors are killed', () =>
+    inWorld(async (world) => {
+      const wire = tap(world);
+      const { desk, anchors, start, ok, draw } = await setUp(world, 3);
+      let losses = 3;
+      wire.change = (call, answer) => (call === 'submit' && losses-- > 0 ? null : answer);
+      assert.deepEqual([await draw(), await draw(), losses], [1, 2, -2]);
+      wire.change = null;
+      const holder = start('claim', 'deploy.md', '--for', '30s', '--', 'sleep', '100');
+      const numbers = [];
+      for (const { command } of anchors) {
+        const jobs = [1, 2, 3].map(() => start(...DRAW, '--get', 'values.build'));
+        await world.advance(15);
+        await command.kill();
+        await ok('new', `builds/${command.machine.name}.txt`);
+        for (const job of jobs) numbers.push(Number((await job.wait()).text || job.output));
+        await command.machine.serveAnchor();
+        await world.advance(10_000);
+      }
+      assert.deepEqual(
+        numbers.sort((a, b) => a - b),
+        [3, 4, 5, 6, 7, 8, 9, 10, 11],
+      );
+      assert.equal((await holder.wait()).exit, 0, holder.output);
+      await desk.ok('sync');
+      assert.equal(readdirSync(join(desk.folder, 'builds')).length, 4);
+    }));
+
+  it('stops its command before the claim ends if it is cut off', () =>
+    inWorld(async (world) => {
+      const { desk, start, run } = await setUp(world, 1);
+      const holder = start('claim', 'deploy.md', '--for', '20s', '--', 'sleep', '600');
+      await world.until(() => world.kernel.children.length === 1);
+      world.network.cut('job', 'a1');
+      await desk.ok('claim', 'deploy.md', '--wait', '5m', '--', 'true');
+      assert.equal((await holder.wait()).failure?.code, 'fenced');
+      const [first, second] = world.kernel.children;
+      assert(first!.signal === 'SIGTERM' && first!.endMs! < second!.startMs);
+      assert.deepEqual([(await run('show')).exit, (await run(...DRAW)).exit], [15, 13]);
+    }));
+
+  it('finds the anchors that came after its ticket, and doesn’t ask a former one once it is revoked', () =>
+    inWorld(async (world) => {
+      const { desk, anchors, cap, run, draw } = await setUp(world, 1);
+      const later = await world.machine('later').serveAnchor();
+      await desk.ok('anchors', 'add', later.address);
+      await desk.ok('anchors', 'remove', anchors[0]!.address);
+      assert.equal(await draw(), 1);
+      world.network.cut('a1', 'later');
+      world.network.cut('a1', 'desk');
+      await desk.ok('cap', 'revoke', cap, '--with-invited');
+      await desk.run('sync');
+      assert.equal((await run('show', 'deploy.md')).exit, 12);
+    }));
+
+  it('finds an anchor that has replaced another at its address, but trusts no stranger there', () =>
+    inWorld(async (world) => {
+      const { desk, anchors, invite, run, draw } = await setUp(world, 2);
+      const { command, address } = anchors[0]!;
+      await invite('--act', 'write,strong', '--via', desk.remotes[0]!.name);
+      await desk.ok('anchors', 'remove', address);
+      await command.stop();
+      command.machine.emptyFolder();
+      const successor = await command.machine.serveAnchor();
+      assert.notEqual((await run('show')).exit, 0);
+      await desk.ok('anchors', 'add', successor.address);
+      assert.equal(await draw(), 1);
+    }));
+
+  it('signs nothing else than it has asked for, and believes only the voters', () =>
+    inWorld(async (world) => {
+      const wire = tap(world);
+      const { desk, run, draw } = await setUp(world, 1);
+      let old: Json;
+      wire.change = (call, answer) => (call === 'submit' ? (old = answer) : answer);
+      await draw();
+      const claim = ['claim', 'deploy.md', '--', 'true'];
+      const withAction = (change: object) => (request: Request) => ({
+        actions: [{ ...request.actions[0]!, ...change }],
+      });
+      const withDelete = ({ actions }: Json) => ({
+        actions: [...actions, { action: 'delete', node: actions[0].node ?? actions[0].nodes[0] }],
+      });
+      for (const [argv, lie] of [
+        [DRAW, withAction({ value: 77 })],
+        [DRAW, withAction({ path: ['other'] })],
+        [DRAW, withDelete],
+        [claim, withAction({ leaseMs: 1_000 })],
+        [claim, withDelete],
+      ] as const) {
+        wire.calls = [];
+        wire.change = (_, answer) => (answer.draft ? withRequest(answer, lie) : answer);
+        assert.match((await run(...argv)).failure!.message, /planned something else/);
+        assert(!wire.calls.includes('submit'));
+      }
+      // The anchor counts from an old number once.
+      let lies = 1;
+      wire.change = (call, answer) =>
+        call === 'planFields' && lies-- > 0
+          ? withRequest(
+              { ...answer, before: [{ ...answer.before[0], value: 0 }] },
+              withAction({ value: 1 }),
+            )
+          : answer;
+      assert.equal(await draw(), 2);
+      const forged = (receipt: string): string =>
+        receipt.slice(0, -40) + [...receipt.slice(-40)].reverse().join('');
+      for (const replace of [() => old, (it: Json) => ({ ...it, receipt: forged(it.receipt) })]) {
+        wire.change = (call, answer) => (call === 'submit' ? replace(answer) : answer);
+        const { failure, text } = await run(...DRAW, '--timeout', '1s');
+        assert.deepEqual([failure?.code, text], ['unknown_outcome', '']);
+      }
+      await desk.ok('sync');
+      assert.match(desk.read('counters.md'), /build: 4/);
+    }));
+
+  it('is served by wn serve, too', () =>
+    inWorld(async (world) => {
+      const { desk, ok, draw } = await setUp(world, 'serve');
+      assert.equal(await draw(), 1);
+      await ok('claim', 'deploy.md', '--', 'true');
+      assert.equal((await ok('new', 'builds/1.txt', '--body', 'id')).notices, '');
+      assert.equal(desk.read('builds/1.txt'), 'id\n');
+      await world.advance(1_000);
+      assert.match(desk.read('counters.md'), /build: 1/);
+    }));
+});
