@@ -4,7 +4,6 @@
  * `known_hosts`. The user's `~/.ssh/config` doesn't count, since only an `ssh` program reads that.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { AnyAuthMethod, Client, ClientChannel, ServerHostKeyAlgorithm } from 'ssh2';
@@ -12,6 +11,7 @@ import { WnError } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS, SSH_HANDSHAKE_TIMEOUT_MS, SSH_LOGIN_MS } from '../../core/limits.js';
 import { FramedChannel } from '../net/framing.js';
 import { userHomeFolder } from '../home.js';
+import { userAccount } from '../userAccount.js';
 import {
   addKnownHost,
   fingerprint,
@@ -108,13 +108,24 @@ function endOf(stream: ClientChannel, socket: Duplex): Promise<void> {
   });
 }
 
-async function startCommand(
+function ownUserName(host: string, { USER, LOGNAME }: Ssh2Options['env']): string {
+  const name = userAccount()?.username ?? (USER || LOGNAME);
+  if (name) return name;
+  throw new WnError('unreachable', `this user has no name with which to log in at ${host}`, {
+    hint: `nothing was exchanged; put the name into the address, as in USER@${host}, or set USER`,
+  });
+}
+
+/** Logs in and starts a command, or the subsystem of that name. Throws as `openSsh2`. */
+export async function startCommand(
   target: SshTarget,
   remoteLine: string,
   options: Ssh2Options,
+  isSubsystem = false,
 ): Promise<{ readonly client: Client; readonly stream: ClientChannel; readonly socket: Duplex }> {
   const { host } = target;
   const place = { host, port: target.port ?? SSH_PORT };
+  const username = target.user ?? ownUserName(host, options.env);
   const home = userHomeFolder(options.env);
   const verifier = new HostVerifier(knownHostsName(host, place.port), home, options.prompts);
   const [{ default: ssh2 }, socket] = await Promise.all([
@@ -123,7 +134,6 @@ async function startCommand(
   ]);
   const { kex, cipher, compress } = SSH_ALGORITHMS;
   const client = new ssh2.Client();
-  const username = target.user ?? userInfo().username;
   const methods = authMethods(username, home, options, ssh2.utils.parseKey);
   // Without prompts, the handshake has a short timeout. Authentication may still take longer.
   const { connectMs = SSH_HANDSHAKE_TIMEOUT_MS } = options.dialOptions ?? {};
@@ -134,7 +144,7 @@ async function startCommand(
     client.on('error', (error) => reject(verifier.refusal ?? loginFailed(username, host, error)));
     client.on('close', () => reject(verifier.refusal ?? unreachable(host, 'it hung up')));
     client.on('ready', () => {
-      client.exec(remoteLine, (error, stream) => {
+      client[isSubsystem ? 'subsys' : 'exec'](remoteLine, (error, stream) => {
         if (error === undefined) resolve(stream);
         else reject(unreachable(host, error.message));
       });

@@ -1,7 +1,9 @@
 /** A process of the system's `ssh`, started when it is needed, or a little before. */
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
-import { spawn } from '../system/childProcess.js';
+import { WnError } from '../../core/errors.js';
+import { spawn, spawnSync } from '../system/childProcess.js';
 import { SYSTEM } from '../system/current.js';
+import { userAccount } from '../userAccount.js';
 
 export interface SshProcess {
   readonly child: ChildProcessWithoutNullStreams;
@@ -39,6 +41,24 @@ export function startSsh({ words, cwd, env, mayAsk = false }: SshSpawnOptions): 
     else child.kill();
   };
   return { child, started, end };
+}
+
+/**
+ * Whether the built-in client must replace OpenSSH, which doesn't run for a user without an entry in
+ * the user database. Throws `unreachable` if the user has named a command, since its options would
+ * be lost.
+ */
+export function isUserRefusedBySsh({ words, cwd, env }: SshSpawnOptions): boolean {
+  const [program = 'ssh'] = words;
+  if (!/(?:^|\/)ssh$/.test(program) || userAccount() !== null) return false;
+  // OpenSSH looks the user up before it reads its arguments.
+  const { stderr } = spawnSync(program, ['-V'], { env, cwd, encoding: 'utf8' });
+  if (!/No user exists for uid/.test(stderr ?? '')) return false;
+  if (program === 'ssh' && words.length === 1) return true;
+  const user = process.geteuid?.();
+  throw new WnError('unreachable', `ssh doesn’t run for user ${user}, who isn’t in /etc/passwd`, {
+    hint: 'nothing was exchanged; add that user, or name no ssh command: wn then logs in by itself, with ssh-agent or the keys in $HOME/.ssh',
+  });
 }
 
 /** An `ssh` process that is started in advance, so that its login overlaps other work. */

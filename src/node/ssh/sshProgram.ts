@@ -1,8 +1,14 @@
-/** Runs a program other than `wn` on another host by the system's `ssh`, and speaks with it. */
+/** Runs a program other than `wn` on another host by SSH, and speaks with it. */
+import type { Readable, Writable } from 'node:stream';
 import { WnError } from '../../core/errors.js';
 import { ASKPASS_MS } from '../../core/limits.js';
 import { stderrSuffix, StderrTail } from './remoteCommand.js';
-import { startSsh, type SshProcess, type SshSpawnOptions } from './sshProcess.js';
+import {
+  isUserRefusedBySsh,
+  startSsh,
+  type SshProcess,
+  type SshSpawnOptions,
+} from './sshProcess.js';
 import {
   cannotRunSshError,
   isOpenSsh,
@@ -17,25 +23,53 @@ import {
 /** So that `ssh` notices a network that is gone. */
 const ALIVE = ['-o', 'ServerAliveInterval=15', '-o', 'ServerAliveCountMax=3'];
 
+/** The streams of a running program, from an `ssh` process or from the built-in client. */
+interface ProgramStreams {
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+  readonly stderr: Readable;
+  /** Resolves to the exit code, or to null if a signal has ended `ssh`. */
+  readonly exited: Promise<number | null>;
+}
+
+function streamsOf({ child }: SshProcess): ProgramStreams {
+  const { stdin, stdout, stderr } = child;
+  return { stdin, stdout, stderr, exited: new Promise((resolve) => child.once('exit', resolve)) };
+}
+
+async function startBuiltIn(
+  { env, connectMs }: SystemSshSettings,
+  target: SshTarget,
+  remoteLine: string,
+  isSubsystem: boolean,
+): Promise<ProgramStreams> {
+  const { startCommand } = await import('./ssh2Client.js');
+  const options = { env, prompts: null, ...(connectMs && { dialOptions: { connectMs } }) };
+  const { client, stream, socket } = await startCommand(target, remoteLine, options, isSubsystem);
+  const exited = new Promise<number>((resolve) => {
+    stream.once('exit', (code: number | null) => resolve(code ?? SSH_FAILURE_EXIT_CODE));
+    socket.once('close', () => resolve(SSH_FAILURE_EXIT_CODE));
+  });
+  stream.once('close', () => client.end());
+  return { stdin: stream, stdout: stream, stderr: stream.stderr, exited };
+}
+
 export class RemoteProgram {
   private readonly stderr = new StderrTail();
-  private readonly exited: Promise<void>;
   private readonly output: AsyncIterator<Buffer>;
   /** Output that has arrived, but that `read` hasn't returned yet. */
   private rest: Buffer = Buffer.alloc(0);
 
   private constructor(
-    private readonly process: SshProcess,
+    private readonly streams: ProgramStreams,
     private readonly target: SshTarget,
     private readonly setting?: string,
   ) {
-    const { child } = process;
-    this.exited = new Promise((resolve) => child.once('exit', () => resolve()));
-    child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
-    child.stdin.on('error', () => undefined);
+    streams.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
+    streams.stdin.on('error', () => undefined);
     // Node.js drops the output of a program that has ended, unless somebody listens already.
-    child.stdout.on('readable', () => undefined);
-    this.output = child.stdout[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+    streams.stdout.on('readable', () => undefined);
+    this.output = streams.stdout[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   }
 
   /**
@@ -55,11 +89,16 @@ export class RemoteProgram {
       remoteLine,
       isSubsystem ? ['-s', ...alive] : alive,
     );
+    if (isUserRefusedBySsh(command))
+      return new RemoteProgram(
+        await startBuiltIn(command, target, remoteLine, isSubsystem),
+        target,
+      );
     const process = startSsh(start);
     const error = await process.started;
     if (error === null) {
-      const program = new RemoteProgram(process, target, command.setting);
-      if (start.mayAsk === true) program.expectAnswer(command.askpassMs ?? ASKPASS_MS);
+      const program = new RemoteProgram(streamsOf(process), target, command.setting);
+      if (start.mayAsk === true) program.expectAnswer(process, command.askpassMs ?? ASKPASS_MS);
       return program;
     }
     if (error.code !== 'ENOENT' || command.setting !== undefined)
@@ -74,19 +113,19 @@ export class RemoteProgram {
     const process = startSsh(start);
     const error = await process.started;
     if (error !== null) throw cannotRunSshError(start.words[0] ?? '', error, 'PATH');
-    return new RemoteProgram(process, { user: null, host: name, port: null });
+    return new RemoteProgram(streamsOf(process), { user: null, host: name, port: null });
   }
 
   /**
    * Ends the program after `ms` without output, as when it waits for a prompt that nobody answers.
    */
-  private expectAnswer(ms: number): void {
-    const timer = setTimeout(() => this.process.end(), ms).unref();
-    this.process.child.stdout.once('readable', () => clearTimeout(timer));
+  private expectAnswer(process: SshProcess, ms: number): void {
+    const timer = setTimeout(() => process.end(), ms).unref();
+    this.streams.stdout.once('readable', () => clearTimeout(timer));
   }
 
   write(bytes: Uint8Array): void {
-    this.process.child.stdin.write(bytes);
+    this.streams.stdin.write(bytes);
   }
 
   /**
@@ -112,25 +151,22 @@ export class RemoteProgram {
    * `unreachable` if the program failed.
    */
   async finish(take?: (piece: Buffer) => void): Promise<Buffer> {
-    const { child } = this.process;
-    child.stdin.end();
+    this.streams.stdin.end();
     const pieces: Buffer[] = [];
     const consume = take ?? ((piece: Buffer): unknown => pieces.push(piece));
     consume(this.rest);
     for (let next = await this.output.next(); next.done !== true; next = await this.output.next()) {
       consume(next.value);
     }
-    await this.exited;
-    if (child.exitCode !== 0) throw await this.fault();
+    if ((await this.streams.exited) !== 0) throw await this.fault();
     return Buffer.concat(pieces);
   }
 
   private async fault(): Promise<WnError> {
-    await this.exited;
+    const exitCode = await this.streams.exited;
     const { host } = this.target;
     const stderr = this.stderr.text;
-    const { exitCode, signalCode } = this.process.child;
-    if (signalCode !== null) return unansweredPromptError(this.target);
+    if (exitCode === null) return unansweredPromptError(this.target);
     if (exitCode === SSH_FAILURE_EXIT_CODE)
       return sshFailedError(this.target, stderr, this.setting);
     return new WnError(

@@ -24,6 +24,7 @@ import {
   type RemoteServeCommand,
 } from './remoteCommand.js';
 import {
+  isUserRefusedBySsh,
   startSsh,
   type PrestartedSsh,
   type SshProcess,
@@ -131,7 +132,7 @@ export function buildSshSpawnOptions(
 }
 
 /**
- * Runs `wn serve` on a host through the system's `ssh`. Returns null if `ssh` isn't installed.
+ * Runs `wn serve` on a host through the system's `ssh`. Returns null if `ssh` isn't installed or usable.
  * Reuses the process of `early` if that was started with the same command.
  */
 export async function openSystemSsh(
@@ -140,6 +141,7 @@ export async function openSystemSsh(
   remote: RemoteServeCommand,
   early?: PrestartedSsh | null,
 ): Promise<Connection | null> {
+  if (isUserRefusedBySsh(command)) return null;
   const start = buildSshSpawnOptions(command, target, serveCommandLine(remote));
   const process = early?.take(start) ?? startSsh(start);
   if (!(await hasStarted(process, start))) return null;
@@ -157,6 +159,7 @@ export async function runBySystemSsh(
   signal: AbortSignal,
   input?: string,
 ): Promise<RemoteOutput | null> {
+  if (isUserRefusedBySsh(command)) return null;
   const start = buildSshSpawnOptions(command, target, remoteLine);
   const process = startSsh(start);
   if (!(await hasStarted(process, start))) return null;
