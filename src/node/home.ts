@@ -3,17 +3,19 @@
  * one machine are two devices.
  */
 import * as fs from 'node:fs';
-import { hostname, userInfo } from 'node:os';
+import { hostname } from 'node:os';
 import { dirname, join, isAbsolute, resolve } from 'node:path';
 import { utf8 } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
 import { createFileIfAbsent, ensureFolder } from './disk/durable.js';
-import { errnoOf, toFileError } from './disk/faults.js';
+import { errnoOf, toFileError, withFileErrors } from './disk/faults.js';
 import { formatOpenSshKey, parseOpenSshKey, keyPairFromSeed } from './opensshKey.js';
 import type { DeviceKeyPair } from './opensshKey.js';
 import type { Rng } from '../core/ports.js';
 import { nodeRng } from './rng.js';
+import { canBeHome, openTemporaryHome, temporaryHomePath } from './temporaryHome.js';
+import { userAccount } from './userAccount.js';
 import { checkPrivateMode, refuseDiskWithoutPermissions } from './disk/trustedRoot.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -25,11 +27,47 @@ export interface NamedDeviceKey extends DeviceKeyPair {
 
 const KEY_FILE = 'device_ed25519';
 const SETTINGS_FILE = 'device.json';
+const NOT_WRITABLE: ReadonlySet<unknown> = new Set(['EACCES', 'EROFS', 'ENOTDIR']);
 
-/** The absolute path of the home: `WN_HOME`, else `wn` among the user's settings. */
+/**
+ * The absolute path of the home: `WN_HOME`, else `wn` among the user's settings. If the user can't
+ * keep a key there, it is a private folder among the temporary files.
+ */
 export function deviceHomeFolder(env: Environment): string {
   const { WN_HOME: own } = env;
-  return own !== undefined && own !== '' ? resolve(own) : join(userConfigDir(env), 'wn');
+  if (own !== undefined && own !== '') return resolve(own);
+  const usual = join(userConfigDir(env), 'wn');
+  return mayHoldKey(usual) || canBeHome(usual) ? usual : (openTemporaryHome(env) ?? usual);
+}
+
+/** Also true for a folder that can't be searched, as after `sudo`: a second key would be a surprise. */
+function mayHoldKey(home: string): boolean {
+  try {
+    return fs.lstatSync(join(home, KEY_FILE), { throwIfNoEntry: false }) !== undefined;
+  } catch (error) {
+    return errnoOf(error) === 'EACCES' && fs.existsSync(home);
+  }
+}
+
+/** Whether the user has no lasting home, and has named none. */
+export function isHomeTemporary(env: Environment): boolean {
+  return !env['WN_HOME'] && deviceHomeFolder(env) === temporaryHomePath(env);
+}
+
+/** The home for a service, which needs its files after a restart. Throws `unreadable` without one. */
+export function lastingHomeFolder(env: Environment): string {
+  if (!isHomeTemporary(env)) return deviceHomeFolder(env);
+  throw new WnError('unreadable', 'this user has no home folder that wn can write', {
+    hint: 'set WN_HOME to a lasting folder that only this user can write',
+  });
+}
+
+/** The files that make up a device, by their names in its home. The key comes last. */
+export function deviceKeyFiles(home: string): readonly (readonly [string, Uint8Array])[] {
+  return [SETTINGS_FILE, KEY_FILE].map((name) => {
+    const file = join(home, name);
+    return [name, withFileErrors(file, () => fs.readFileSync(file))];
+  });
 }
 
 /**
@@ -42,11 +80,11 @@ export function userConfigDir(env: Environment): string {
 }
 
 /**
- * Returns the user's home directory: `HOME` if it is absolute, else the one from the user database.
- * `homedir()` would accept a relative `HOME`.
+ * Returns the user's home directory: `HOME` if it is absolute, else the one from the user database,
+ * else `/` as in a container. `homedir()` would throw in that case, and accept a relative `HOME`.
  */
 export function userHomeFolder({ HOME: user }: Environment): string {
-  return user !== undefined && isAbsolute(user) ? user : userInfo().homedir;
+  return user !== undefined && isAbsolute(user) ? user : userAccount()?.homedir || '/';
 }
 
 /** Whether there is a key that this user may read. */
@@ -81,7 +119,12 @@ export async function loadOrCreateDeviceKey(
     const secret = await loadOrCreateKey(join(home, KEY_FILE), name, options);
     return { ...secret, name };
   } catch (error) {
-    throw toFileError(error, home);
+    if (!NOT_WRITABLE.has(errnoOf(error))) throw toFileError(error, home);
+    const { code, message } = toFileError(error, home) as WnError;
+    throw new WnError(code, message, {
+      hint: 'wn keeps the device’s key there; see its owner and mode with `ls -ld`, or set WN_HOME to a folder that only this user can write',
+      cause: error,
+    });
   }
 }
 

@@ -33,10 +33,26 @@ describe('home of a device', () => {
       deviceHomeFolder({ WN_HOME: '/own', XDG_CONFIG_HOME: '/xdg', HOME: '/u' }),
       '/own',
     );
-    assert.equal(deviceHomeFolder({ WN_HOME: '', XDG_CONFIG_HOME: '/xdg', HOME: '/u' }), '/xdg/wn');
-    assert.equal(deviceHomeFolder({ XDG_CONFIG_HOME: 'relative', HOME: '/u' }), '/u/.config/wn');
+    const [xdg, user] = [`${folder}/xdg`, `${folder}/u`];
+    assert.equal(deviceHomeFolder({ WN_HOME: '', XDG_CONFIG_HOME: xdg, HOME: user }), `${xdg}/wn`);
+    assert.equal(
+      deviceHomeFolder({ XDG_CONFIG_HOME: 'relative', HOME: user }),
+      `${user}/.config/wn`,
+    );
     assert.equal(deviceHomeFolder({ WN_HOME: 'here' }), `${process.cwd()}/here`);
     assert.match(deviceHomeFolder({}), /^\/.*\/\.config\/wn$/);
+  });
+
+  it('is among the temporary files without a home folder, unless others could reach it', function () {
+    needs(this, 'file modes');
+    const env = { HOME: '/dev/null', TMPDIR: folder };
+    const temporary = `${folder}/wn-home-${process.geteuid!()}`;
+    assert.equal(deviceHomeFolder(env), temporary);
+    fs.chmodSync(temporary, 0o770);
+    assert.equal(deviceHomeFolder(env), '/dev/null/.config/wn');
+    fs.rmdirSync(temporary);
+    fs.symlinkSync(folder, temporary);
+    assert.equal(deviceHomeFolder(env), '/dev/null/.config/wn');
   });
 
   it('is never in the current folder, whatever HOME says', () => {

@@ -12,6 +12,7 @@ import type { Context } from '../workspace/context.js';
 import { ownDeviceFolder, repositoryLocationAt } from '../workspace/location.js';
 import { commitTicketCap, makeUncommittedTicket } from '../rights/tickets.js';
 import { contextAsDeviceOf, deviceKeyIn, withRepositoryAt } from '../workspace/repository.js';
+import { deviceHomeFolder } from '../../node/home.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 
 export interface AgentCloneOptions {
@@ -62,8 +63,10 @@ export async function cloneForAgent(
     return makeUncommittedTicket(repository, { ...terms, via: [from.root], name: null });
   });
   let warnings: readonly string[] = [];
+  // A named home keeps the key of a user without a home folder out of the agent's copy.
+  const env = { ...context.env, WN_HOME: deviceHomeFolder(context.env) };
   const copy = await createCopyFrom(
-    context,
+    { ...context, env },
     root,
     async (location) => {
       const key = await deviceKeyIn(context, ownDeviceFolder(location), as);

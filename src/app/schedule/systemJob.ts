@@ -6,7 +6,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve, sep } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
-import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
+import { lastingHomeFolder, userHomeFolder } from '../../node/home.js';
 import { spawnSync } from '../../node/system/childProcess.js';
 import type { Context } from '../workspace/context.js';
 
@@ -91,7 +91,7 @@ export function userVariables(env: Env): Env {
 export function startVariables(env: Env): Record<string, string> {
   const { NODE_EXTRA_CA_CERTS: certificates, NODE_USE_SYSTEM_CA, WN_UNPACK_DIR: unpackDir } = env;
   return {
-    WN_HOME: deviceHomeFolder(env),
+    WN_HOME: lastingHomeFolder(env),
     ...(certificates && { NODE_EXTRA_CA_CERTS: resolve(certificates) }),
     ...(NODE_USE_SYSTEM_CA && { NODE_USE_SYSTEM_CA }),
     ...(unpackDir && { WN_UNPACK_DIR: resolve(unpackDir) }),

@@ -7,7 +7,7 @@ import { every } from '../../core/retry.js';
 import type { PrivateDhtOptions } from '../../node/dht/privateDht.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
-import { deviceHomeFolder } from '../../node/home.js';
+import { lastingHomeFolder } from '../../node/home.js';
 import { openDiskStorage } from '../../node/disk/storage.js';
 import { loadTlsContext } from '../../node/net/tls.js';
 import { MailboxStore, type MailAnswer } from '../../sync/relay/boxes.js';
@@ -93,7 +93,7 @@ export async function runRelay(
 }
 
 async function openBoxes(context: Context, root: string | undefined): Promise<MailboxStore> {
-  const folder = resolve(context.cwd, root ?? join(deviceHomeFolder(context.env), 'relay'));
+  const folder = resolve(context.cwd, root ?? join(lastingHomeFolder(context.env), 'relay'));
   try {
     ensureFolder(folder);
   } catch (error) {

@@ -17,6 +17,7 @@ import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { gitIgnoresCase } from '../../node/workDir/gitRules.js';
 import {
   hasDeviceKey,
+  isHomeTemporary,
   deviceHomeFolder,
   loadOrCreateDeviceKey,
   type NamedDeviceKey,
@@ -45,6 +46,7 @@ import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { isTagName } from '../../core/text/tagName.js';
 import { findTag } from '../../repo/tags/moves.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
+import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
 import { withoutChangesByGit } from './changesByGit.js';
@@ -462,10 +464,12 @@ const HOME_FILE = 'home';
 
 /**
  * Records the path of the device's home in the repository. Other processes on this machine that can
- * read the key may then act as this device.
+ * read the key may then act as this device. A temporary home can vanish, so the repository then
+ * gets the key itself.
  */
-export async function recordDeviceHome({ env }: Context, { storage }: ReplicaPorts): Promise<void> {
-  await storage.replace(HOME_FILE, utf8(`${deviceHomeFolder(env)}\n`));
+export async function recordDeviceHome(context: Context, ports: ReplicaPorts): Promise<void> {
+  await ports.storage.replace(HOME_FILE, utf8(`${deviceHomeFolder(context.env)}\n`));
+  if (isHomeTemporary(context.env)) await carryKey(context, ports);
 }
 
 /**
@@ -483,15 +487,19 @@ export function contextAsDeviceOf(context: Context, { data }: RepositoryLocation
  * Loads the key of the device that works in a repository, by default the one around the current
  * folder. With a null `location`, loads the user's own key.
  */
-export function deviceKey(
+export async function deviceKey(
   context: Context,
   location: RepositoryLocation | null = currentLocation(context),
 ): Promise<NamedDeviceKey> {
   const own = location === null ? null : ownDeviceFolder(location);
-  return deviceKeyIn(
-    context,
-    own !== null && existsSync(own) ? own : deviceHomeFolder(context.env),
-  );
+  if (own !== null && existsSync(own)) return deviceKeyIn(context, own);
+  const home = deviceHomeFolder(context.env);
+  if (isHomeTemporary(context.env) && !hasDeviceKey(home)) {
+    const known = location === null ? null : readText(join(location.data, HOME_FILE));
+    if (known !== null) throw unreachableHomeError(known.trimEnd());
+    await restoreCarriedKey(home, currentLocation(context));
+  }
+  return deviceKeyIn(context, home);
 }
 
 /** The open repository may be that of the Git checkout, which the current folder isn't in. */

@@ -25,8 +25,10 @@ export async function createSandboxWrapper(
   { network }: SandboxOptions,
 ): Promise<SandboxWrapper> {
   // The sandbox mounts an empty folder over each of these, to hide the user's files and the key.
-  const hidden = [userHomeFolder(env), deviceHomeFolder(env)].filter((folder) =>
-    existsSync(folder),
+  const hidden = [userHomeFolder(env), deviceHomeFolder(env)].filter(
+    (folder) =>
+      // In a container, a user without a home has `/` instead.
+      folder !== '/' && existsSync(folder),
   );
   const words = [
     'bwrap',

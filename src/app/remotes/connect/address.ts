@@ -5,7 +5,6 @@
  * and configurations alike. `../endpoint.ts` says what each kind of remote can do.
  */
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { WnError } from '../../../core/errors.js';
@@ -34,6 +33,7 @@ import {
 import type { SshLocation } from '../../../node/ssh/systemSsh.js';
 import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 import { SYSTEM } from '../../../node/system/current.js';
+import { userHomeFolder } from '../../../node/home.js';
 import { pathInside } from '../../../node/disk/nativePaths.js';
 
 export interface PathAddress {
@@ -190,12 +190,13 @@ function partOf<T>(text: string, parse: () => T): T {
 function inHome(path: string, cwd: string): string {
   if (path === '') throw badAddress('file:');
   const isInHome = path === '~' || path.startsWith('~/') || path.startsWith(`~${sep}`);
-  return isInHome ? resolve(homedir(), `.${path.slice(1)}`) : resolve(cwd, path);
+  return isInHome ? resolve(userHomeFolder(process.env), `.${path.slice(1)}`) : resolve(cwd, path);
 }
 
 /** Formats a `file:` address with `~` for the user's folder, so that it works on other machines. */
 function showFolder(folder: string): string {
-  const inside = pathInside(homedir(), folder);
+  const home = userHomeFolder(process.env);
+  const inside = home === '/' ? null : pathInside(home, folder);
   return `file:${inside === null || inside === '' ? folder : `~/${inside}`}`;
 }
 
