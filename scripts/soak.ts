@@ -29,6 +29,7 @@ import { runEditors } from '../test/system/soak/editors.js';
 import { AFTER_LAST_PUSH_MS } from '../test/system/soak/followers.js';
 import { runClaims } from '../test/system/soak/claims.js';
 import { runFleet } from '../test/system/soak/fleet.js';
+import { HOST_COUNT, runOnHost } from '../test/system/soak/hosts.js';
 import { runJobs } from '../test/system/soak/jobs.js';
 import { runKills } from '../test/system/soak/kill.js';
 import { runStorageLock } from '../test/system/soak/storageLock.js';
@@ -405,6 +406,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'minutes of three nodes in networks of their own, between them only a relay',
     n: 1,
     run: async () => (await runBehindRelay(3, { seconds: 60 })).text,
+  },
+  hosts: {
+    what: 'sessions on disks behind FUSE, in gVisor, and as a user without an account',
+    n: HOST_COUNT,
+    run: runOnHost,
   },
   wine: {
     what: 'installations on Windows under Wine, with a first session, a storage, jobs and claims',
