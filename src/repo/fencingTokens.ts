@@ -40,6 +40,18 @@ export function tokenLowerBoundAt(timeMs: number, recoveries: number): number {
   return Math.max(0, timeMs - EPOCH_MS + recoveries * RECOVERY_MS) * PER_MS;
 }
 
+/** The token of a claim that the request with this id makes, after the token `last`. */
+export function nextFencingToken(
+  last: number,
+  timeMs: number,
+  request: string,
+  recoveries: number,
+): number {
+  const now = tokenLowerBoundAt(timeMs, recoveries);
+  const digits = now > last ? RANDOM_DIGITS : RANDOM_DIGITS_IN_HASTE;
+  return Math.max(last, now) + 1 + parseInt(request.slice(0, digits), 16);
+}
+
 /**
  * Computes a token for each new claim in `changes`, keyed by the index of the claim's entry.
  * Renewals get none. `last` is the latest token before these changes.
@@ -54,9 +66,7 @@ export function assignFencingTokens(
     const isClaim = effects.some((one) => one.effect === 'claimed' && one.renewal === 0);
     if (!isClaim) continue;
     const recoveries = successions.filter((one) => one.index <= index).length;
-    const now = tokenLowerBoundAt(timeMs, recoveries);
-    const digits = now > last ? RANDOM_DIGITS : RANDOM_DIGITS_IN_HASTE;
-    last = Math.max(last, now) + 1 + parseInt(request.slice(0, digits), 16);
+    last = nextFencingToken(last, timeMs, request, recoveries);
     tokens.set(index, last);
   }
   return tokens;

@@ -12,6 +12,12 @@ import type { View } from './view.js';
 
 export const WITHOUT = 'receive.without';
 
+/**
+ * The setting's value for a copy that fetches a blob only when a command reads it. No tracked folder
+ * can have this name, so commands still work on all files.
+ */
+export const ALL_CONTENTS = '.wn';
+
 /** Also true while a removed setting has yet to be applied. */
 export function omitsFolders({ settings, omittedFolders }: Config): boolean {
   return Boolean(settings[WITHOUT]) || omittedFolders !== undefined;
@@ -32,6 +38,10 @@ export class OmittedFolders {
       return now === null || named.some((folder) => isWithin(now, folder)) ? [] : [now];
     });
     this.paths = [...new Set([...named, ...moved])];
+  }
+
+  get hasAllContents(): boolean {
+    return this.paths.includes(ALL_CONTENTS);
   }
 
   /** The omitted folder that an item is, or is in. Null if there is none. */

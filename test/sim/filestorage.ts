@@ -34,6 +34,8 @@ export class SimBucket {
   requests = 0;
   /** In a simulated world, the machine of each request. */
   readonly requesters: string[] = [];
+  /** The name of each file that was asked for. */
+  readonly gotten: string[] = [];
   stall: Stall | null = null;
   /** The service's clock. */
   timeMs: () => number | null = () => null;
@@ -118,6 +120,7 @@ class Connection implements FileStorage {
   async get(name: string): Promise<Uint8Array | null> {
     checkStoredName(name);
     await this.begin();
+    this.bucket.gotten.push(name);
     if (this.happens()) return null;
     const bytes = this.bucket.files.get(name)?.bytes ?? null;
     // Half of it, as from a folder that is being filled.

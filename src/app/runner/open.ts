@@ -5,6 +5,7 @@ import type { Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
 import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
 import type { Runner } from './identity.js';
+import { StorageAccess } from './storageAccess.js';
 import { TemporaryCopy } from './temporaryCopy.js';
 
 /** Runs `work`, and closes the access afterwards. */
@@ -23,7 +24,7 @@ export async function withRunnerAccess<T>(
   }
 }
 
-/** Asks the anchors. If they can't serve a call, makes a temporary copy for it and all later ones. */
+/** Asks the anchors. If they can't serve a call, turns to a storage or a temporary copy for good. */
 class AnchorsOrCopy implements RunnerAccess {
   private readonly anchors: AnchorAccess;
   private copy: RunnerAccess | null = null;
@@ -59,7 +60,8 @@ class AnchorsOrCopy implements RunnerAccess {
         await note(this.context, `making a temporary copy: ${error.message}`);
     }
     await this.anchors.close();
-    this.copy = await TemporaryCopy.open(this.context, this.runner);
+    const { context, runner } = this;
+    this.copy = StorageAccess.of(context, runner) ?? (await TemporaryCopy.open(context, runner));
     return call(this.copy);
   }
 }

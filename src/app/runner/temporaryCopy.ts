@@ -6,11 +6,15 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { DEVICE_LOGS_MAX } from '../../core/limits.js';
+import type { Commit } from '../../core/model/commit.js';
 import { forEachPiece } from '../../core/progress.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { loadOrCreateDeviceKey } from '../../node/home.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { commitDeviceIntroduction } from '../../repo/introduction.js';
+import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
+import type { Replica } from '../../repo/replica.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
@@ -50,7 +54,7 @@ export class TemporaryCopy implements RunnerAccess {
 
   private constructor(
     private readonly context: Context,
-    private readonly repository: Repository,
+    readonly repository: Repository,
     private readonly removeFolder: () => void,
   ) {
     this.group = new ConsensusClient(context, repository);
@@ -103,7 +107,8 @@ export class TemporaryCopy implements RunnerAccess {
     return commitCommandResult(await this.commitAndSend(change, commit));
   }
 
-  async create(file: RunnerNewFile): Answer<'create'> {
+  /** `onStored` gets the ordinary commit, once a remote has it. */
+  async create(file: RunnerNewFile, onStored?: (commit: Commit) => void): Answer<'create'> {
     const { context, repository } = this;
     const { replica, work } = repository;
     const { title, body } = file;
@@ -114,7 +119,9 @@ export class TemporaryCopy implements RunnerAccess {
     const request = { ...file, ...(task && { path: task.path, body: task.body }) };
     const commit = async (): Promise<CommitOutcome> =>
       createWorknode(work, request, await committerOf(context, repository, levelFlagsOf(file)));
-    const result = commitCommandResult(await this.commitAndSend(file, commit));
+    const outcome = await this.commitAndSend(file, commit);
+    if (outcome.commit !== null) onStored?.(outcome.commit);
+    const result = commitCommandResult(outcome);
     return task === null || result instanceof ResultWithExitCode
       ? result
       : { ...result, path: task.path };
@@ -149,6 +156,7 @@ export class TemporaryCopy implements RunnerAccess {
     { strong, message }: RunnerChange,
     commit: () => Promise<CommitOutcome>,
   ): Promise<CommitOutcome> {
+    checkRoomForLog(this.repository.replica);
     if (strong) await this.introduce();
     const outcome = await withHandIn(this.context, commit);
     if (outcome.commit === null && message === null) return outcome;
@@ -176,6 +184,17 @@ export class TemporaryCopy implements RunnerAccess {
   }
 }
 
+/** Leaves room for jobs that run at the same time. */
+const JOB_LOGS_MAX = DEVICE_LOGS_MAX - 256;
+
+/** Each temporary copy writes a new log. Other copies would refuse one too many, after this job has ended. */
+function checkRoomForLog({ history, device }: Replica): void {
+  if (history.allLogs().filter(({ dev }) => dev === device).length < JOB_LOGS_MAX) return;
+  throw new WnError('too_large', `${JOB_LOGS_MAX} jobs have committed under this ticket and name`, {
+    hint: 'nothing was changed; give the jobs a new name, such as: --as ci-2',
+  });
+}
+
 function levelFlagsOf({ strong, token, timeoutMs, expect }: RunnerChange): CommitLevelFlags {
   return { strong, token, timeout: timeoutMs, expect };
 }
@@ -192,7 +211,7 @@ function makeTemporaryFolder(): string {
 }
 
 async function joinAsRunner(context: Context, runner: Runner, dir: string): Promise<void> {
-  const settings = { 'receive.materialise': false };
+  const settings = { 'receive.materialise': false, [WITHOUT]: ALL_CONTENTS };
   const options = { dir, serveCommand: undefined, runnerName: runner.name, settings };
   const { gaps = [] } = await joinWorkspace(context, runner.ticketText, options).catch(
     (error: unknown) => {

@@ -75,6 +75,8 @@ export type HashTag =
   | 'wn/storage-segment/1'
   | 'wn/storage-branch/1'
   | 'wn/storage-keys/1'
+  | 'wn/job-summary/1'
+  | 'wn/job-summary-name/1'
   | 'wn/second-address/1'
   | 'wn/second-address-name/1'
   | 'wn/storage-keys-folder/1'

@@ -46,6 +46,7 @@ interface NodeState {
 
 /** The part of `OmittedFolders` that the tracker needs. */
 interface OmittedNodes {
+  readonly hasAllContents: boolean;
   hasNode(node: NodeId): boolean;
   switchedNodes(tables: Tables, candidates: Iterable<NodeId>): Iterable<NodeId>;
 }
@@ -150,6 +151,7 @@ export class MissingChunkTracker {
     const [anyLargeFile] = tables.prefix(key.table('largeFile'));
     if (anyLargeFile === undefined) return;
     const omitted = source.omitted();
+    if (omitted.hasAllContents) return;
     for (const node of this.possiblyUnwritten(omitted)) {
       if (tables.has(key.largeFile(node)) && !omitted.hasNode(node))
         yield* currentBlobRefs(source.recordOf(node));

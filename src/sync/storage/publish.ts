@@ -5,6 +5,7 @@
 import { toHex, utf8 } from '../../core/bytes.js';
 import { STORED_SMALL_SEGMENT_BYTES } from '../../core/limits.js';
 import { hash } from '../../core/model/crypto.js';
+import type { Succession } from '../../core/model/successions.js';
 import { cleanUpStorage } from './cleanUp.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
@@ -254,7 +255,10 @@ class Publisher {
  * entries of the strong log, so segments record which history their entries belong to.
  */
 export function branchOf({ strong }: StorageSyncReplica): string {
-  const successions = strong?.successions() ?? [];
+  return branchOfSuccessions(strong?.successions() ?? []);
+}
+
+export function branchOfSuccessions(successions: readonly Succession[]): string {
   if (successions.length === 0) return '';
   return toHex(hash('wn/storage-branch/1', utf8(JSON.stringify(successions))).subarray(0, 8));
 }

@@ -70,7 +70,7 @@ export class SlotWriter {
     if (!keyring.isOffered(await keyring.current())) await keyring.share();
     const file = await this.seal(segment, part);
     const files = [file, ...(await this.duePack())];
-    const packed = this.packed().map((each) => session.nameOf(each));
+    const packed = replacedByPacks(this.listed, this.slots).map((each) => session.nameOf(each));
     if (packed.length > 0) await session.request((storage) => storage.delete(packed));
     const now = await session.request((storage) => conditionalOf(storage).create(files));
     const created = slotsWithoutGap(segmentsInListing(now ?? []), writer).find((each) =>
@@ -140,19 +140,20 @@ export class SlotWriter {
     return [await this.seal(mergeSegments(segments), pack)];
   }
 
-  /** The listed files that a pack has replaced. */
-  private packed(): readonly ListedSegment[] {
-    return this.listed.filter((part) =>
-      this.slots.some(
-        (each) => containsSegmentRange(each, part) && !isSameSegmentRange(each, part),
-      ),
-    );
-  }
-
   private async seal(segment: Segment, part: SegmentRange): Promise<readonly [string, Uint8Array]> {
     const { key } = await this.keyring.current();
     return (await this.session.seal(segment, part, key)).file;
   }
+}
+
+/** The listed files that a pack among `slots` has replaced. */
+export function replacedByPacks(
+  listed: readonly ListedSegment[],
+  slots: readonly ListedSegment[],
+): readonly ListedSegment[] {
+  return listed.filter((part) =>
+    slots.some((each) => containsSegmentRange(each, part) && !isSameSegmentRange(each, part)),
+  );
 }
 
 export function conditionalOf({ conditional }: FileStorage): ConditionalWrites {
@@ -174,7 +175,7 @@ export function slotsWithoutGap(
  * The first 16 files of equal length that fill a range of 16 times that length. The newest slot is
  * never among them, so that its creator can still find it.
  */
-function partsOfDuePack(slots: readonly ListedSegment[]): readonly ListedSegment[] {
+export function partsOfDuePack(slots: readonly ListedSegment[]): readonly ListedSegment[] {
   const lengthOf = ({ first, last }: SegmentRange): number => last - first + 1;
   for (const [at, first] of slots.slice(0, -SLOTS_PER_PACK).entries()) {
     const parts = slots.slice(at, at + SLOTS_PER_PACK);

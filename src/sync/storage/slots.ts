@@ -306,7 +306,7 @@ export class SlotLog {
 }
 
 /** Separates the entries from the other frames. Leaves unreadable frames for the importer to report. */
-function splitEntries(all: readonly TimedFrame[]) {
+export function splitEntries(all: readonly TimedFrame[]) {
   const assembler = new StrongRecordAssembler();
   const batches: Batch[] = [];
   const frames = all.filter(({ frame }) => {

@@ -4,7 +4,8 @@
  *
  *   STARTS/ENDINGS WORK RANDOM/NUMBER-NUMBER       8, 12 and 12 hex digits
  *
- * So the newest starting point has the last name.
+ * So the newest starting point has the last name. The summaries of jobs are here too, with a WORK of
+ * zero, so that every version deletes them after a revocation or a purge.
  */
 import { toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
@@ -30,6 +31,7 @@ import type { StorageSession } from './session.js';
 
 const PIECES_PER_SEGMENT = 64;
 const ENDINGS_DIGITS = 8;
+const NO_WORK = '000000000000';
 
 export interface NewStartingPoint {
   readonly point: StartingPoint;
@@ -43,7 +45,15 @@ export interface StartingPointOptions {
   readonly toStore?: NewStartingPoint | undefined;
 }
 
-/** Deletes the starting points that lack a revocation or a purge. */
+export function summaryFolderName(endings: number, id: string): string {
+  return digits(endings, ENDINGS_DIGITS) + NO_WORK + id;
+}
+
+function isStartingPoint({ writer }: SegmentRange): boolean {
+  return !writer.startsWith(NO_WORK, ENDINGS_DIGITS);
+}
+
+/** Deletes the starting points and summaries that lack a revocation or a purge. */
 export async function deleteEndedStartingPoints(session: StorageSession): Promise<void> {
   const endings = session.given.startingPoints?.endings() ?? 0;
   if (endings <= (session.memory.endings ?? 0)) return;
@@ -72,7 +82,7 @@ export async function storeStartingPoint(session: StorageSession, keyring: Keyri
     const segment = { spans: [], strong: null, absent: [], frames };
     files.push([name, await sealSegment(segment, name, key, session.given)]);
   }
-  const replaced = await listFiles(session);
+  const replaced = (await listFiles(session)).filter(isStartingPoint);
   await session.request((storage) => storage.put(files));
   await deleteFiles(session, replaced);
 }
@@ -96,7 +106,7 @@ export async function fetchStoredStartingPoint(
   deflate: Deflate,
 ): Promise<StartingPoint> {
   const folder = startingPointsFolderName(workspace);
-  const listed = segmentsInListing(await storage.list(folder));
+  const listed = segmentsInListing(await storage.list(folder)).filter(isStartingPoint);
   const parts = [...groupBy(listed, ({ writer }) => writer).values()].at(-1) ?? [];
   const keys = known.map(({ key }) => Buffer.from(key, 'hex'));
   const point: Uint8Array[] = [];

@@ -76,13 +76,13 @@ const DAY_MS = 86_400_000;
  * If the storage tells no time, a device's clock may be this far from the last entry's time. The
  * bound keeps a clock that is wrong by a year from ending claims.
  */
-const WALL_TIME_STEP_MAX_MS = 180 * DAY_MS;
+export const WALL_TIME_STEP_MAX_MS = 180 * DAY_MS;
 /** The most bytes of requests in one slot. */
 const SLOT_REQUEST_BYTES_MAX = 1024 * 1024;
 
-const FAILURE_BACK_OFF = { firstMs: 100, maxMs: 2_000 };
+export const FAILURE_BACK_OFF = { firstMs: 100, maxMs: 2_000 };
 /** A lost race means that others get on, so it may go on for this many time-outs. */
-const RACE_TIMEOUTS_MAX = 12;
+export const RACE_TIMEOUTS_MAX = 12;
 /** A listing can miss files that are being packed, so one bad listing proves nothing. */
 const BAD_LISTINGS_MAX = 3;
 
@@ -422,7 +422,7 @@ function isPlausible({ timeMs, isStorageTime }: Clocked, { state }: Ledger): boo
 }
 
 /** True if the storage has refused the slot. */
-function hadNoEffect({ code, details }: WnError): boolean {
+export function hadNoEffect({ code, details }: WnError): boolean {
   return code === 'denied' || details['reason'] === 'push_refused';
 }
 
@@ -442,14 +442,14 @@ function asGroupError(name: string, error: WnError): WnError {
   });
 }
 
-function unknownOutcome(name: string, cause: WnError): WnError {
+export function unknownOutcome(name: string, cause: WnError): WnError {
   return new WnError('unknown_outcome', `${name} hasn’t confirmed the request: ${cause.message}`, {
     hint: 'the request may still be accepted; to find out, run: wn commit --resume',
     cause,
   });
 }
 
-function tooBusy(name: string): WnError {
+export function tooBusy(name: string): WnError {
   return new WnError('no_quorum', `other devices were always first at ${name}`, {
     hint: 'nothing was changed; run the same command again, or wait longer: --timeout 30s',
   });

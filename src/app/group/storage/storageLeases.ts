@@ -61,7 +61,11 @@ export async function watchLeases(
 }
 
 /** The claim's last renewal. A claim from before the move counts from the move. */
-function lastEntryOfClaim(ledger: Ledger, node: NodeId, { token, renewal }: LedgerClaim): number {
+export function lastEntryOfClaim(
+  ledger: Ledger,
+  node: NodeId,
+  { token, renewal }: LedgerClaim,
+): number {
   const first = Math.max(token, ledger.state.configuration.index);
   for (let index = renewal === 0 ? first : ledger.state.index; index > first; index--) {
     const { outcome } = ledger.settled(index);

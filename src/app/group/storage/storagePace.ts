@@ -3,6 +3,7 @@
  * readings get rarer while nothing is decided, but one follows the end of each lease.
  */
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
+import type { Rng } from '../../../core/ports.js';
 import { randomBelow } from '../../../core/retry.js';
 import type { Remote } from '../../../repo/config/configFiles.js';
 import { paceRulesOf, pollPauseMs } from '../../remotes/pace.js';
@@ -15,6 +16,14 @@ import { watchLeases } from './storageLeases.js';
 const WAIT_SHARE = 1 / 8;
 const WAIT_PAUSE_MS = { least: 1_000, most: 75_000 };
 
+/** `untilEndMs` is the time until a lease ends, and `quietMs` the time since the last decision. */
+export function waiterPauseMs(untilEndMs: number, quietMs: number, rng: Rng): number {
+  const { least, most } = WAIT_PAUSE_MS;
+  const pauseMs = Math.min(most, untilEndMs, quietMs * WAIT_SHARE);
+  // Waiters that wake together would all race for one slot.
+  return Math.max(least, pauseMs) + randomBelow(rng, least / 2);
+}
+
 /** All times are monotonic. */
 export class StoragePace {
   private newest = { index: -1, sinceMs: 0 };
@@ -24,12 +33,9 @@ export class StoragePace {
 
   async waiterPauseMs(ledger: Ledger): Promise<number> {
     const { ports } = this.repository.replica;
-    const { least, most } = WAIT_PAUSE_MS;
     const nowMs = ports.clock.monotonicMs();
     const untilEndMs = (await watchLeases(ports, ledger)).nextEndMs(nowMs) - nowMs;
-    const pauseMs = Math.min(most, untilEndMs, this.quietMs(ledger) * WAIT_SHARE);
-    // Waiters that wake together would all race for one slot.
-    return Math.max(least, pauseMs) + randomBelow(ports.rng, least / 2);
+    return waiterPauseMs(untilEndMs, this.quietMs(ledger), ports.rng);
   }
 
   /** A sync by any process of this copy counts as a poll. */

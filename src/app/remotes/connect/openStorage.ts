@@ -19,6 +19,8 @@ import { omitsFolders } from '../../../repo/omittedFolders.js';
 
 type Copy = Pick<Repository, 'replica' | 'location'>;
 
+type AdapterOptions = Omit<StorageOptions, 'env' | 'folder' | 'interactive' | 'ssh'>;
+
 interface StorageUse {
   readonly isCached?: boolean;
   /** See `storageTurn.ts`. */
@@ -81,6 +83,14 @@ export class OpenedStorage {
   }
 }
 
+export function openStorageWithoutCopy(
+  context: Context,
+  address: StorageAddress,
+  options: AdapterOptions,
+): FileStorage {
+  return openWith(context, address, undefined, options);
+}
+
 function cacheOf({ replica }: Copy, remote: string): CacheFile {
   return cacheFile(replica.ports.storage, remoteStatePath(remote, 'stored'));
 }
@@ -89,7 +99,7 @@ function openWith(
   context: Context,
   address: StorageAddress,
   here: Copy | undefined,
-  options: Omit<StorageOptions, 'env' | 'folder' | 'interactive' | 'ssh'>,
+  options: AdapterOptions,
 ): FileStorage {
   const { env, interactive } = context;
   const folder = here?.location.root ?? context.cwd;
