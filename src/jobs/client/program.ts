@@ -103,8 +103,8 @@ async function packModule(
 }
 
 async function packScript(root: string, file: string): Promise<PackedProgram> {
-  const { init, parse } = await import('es-module-lexer');
-  await init();
+  // The package's WebAssembly needs SSE4.1, which the default CPU of QEMU and KVM lacks.
+  const { parse } = await import('es-module-lexer/js');
   const entry = workspacePath(root, file);
   const files = new Map<string, Uint8Array>();
   const unread = [entry];
@@ -134,7 +134,7 @@ async function pack(
   return { bytes, hash: hashOf(bytes), attachments };
 }
 
-type Parse = typeof import('es-module-lexer').parse;
+type Parse = typeof import('es-module-lexer/js').parse;
 
 /** The files that a script imports. Misses dynamic imports whose name is computed. */
 function importsOf(parse: Parse, path: string, text: string): readonly string[] {
