@@ -107,15 +107,19 @@ export class Site {
   }
 }
 
-/** `programs` has the source of each program that `work` needs. Fails with all that are missing. */
+/** `programs` has the source of each program. Returns a line for each that isn't installed. */
+export function missingPrograms(programs: Variables): string[] {
+  return Object.entries(programs)
+    .filter(([program]) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0)
+    .map(([program, source]) => `no ${program} here: install ${source}`);
+}
+
+/** Fails with all the `programs` that `work` needs and that are missing. */
 export async function withSite(
   programs: Variables,
   work: (site: Site) => Promise<string>,
 ): Promise<string> {
-  const missing = Object.entries(programs)
-    .filter(([program]) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0)
-    .map(([program, source]) => `no ${program} here: install ${source}`);
-  const why = [whyNoNamespaces() ?? [], missing].flat();
+  const why = [whyNoNamespaces() ?? [], missingPrograms(programs)].flat();
   assert.ok(why.length === 0, why.join('\n'));
   const site = new Site();
   try {
