@@ -8,6 +8,8 @@ const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true };
 export class DelayProxy {
   /** May change while connections are open. */
   roundTripMs = 0;
+  /** All bytes that it has passed on, in both directions. */
+  bytes = 0;
   private readonly servers: Server[] = [];
 
   /** Returns the port that leads to `port`. */
@@ -37,7 +39,10 @@ export class DelayProxy {
         action();
       });
     };
-    from.on('data', (bytes) => later(() => to.write(bytes)));
+    from.on('data', (bytes: Buffer) => {
+      this.bytes += bytes.byteLength;
+      later(() => to.write(bytes));
+    });
     from.on('end', () => later(() => to.end()));
     from.on('error', () => later(() => to.destroy()));
   }

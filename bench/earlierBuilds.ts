@@ -1,14 +1,15 @@
 /**
  * Adds builds of the CI recipe (docs/guide/ci.md) to the founder's copy, much faster than commands
- * can. Each has a runner of its own, with two commits and three entries of the strong log. The founder
- * must be the only voter.
+ * can. Each has a commit and three entries of the strong log. The founder must be the only voter.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { creationSteps } from '../src/app/group/requests/creationChains.js';
+import { creationSteps, type CreationStepCache } from '../src/app/group/requests/creationChains.js';
 import { ledgerStoreOf } from '../src/app/workspace/ledger.js';
-import { encodeCap } from '../src/caps/cap.js';
+import type { CapChain } from '../src/caps/attenuate.js';
+import { encodeSignedCap } from '../src/caps/cap.js';
 import { decodeTicket, redeemTicket, type Ticket } from '../src/caps/ticket.js';
+import type { Ledger } from '../src/consensus/ledger/ledger.js';
 import { decideAsLoneVoter } from '../src/consensus/ledger/loneVoter.js';
 import { withBasis } from '../src/consensus/strong/basis.js';
 import { encodeRequest, signRequests } from '../src/consensus/strong/request.js';
@@ -27,9 +28,24 @@ import { openCopy, wnIn, type Copy } from './longHistory.js';
 
 export const COUNTERS = 'counters.md';
 export const DEPLOY = 'deploy.md';
-const BUILDS_PER_FOLD = 50;
+const BUILDS_PER_FOLD = 250;
 
-export async function addBuilds(founder: Copy, ticketFile: string, count: number): Promise<void> {
+/** With `join`, each build is a runner with a log of its own. With `--ticket`, all are one device. */
+type Recipe = 'join' | '--ticket';
+
+interface BenchRunner {
+  readonly replica: Replica;
+  readonly signer: Signer;
+  readonly author: CommitAuthor;
+  readonly caps: CapChain;
+}
+
+export async function addBuilds(
+  founder: Copy,
+  ticketFile: string,
+  count: number,
+  recipe: Recipe = 'join',
+): Promise<void> {
   mkdirSync(join(founder.root, 'builds'));
   writeFileSync(join(founder.root, 'builds/0.txt'), 'none\n');
   writeFileSync(join(founder.root, COUNTERS), '---\nbuild: 0\n---\n');
@@ -40,60 +56,79 @@ export async function addBuilds(founder: Copy, ticketFile: string, count: number
   const repository = await openCopy(founder);
   const [{ replica }, voter] = [repository, await repository.signer()];
   await replica.transact(async () => {
-    let last: readonly Commit[] = [];
-    for (let number = 1; number <= count; number++) {
-      last = [await addBuild(replica, voter, ticket, number, last)];
-      if (number % BUILDS_PER_FOLD === 0 || number === count)
-        await ledgerStoreOf(replica).grow(LOCK_TIMEOUT_MS, () => Promise.resolve());
+    const shared = recipe === 'join' ? null : newRunner(replica, ticket);
+    for (let first = 1; first <= count; first += BUILDS_PER_FOLD) {
+      const builds: Build[] = [];
+      for (let number = first; number <= count && builds.length < BUILDS_PER_FOLD; number++) {
+        const runner = shared ?? newRunner(replica, ticket);
+        builds.push({ runner, number, commit: await commitResult(runner, number) });
+        await signAndBufferOwnCommits(runner.replica, runner.signer);
+      }
+      await ledgerStoreOf(replica).grow(LOCK_TIMEOUT_MS, (ledger) =>
+        decideBuilds(replica, ledger, voter, builds),
+      );
     }
   });
   await repository.own.updateFiles();
   await repository.close();
 }
 
-/** Returns the build's last commit, which the next build hands in. */
-async function addBuild(
-  replica: Replica,
-  voter: Signer,
-  ticket: Ticket,
-  number: number,
-  toHandIn: readonly Commit[],
-): Promise<Commit> {
-  const { rng, placeMark } = replica.ports;
+function newRunner(founder: Replica, ticket: Ticket): BenchRunner {
+  const { rng, placeMark } = founder.ports;
   const signer = signerFromSeed(rng.bytes(32));
   const caps = redeemTicket(ticket, signer.publicKey, Date.now(), rng, true);
-  const asRunner = Object.create(replica, { device: { value: signer.publicKey } }) as Replica;
+  const replica = Object.create(founder, { device: { value: signer.publicKey } }) as Replica;
   const place = { epoch: toHex(rng.bytes(8)), mark: placeMark };
-  const author = new CommitAuthor(asRunner, replica.intake, place, { deviceName: 'ci', caps });
-  const joined = author.commit(await author.draft('join')).last;
-  await signAndBufferOwnCommits(asRunner, signer);
-  await ledgerStoreOf(replica).append(LOCK_TIMEOUT_MS, async (ledger) => {
-    const decide = async (node: string, action: Action, commits = [joined]): Promise<number> => {
-      const basis = new Map(commits.map(({ log, header }) => [log, header.seq]));
-      const request = encodeRequest({
-        ...withBasis({ actions: [action], expects: [] }, basis),
-        ...{ group: ledger.state.group.id, author: signer.publicKey, cap: caps.at(-1)!.id },
-        ...{ hlc: hlcFromMs(Date.now()), nonce: rng.bytes(16) },
-        caps: caps.flatMap(({ cap, sig }) => (sig === null ? [] : { cap: encodeCap(cap), sig })),
-        creationSteps: [creationSteps(replica, ledger, node, new Map())],
-      });
-      const lone = { member: 1, signer: voter, term: ledger.state.term, nowMs: Date.now() };
-      const [settled] = await decideAsLoneVoter(ledger, lone, signRequests([request], signer));
-      if (settled?.outcome.outcome !== 'accepted')
-        throw new Error(JSON.stringify(settled?.outcome));
-      return settled.index;
-    };
-    const [counters, deploy] = [nodeAt(replica, COUNTERS), nodeAt(replica, DEPLOY)];
-    const field = { node: counters, path: ['build'], type: register.number };
-    await decide(counters, { action: 'set', ...field, value: number }, [joined, ...toHandIn]);
-    const token = await decide(deploy, { action: 'claim', nodes: [deploy], leaseMs: 120_000 });
-    await decide(deploy, { action: 'unclaim', node: deploy, token });
-  });
-  const draft = author.draftInLog(`build ${number}`);
+  const author = new CommitAuthor(replica, founder.intake, place, { deviceName: 'ci', caps });
+  return { replica, signer, author, caps };
+}
+
+async function commitResult({ replica, author }: BenchRunner, number: number): Promise<Commit> {
+  const draft = await author.draft(`build ${number}`);
   const node = draft.create(nodeAt(replica, 'builds'), `${number}.txt`, 'file');
-  const runs = [[0, `${toHex(rng.bytes(20))}\n`]] as const;
+  const runs = [[0, `${toHex(replica.ports.rng.bytes(20))}\n`]] as const;
   draft.add({ op: 'text', node, base: null, runs, tombstones: false, instead: [] });
-  const { last } = author.commit(draft);
-  await signAndBufferOwnCommits(asRunner, signer);
-  return last;
+  return author.commit(draft).last;
+}
+
+interface Build {
+  readonly runner: BenchRunner;
+  readonly number: number;
+  readonly commit: Commit;
+}
+
+/** Each build draws its number, takes the lock and releases it. One certificate covers all. */
+async function decideBuilds(
+  replica: Replica,
+  ledger: Ledger,
+  voter: Signer,
+  builds: readonly Build[],
+): Promise<void> {
+  const [counters, deploy] = [nodeAt(replica, COUNTERS), nodeAt(replica, DEPLOY)];
+  const steps: CreationStepCache = new Map();
+  const requests = builds.flatMap(({ runner: { signer, caps }, number, commit }, at) => {
+    const request = (node: string, action: Action): Uint8Array =>
+      encodeRequest({
+        ...withBasis(
+          { actions: [action], expects: [] },
+          new Map([[commit.log, commit.header.seq]]),
+        ),
+        ...{ group: ledger.state.group.id, author: signer.publicKey, cap: caps.at(-1)!.id },
+        ...{ hlc: hlcFromMs(Date.now()), nonce: replica.ports.rng.bytes(16) },
+        caps: caps.map(encodeSignedCap),
+        creationSteps: [creationSteps(replica, ledger, node, steps)],
+      });
+    const field = { node: counters, path: ['build'], type: register.number };
+    const token = ledger.state.index + 3 * at + 2;
+    const three = [
+      request(counters, { action: 'set', ...field, value: number }),
+      request(deploy, { action: 'claim', nodes: [deploy], leaseMs: 120_000 }),
+      request(deploy, { action: 'unclaim', node: deploy, token }),
+    ];
+    return signRequests(three, signer);
+  });
+  const lone = { member: 1, signer: voter, term: ledger.state.term, nowMs: Date.now() };
+  const settled = await decideAsLoneVoter(ledger, lone, requests);
+  const rejected = settled.find(({ outcome }) => outcome.outcome !== 'accepted');
+  if (rejected !== undefined) throw new Error(JSON.stringify(rejected.outcome));
 }

@@ -1,87 +1,167 @@
-/** `npm run bench:runners` measures the CI recipe of docs/guide/ci.md, early and after many builds. */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+/**
+ * `npm run bench:runners` measures the CI recipe of docs/guide/ci.md beside the same steps with
+ * `wn join`, as a workspace grows. Arguments choose rows, such as `anchor-10 anchor-10000 git-1000`.
+ */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess } from '../test/support/anchor.js';
 import { Device } from '../test/support/device.js';
 import { gitServer } from '../test/support/gitserver.js';
+import { cpuMsOf } from '../test/support/usage.js';
+import { DelayProxy } from './delayProxy.js';
 import { addBuilds, COUNTERS, DEPLOY } from './earlierBuilds.js';
-import { row, type Row } from './measure.js';
+import { median, row, type Row } from './measure.js';
 import { measureSection } from './results.js';
 
-const [EARLY, LATE] = [10, Number(process.env['BUILDS'] ?? 3_000)];
 const INVITE = ['invite', '--act', 'write,strong'];
+const LOCK = ['claim', DEPLOY, '--for', '2m', '--wait', '10m'];
+const BUILDS_MEASURED = 5;
 
-/** Starts a server in `folder`, and lets it decide. Returns the function that stops it. */
-type Host = (folder: string, desk: Device) => Promise<() => Promise<unknown>>;
+/** Starts a server in `folder` behind the proxy, and lets it decide. */
+type Host = (folder: string, desk: Device, proxy: DelayProxy) => Promise<Server>;
 
-const onGitHost: Host = async (folder, desk) => {
+interface Server {
+  stop(): Promise<unknown>;
+  /** The CPU time that it has used, in seconds. */
+  cpu?(): number;
+}
+
+const behind = async (proxy: DelayProxy, url: string): Promise<string> => {
+  const [, port = ''] = /127\.0\.0\.1:(\d+)/.exec(url) ?? [];
+  return url.replace(`:${port}`, `:${await proxy.forward(Number(port))}`);
+};
+
+const onGitHost: Host = async (folder, desk, proxy) => {
   const server = await gitServer(folder);
-  await desk.json(['remote', 'add', 'origin', server.create('state.git')]);
+  await desk.json(['remote', 'add', 'origin', await behind(proxy, server.create('state.git'))]);
   await desk.json(['sync']);
   await desk.json(['anchors', 'add', 'origin']);
-  return () => server.close();
+  return { stop: () => server.close() };
 };
 
-const onAnchor: Host = async (folder, desk) => {
+const onAnchor: Host = async (folder, desk, proxy) => {
   const anchor = await AnchorProcess.start(folder);
-  await desk.json(['anchors', 'add', anchor.address]);
-  return () => anchor.stop('SIGTERM');
+  await desk.json(['anchors', 'add', await behind(proxy, anchor.address), '--timeout', '60s']);
+  return { stop: () => anchor.stop('SIGTERM'), cpu: () => cpuMsOf(anchor.pid) / 1_000 };
 };
 
-async function measureBuild(top: string, host: Host, number: number) {
-  const at = (name: string): string => join(top, `${number}`, name);
+interface Workspace {
+  readonly title: string;
+  readonly builds: number;
+  readonly fill?: (desk: Device) => void;
+}
+
+const WORKSPACES: Readonly<Record<string, Workspace>> = {
+  10: { title: 'build 10', builds: 10 },
+  1000: { title: 'build 1,000', builds: 1_000 },
+  10000: { title: 'build 10,000', builds: 10_000 },
+  files: {
+    title: '20,000 files',
+    builds: 10,
+    fill(desk) {
+      for (let at = 0; at < 20_000; at++) desk.write(`notes/${at % 100}/${at}.md`, `Note ${at}.\n`);
+    },
+  },
+  photos: {
+    title: '500 MB',
+    builds: 10,
+    fill(desk) {
+      for (let at = 0; at < 100; at++) desk.write(`photos/${at}.jpg`, randomBytes(5_000_000));
+    },
+  },
+};
+
+async function buildWithTicket(job: Device, ticket: string): Promise<void> {
+  const flags = ['--ticket', ticket];
+  const draw = ['set', COUNTERS, 'build++', '--strong', '--get', 'values.build'];
+  const { status, stdout, stderr } = await job.run([...draw, ...flags]);
+  if (status !== 0) throw new Error(stderr);
+  await job.json([...LOCK, ...flags, '--', 'true']);
+  await job.json(['new', `builds/${stdout.trim()}.txt`, '--body', 'a commit id', ...flags]);
+}
+
+async function buildWithCopy(job: Device, ticket: string): Promise<void> {
+  const copy = job.in(join(job.root, 'state'));
+  await job.json(['join', ticket, copy.root, '--as', 'ci']);
+  await copy.json(['set', COUNTERS, 'build++', '--strong']);
+  await copy.json([...LOCK, '--', 'true']);
+  copy.write('builds/joined.txt', 'a commit id\n');
+  await copy.json(['sync', '-m', 'build']);
+}
+
+async function measure(
+  top: string,
+  name: string,
+  host: Host,
+  workspace: Workspace,
+): Promise<Row[]> {
+  const at = (path: string): string => join(top, path);
   const env = { HOME: top, PATH: process.env['PATH'] ?? '' };
   const desk = new Device(at('desk'), 'desk').with(env);
-  mkdirSync(desk.root, { recursive: true });
+  for (const folder of ['desk', 'job']) mkdirSync(at(folder));
   await desk.json(['init', '--no-recovery-key']);
   await desk.json([...INVITE, '--via', desk.root, '--out', at('earlier')]);
-  await addBuilds(desk, at('earlier'), number - 1);
-  const stop = await host(at('server'), desk);
+  await addBuilds(desk, at('earlier'), workspace.builds - 1, '--ticket');
+  if (workspace.fill !== undefined) {
+    workspace.fill(desk);
+    await desk.json(['commit', '.', '--force', '-m', 'files']);
+  }
+  const proxy = new DelayProxy();
+  const server = await host(at('server'), desk, proxy);
+  const timed = ['/usr/bin/time', '-a', '-o', at('times'), '-f', '%U %S'];
+  const job = new Device(at('job'), 'ci').with(env).startedBy(timed);
+  const costOf = async (build: typeof buildWithCopy) => {
+    rmSync(at('times'), { force: true });
+    const [bytes, serverCpu] = [proxy.bytes, server.cpu?.() ?? 0];
+    await build(job, at('ticket'));
+    const times = readFileSync(at('times'), 'utf8').trim().split(/\s/);
+    return {
+      cpu: times.reduce((sum, time) => sum + Number(time), 0),
+      traffic: (proxy.bytes - bytes) / 1_000,
+      server: (server.cpu?.() ?? 0) - serverCpu,
+    };
+  };
   try {
     await desk.json([...INVITE, '--out', at('ticket')]);
     await desk.json(['sync']);
-    const timed = ['/usr/bin/time', '-a', '-o', at('times'), '-f', '%U %S %M'];
-    const runner = new Device(at('state'), 'ci').with(env).startedBy(timed);
-    await runner.in(top).json(['join', at('ticket'), runner.root, '--as', 'ci']);
-    await runner.json(['set', COUNTERS, 'build++', '--strong']);
-    await runner.json(['claim', DEPLOY, '--for', '2m', '--wait', '10m', '--', 'true']);
-    runner.write(`builds/${number}.txt`, 'a commit id\n');
-    await runner.json(['sync', '-m', `build ${number}`]);
+    const first = await costOf(buildWithTicket);
+    const later: (typeof first)[] = [];
+    while (later.length < BUILDS_MEASURED) later.push(await costOf(buildWithTicket));
+    const joined = await costOf(buildWithCopy);
+    const rowOf = (what: keyof typeof first, title: string, costs = later): Row => {
+      const ours = median(costs.map((cost) => cost[what]));
+      const shown = (value: number): string =>
+        what === 'traffic'
+          ? `${Math.round(value).toLocaleString('en')} kB`
+          : `${value.toFixed(2)} s`;
+      const label = `${name}, ${workspace.title}: ${title}`;
+      return row(label, shown(ours), `with wn join: ${shown(joined[what])}`, ours / joined[what]);
+    };
+    return [
+      rowOf('cpu', 'CPU time'),
+      rowOf('traffic', 'traffic'),
+      server.cpu
+        ? rowOf('server', 'CPU time of the anchor')
+        : rowOf('cpu', 'CPU time of a ticket’s first job', [first]),
+    ];
   } finally {
-    await stop();
+    await server.stop();
+    proxy.close();
   }
-  const lines = readFileSync(at('times'), 'utf8').trim().split('\n');
-  const times = lines.map((line) => line.split(' ').map(Number));
-  return {
-    cpu: times.reduce((sum, [user, system]) => sum + user! + system!, 0),
-    memory: Math.max(...times.map(([, , kib]) => kib!)) / 1024,
-    stored: parseInt(execFileSync('du', ['-sb', at('server')], { encoding: 'utf8' })) / 2 ** 20,
-  };
 }
 
-async function compare(folder: string, name: string, host: Host): Promise<Row[]> {
-  const early = await measureBuild(folder, host, EARLY);
-  const late = await measureBuild(folder, host, LATE);
-  const rowOf = (what: keyof typeof early, title: string, unit: string): Row =>
-    row(
-      `${name}: ${title}`,
-      `build ${LATE}: ${late[what].toFixed(1)} ${unit}`,
-      `build ${EARLY}: ${early[what].toFixed(1)} ${unit}`,
-      late[what] / early[what],
-    );
-  return [
-    rowOf('cpu', 'CPU time', 's'),
-    rowOf('memory', 'peak memory', 'MiB'),
-    rowOf('stored', 'stored there', 'MiB'),
-  ];
-}
+const rowsAt = (key: string, name: string, host: Host, sizes: readonly string[]) =>
+  sizes.map(
+    (size) =>
+      [`${key}-${size}`, (top: string) => measure(top, name, host, WORKSPACES[size]!)] as const,
+  );
 
 await measureSection(
   'bench:runners',
-  'One run of the four commands of the [CI recipe](../guide/ci.md), on loopback. The earlier builds were made in process, and uploaded at once. The owner has just synced, so the late runner begins at a current [starting point](../design/starting-points.md).',
-  {
-    git: (folder) => compare(folder, 'a Git host', onGitHost),
-    anchor: (folder) => compare(folder, 'an anchor', onAnchor),
-  },
+  `The three commands of the [CI recipe](../guide/ci.md), on loopback: the median of ${BUILDS_MEASURED} builds after a first one. The peer is one build that joins, draws, locks and syncs. The earlier builds were made in process, as one device, and uploaded at once. The owner has just synced, so a copy begins at a current [starting point](../design/starting-points.md).`,
+  Object.fromEntries([
+    ...rowsAt('anchor', 'an anchor', onAnchor, Object.keys(WORKSPACES)),
+    ...rowsAt('git', 'a Git host', onGitHost, ['10', '1000', '10000']),
+  ]),
 );

@@ -19,6 +19,9 @@ export const JSON_CONTRACT = [
     '{items, total, next}.',
   'Commands that keep running print one such document per line. Servers (wn serve, relay, anchor) ' +
     'first print {"ready":true,"address":…} when they listen.',
+  'With --get KEY, a command prints only that value of its result, such as fields.status or ' +
+    'items.0.path: a text without quotes, null as an empty line, anything else as JSON. Errors go to ' +
+    'standard error. If the result has no such key, wn exits with 1, or with 3 after a change.',
 ];
 
 export const EXIT_CODES: readonly (readonly [code: number, meaning: string])[] = [
@@ -61,6 +64,7 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'WN_CLAIM',
     'Set by wn beside WN_TOKEN: the token’s workspace. Other workspaces ignore the token.',
   ],
+  ['WN_RUNNER', 'Name of a job with --ticket, instead of --as. wn claim sets it for its command.'],
   [
     'WN_JOB_FILES',
     'With own, a worker doesn’t fetch the files of other jobs before it starts a command.',

@@ -41,6 +41,7 @@ import { runRunnersAtOnce, runRunnersOnGit, SERVICES } from '../test/system/soak
 import { ALL_ROWS as ROUTER_ROWS, runRouters } from '../test/system/soak/routers.js';
 import { runScriptKills } from '../test/system/soak/scripts.js';
 import { runStrongProcs } from '../test/system/soak/strongprocs.js';
+import { runTicketJobs } from '../test/system/soak/ticketJobs.js';
 import { runTrace } from '../test/system/soak/traces.js';
 import { runWasiTestsuite } from '../test/system/soak/wasiTestsuite.js';
 import { runTestsUnderWine, runUnderWine } from '../test/system/soak/wine.js';
@@ -262,6 +263,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'Git repositories through which 300 runners write, one after the other',
     n: 1,
     run: () => runRunnersOnGit(300),
+  },
+  'ticket-jobs': {
+    what: 'rounds in which 20 jobs without a copy draw 1,000 numbers while anchors are killed',
+    n: 1,
+    run: (seed) => runTicketJobs(seed, { jobs: 20, draws: 1_000 }),
   },
   runnersatonce: {
     what: 'kinds of storages through which 30 runners write, five at once, while two devices come back',

@@ -21,7 +21,8 @@ export function toUsageError(error: unknown, command: string, flags: readonly st
   const { args, flags: unknownFlags } = error as ParseError;
   if (unknownFlags !== undefined) {
     const [unknown = ''] = unknownFlags;
-    if (/^--ticket(=|$)/.test(unknown)) return needsCopyError(`wn ${command}`);
+    if (/^--ticket(=|$)/.test(unknown) && command !== 'join')
+      return needsCopyError(`wn ${command}`);
     const habit = hintForGitFlag(command, unknown);
     if (habit !== undefined)
       return new WnError('usage', `unknown flag: ${unknown}`, { hint: habit });

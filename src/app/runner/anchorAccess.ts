@@ -108,7 +108,7 @@ export class AnchorAccess implements RunnerAccess {
         const checked = it && checkFieldsPlan(plannedRequest(it.draft, nonce), it, asked);
         return it && checked && { ...it, ...checked };
       });
-      if (plan === null) throw new NeedsCopy('this change needs an ordinary commit');
+      if (plan === null) throw new NeedsCopy('anchors can’t plan this change');
       await this.introduce(timeoutMs);
       const resendMs = RESEND_TIMEOUTS * timeoutMs;
       const decision = await this.decide(plan.request, 'the strong commit', timeoutMs, resendMs);
@@ -225,7 +225,8 @@ export class AnchorAccess implements RunnerAccess {
       );
     });
     if (!this.facts.isCurrent) throw new NeedsCopy();
-    if (needsGroup && !this.facts.reachesGroup) throw new NeedsCopy('no anchor votes');
+    if (needsGroup && this.facts.isAnchor && !anchors.knowsVoters)
+      throw new NeedsCopy('no anchor votes');
   }
 
   /** Sends the same signed request until its outcome is proven. The group decides it only once. */

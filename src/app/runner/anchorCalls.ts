@@ -4,18 +4,17 @@
  */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf, withExtraCaps } from '../../caps/attenuate.js';
-import { decodeCap, encodeCap } from '../../caps/cap.js';
+import { encodeCap } from '../../caps/cap.js';
 import { capLookupFromChain } from '../../caps/ticket.js';
 import { authorizeSession } from '../../caps/verdict.js';
 import { STRONG_RPC_IDLE_MS } from '../../consensus/limits.js';
-import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { bytes, list, nullable, record } from '../../core/encoding/codec.js';
-import { CAP_DEPTH_MAX } from '../../core/limits.js';
+import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { orNull, WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isRetryable } from '../../core/retry.js';
 import { greetForPurpose } from '../../sync/handover.js';
+import { shownCaps } from '../../sync/replicaStore.js';
 import type { GreetingStore } from '../../sync/session/hello.js';
 import { askUntilAnswered } from '../group/askMembers.js';
 import { parseAddressOfKind, showWnAddress, type WnAddress } from '../remotes/connect/address.js';
@@ -40,9 +39,6 @@ const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 const HOST_SHARE = 0.9;
 /** These calls may take effect although no answer arrives. */
 const CHANGING_CALLS: readonly RunnerCall[] = ['submit', 'store'];
-
-const LINK = record('capability', { cap: bytes('capability'), sig: nullable(bytes('signature')) });
-const CREDENTIAL = list('credential', LINK, CAP_DEPTH_MAX + 1);
 
 interface AnchorLine {
   readonly device: DeviceId;
@@ -83,6 +79,11 @@ export class AnchorCalls {
     private readonly runner: Runner,
   ) {
     this.given = this.directAddresses(runner.ticket.addresses);
+  }
+
+  /** False if no voter has an address at which `wn` listens. */
+  get knowsVoters(): boolean {
+    return this.voters.length > 0;
   }
 
   /** Throws `no_quorum` if no anchor answers, and `denied`. */
@@ -233,16 +234,13 @@ export class AnchorCalls {
   private greetingStore(isSuccessor: boolean): GreetingStore {
     const { ticket, signer, caps } = this.runner;
     const mayVote = (device: DeviceId | null, credential: Uint8Array): boolean => {
-      const shown = orNull(() => CREDENTIAL.decode(decodeCanonical(credential))) ?? [];
-      // The root has no signature.
-      const all = shown.flatMap(({ cap, sig }) => (sig && orNull(() => decodeCap(cap, sig))) ?? []);
-      const leaf = all.at(-1);
-      if (device === null || leaf === undefined) return false;
+      const shown = shownCaps(credential);
+      if (device === null || shown === null) return false;
       const view = {
-        ...withExtraCaps(capLookupFromChain(caps), all),
+        ...withExtraCaps(capLookupFromChain(caps), shown.all),
         isRevoked: () => false,
       };
-      const right = authorizeSession(device, leaf.id, view, this.context.clock.wallMs());
+      const right = authorizeSession(device, shown.leaf.id, view, this.context.clock.wallMs());
       return right.ok && hasRights(leafOf(right.chain).cap.act, RIGHT_BITS.vote);
     };
     return {

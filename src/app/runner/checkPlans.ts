@@ -87,7 +87,8 @@ interface AskedFields {
 /**
  * Computes the new values itself, and compares them with the plan. Adds the expectation that a counted
  * field still has the value that it was counted from, so that an anchor can't give out a number twice.
- * Null if the plan changes more than the fields. Throws `invalid`.
+ * Null if the plan has other values or changes the text: then only a copy can tell what is right.
+ * Throws `invalid`.
  */
 export function checkFieldsPlan(
   request: Request,
@@ -107,7 +108,8 @@ export function checkFieldsPlan(
     if (action.node !== node || nested.length > 0) throw wrongPlan();
     if (typeof key !== 'string') return null;
     const value = action.value === undefined ? undefined : asValue(action.value);
-    if (!(unset.has(key) ? value === undefined : isValueOf(set.get(key), value))) throw wrongPlan();
+    if (!set.has(key) && !unset.has(key)) throw wrongPlan();
+    if (!(unset.has(key) ? value === undefined : isValueOf(set.get(key), value))) return null;
     written.set(key, value);
   }
   const isLeftOut = (key: string): boolean =>
@@ -116,8 +118,8 @@ export function checkFieldsPlan(
   const { expects } = request;
   const hasExpectation = (text: string): boolean =>
     expects.some((one) => 'path' in one && text.includes(`#${one.path.join('.')}`));
-  if (assignments.some(({ key }) => isLeftOut(key)) || !expect.every(hasExpectation))
-    throw wrongPlan();
+  if (assignments.some(({ key }) => isLeftOut(key))) return null;
+  if (!expect.every(hasExpectation)) throw wrongPlan();
   if (isUnderClaim && !expects.some((one) => one.expect === 'token')) throw wrongPlan();
   const counted = [...relativeKeys(assignments)].filter((key) => written.has(key));
   const isUnowned = (key: string): boolean =>
@@ -125,7 +127,7 @@ export function checkFieldsPlan(
       (one) => one.expect === 'unowned' && keyOfField(one) === keyOfField({ node, path: [key] }),
     );
   const added = counted
-    .filter((key) => !isUnowned(key))
+    .filter((key) => typeof written.get(key) === 'number' && !isUnowned(key))
     .map((key) => ({ expect: 'value', node, path: [key], value: before.get(key)?.value }) as const);
   return {
     request: { ...request, expects: [...expects, ...added] },

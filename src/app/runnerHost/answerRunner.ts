@@ -6,7 +6,7 @@ import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import type { Basis } from '../../consensus/strong/basis.js';
 import { decodeRequest, requestId } from '../../consensus/strong/request.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, type ErrorCode } from '../../core/errors.js';
 import { CBOR_BYTES_MAX } from '../../core/limits.js';
 import { decodeGroup } from '../../core/model/commit.js';
 import { decodePayload } from '../../core/model/frame.js';
@@ -41,19 +41,23 @@ import {
   type RunnerCall,
   type RunnerQuestion,
 } from './calls.js';
-import { returnLog, takeLog, type RunnerLog } from './logPool.js';
+import type { RunnerLog, RunnerLogPool } from './logPool.js';
 import { CallChannel } from './callChannel.js';
 import { RunnerPlanner, type PlannedPlace } from './planning.js';
 import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;
+/** After these, as after missing content, another anchor may serve the job. */
+const OWN_FAULTS: readonly ErrorCode[] = ['disk_full', 'damage', 'read_only'];
 
 /** What a server supplies for one job's connection. */
 export interface RunnerHost {
   readonly shared: SharedReplica;
   readonly device: DeviceId;
   readonly signal: AbortSignal;
+  /** One for all connections of the server. */
+  readonly logs: RunnerLogPool;
   /** Asked for each call, because an anchor may begin or stop voting. */
   decider(): Promise<Decider>;
   /** Checks the job's right again, since it can end during a connection. */
@@ -114,7 +118,6 @@ class RunnerSession implements Handlers {
       voters: replica.strong.storage === null ? addresses : [],
       isAnchor: replica.ports.isBare === true,
       isCurrent: replica.strong.storage === null,
-      reachesGroup: addresses.length > 0 || replica.ports.isBare !== true,
       isIntroduced: replica.authority.deviceOf(host.device).name !== null,
     }));
   }
@@ -129,7 +132,9 @@ class RunnerSession implements Handlers {
       };
       return encodeAnswer(call, await this[call](question as never, limits));
     } catch (error) {
-      return encodeFailure(rethrowIfBug(error));
+      const failure = rethrowIfBug(error);
+      const isOwnFault = OWN_FAULTS.includes(failure.code) || failure.details['missing'] === true;
+      return encodeFailure(isOwnFault ? new WnError('unreachable', failure.message) : failure);
     }
   }
 
@@ -259,12 +264,12 @@ class RunnerSession implements Handlers {
     if (!(await host.spread(new Map([[log, last]]), timeoutMs)))
       throw new WnError('unknown_outcome', 'no majority of the anchors has the commit yet');
     if (taken?.epoch === epoch && taken.seq === seq)
-      returnLog(replica, { ...taken, seq: last + 1 });
+      host.logs.giveBack(replica, { ...taken, seq: last + 1 });
     return {};
   }
 
   private inOwnLog<Plan extends PlannedPlace>(plan: (log: RunnerLog) => Plan): Plan {
-    const log = takeLog(this.replica, this.host.device);
+    const log = this.host.logs.take(this.replica, this.host.device);
     const planned = plan(log);
     this.log = { ...log, named: planned.named };
     return planned;

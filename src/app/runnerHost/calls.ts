@@ -69,11 +69,10 @@ export const ERROR_CODEC: Codec<WnError> = {
 export const HOST_FACTS = record('host', {
   /** The addresses of the group's voters now. */
   voters: TEXTS,
+  /** An anchor decides only as a voter. Other hosts pass requests on. */
   isAnchor: flag,
   /** False if a storage decides, which this host may be far behind. */
   isCurrent: flag,
-  /** False if neither this host nor one of `voters` leads to the group. */
-  reachesGroup: flag,
   /** True if a commit has given the job's device its name. */
   isIntroduced: flag,
 });

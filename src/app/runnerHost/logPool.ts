@@ -7,7 +7,7 @@
  * fails just ends.
  */
 import { toHex } from '../../core/bytes.js';
-import type { DeviceId, Epoch } from '../../core/model/ids.js';
+import { logId, type DeviceId, type Epoch, type WorkspaceId } from '../../core/model/ids.js';
 import type { Frontier } from '../../repo/history/frontier.js';
 import type { Replica } from '../../repo/replica.js';
 
@@ -20,16 +20,20 @@ export interface RunnerLog {
   readonly named: Frontier;
 }
 
-const FREE_LOGS_MAX = 256;
-const freeLogs = new WeakMap<Replica, RunnerLog[]>();
+const FREE_LOGS_MAX = 1_024;
 
-export function takeLog(replica: Replica, device: DeviceId): RunnerLog {
-  const free = freeLogs.get(replica) ?? [];
-  const at = free.findLastIndex((log) => log.device === device);
-  if (at !== -1) return free.splice(at, 1)[0]!;
-  return { device, epoch: toHex(replica.ports.rng.bytes(8)), seq: 0, named: new Map() };
-}
+export class RunnerLogPool {
+  private free: readonly (RunnerLog & { readonly ws: WorkspaceId })[] = [];
 
-export function returnLog(replica: Replica, log: RunnerLog): void {
-  freeLogs.set(replica, [...(freeLogs.get(replica) ?? []), log].slice(-FREE_LOGS_MAX));
+  take({ ws, history, ports }: Replica, device: DeviceId): RunnerLog {
+    const log = this.free.findLast((each) => each.ws === ws && each.device === device);
+    this.free = this.free.filter((each) => each !== log);
+    // The copy may have been replaced by an older one since.
+    if (log && history.log(logId(device, log.epoch))?.folded === log.seq - 1) return log;
+    return { device, epoch: toHex(ports.rng.bytes(8)), seq: 0, named: new Map() };
+  }
+
+  giveBack({ ws }: Replica, log: RunnerLog): void {
+    this.free = [...this.free, { ...log, ws }].slice(-FREE_LOGS_MAX);
+  }
 }

@@ -36,9 +36,11 @@ export function showForRunner(replica: Replica, path: string): WorknodeResult {
 
 /** Throws `not_found`. */
 export function fileForRunner(replica: Replica, path: string): RenderedFile {
-  const shown = path === '' ? null : renderNode(replica, nodeForRunner(replica, path), path);
+  const node = nodeForRunner(replica, path);
+  const shown = path === '' ? null : renderNode(replica, node, path);
   if (shown?.type === 'file') return shown;
   throw new WnError('not_found', `not a file, or not all of it is there: ${path || '.'}`, {
     hint: 'wn show without --raw says what is there; the device that added a file sends its content with wn sync',
+    details: replica.view.blobOf(node) === null ? {} : { missing: true },
   });
 }

@@ -35,6 +35,7 @@ import { answerSeatCall } from '../anchors/seatCall.js';
 import { ConsensusClient } from '../group/client.js';
 import type { Basis } from '../../consensus/strong/basis.js';
 import { answerRunner, type RunnerHost } from '../runnerHost/answerRunner.js';
+import { RunnerLogPool } from '../runnerHost/logPool.js';
 import { checkForDamage } from '../workspace/healing.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
@@ -121,6 +122,8 @@ type WorkspaceSessionResult =
   | { readonly kind: 'call'; readonly error: WnError | null };
 
 export class SessionServer<Workspace extends ServedWorkspace> {
+  private readonly runnerLogs = new RunnerLogPool();
+
   constructor(
     private readonly context: Context,
     private readonly host: SessionHost<Workspace>,
@@ -260,7 +263,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const { shared, live } = workspace;
     const { rateLimiter, signal } = caller;
     const runnerHost: RunnerHost = {
-      ...{ shared, signal, device: greeting.hello.device },
+      ...{ shared, signal, device: greeting.hello.device, logs: this.runnerLogs },
       decider: () => host.deciderFor(workspace, greeting, caller),
       mayAsk: admissionCheck(shared, greeting),
       applyEntries: async () => host.beforeExchange?.(workspace),

@@ -33,20 +33,16 @@ async function bash(script: string, cwd: string, env: Env): Promise<void> {
   await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', script], { cwd, env });
 }
 
-/** Each step has a shell of its own, and passes variables on through the file `GITHUB_ENV`. */
+/** Each step has a shell of its own. */
 async function runGitHubJob(checkout: string, base: Env, ticket: string): Promise<void> {
   const values: Env = { '${{ github.token }}': TOKEN, '${{ secrets.WN_TICKET }}': ticket };
   const filled = (env: Env = {}): Env =>
     Object.fromEntries(Object.entries(env).map(([name, value]) => [name, values[value] ?? value]));
   const job = parse(GITHUB).jobs.deploy;
-  const GITHUB_ENV = join(base['HOME']!, 'env');
-  fs.writeFileSync(GITHUB_ENV, '');
-  const given = { ...base, GITHUB_ENV, RUNNER_TEMP: base['HOME']!, GITHUB_SHA: 'c0ffee' };
+  const given = { ...base, ...filled(job.env), GITHUB_SHA: 'c0ffee' };
   for (const { run, env } of job.steps) {
     if (run === undefined || isInstall(run)) continue;
-    const lines = fs.readFileSync(GITHUB_ENV, 'utf8').split('\n').filter(Boolean);
-    const passed = Object.fromEntries(lines.map((line) => line.split('=')));
-    await bash(run, checkout, { ...given, ...filled(job.env), ...passed, ...filled(env) });
+    await bash(run, checkout, { ...given, ...filled(env) });
   }
 }
 
@@ -111,6 +107,7 @@ describe('the recipes for CI', function () {
         await Promise.all(jobs);
         assert.ok(offersToken(join(top, 'one'), origin));
         assert.ok(!offersToken(join(top, 'one'), 'https://other.invalid'));
+        assert.deepEqual(fs.readdirSync(join(top, 'one')), ['.gitconfig']);
         const deployed = fs.readFileSync(join(top, 'deployed'), 'utf8');
         assert.deepEqual(deployed.trim().split('\n').sort(), ['1', '2']);
         await bash('wn sync', desk, own);

@@ -184,15 +184,20 @@ describe('a job without a copy, at anchors', () => {
       assert.equal(readdirSync(join(desk.folder, 'builds')).length, 4);
     }));
 
-  it('stops its command before the claim ends if it is cut off', () =>
+  it('releases its claim if it is stopped, and stops its command in time if it is cut off', () =>
     inWorld(async (world) => {
       const { desk, start, run } = await setUp(world, 1);
-      const holder = start('claim', 'deploy.md', '--for', '20s', '--', 'sleep', '600');
+      const stopped = start('claim', 'deploy.md', '--for', '1h', '--', 'sleep', '600');
       await world.until(() => world.kernel.children.length === 1);
+      const waiter = start('claim', 'deploy.md', '--wait', '1h', '--', 'true');
+      await world.advance(3_000);
+      assert.deepEqual([(await waiter.stop()).exit, (await stopped.stop()).exit], [130, 130]);
+      const holder = start('claim', 'deploy.md', '--for', '20s', '--', 'sleep', '600');
+      await world.until(() => world.kernel.children.length === 2);
       world.network.cut('job', 'a1');
       await desk.ok('claim', 'deploy.md', '--wait', '5m', '--', 'true');
       assert.equal((await holder.wait()).failure?.code, 'fenced');
-      const [first, second] = world.kernel.children;
+      const [, first, second] = world.kernel.children;
       assert(first!.signal === 'SIGTERM' && first!.endMs! < second!.startMs);
       assert.deepEqual([(await run('show')).exit, (await run(...DRAW)).exit], [15, 13]);
     }));
@@ -240,7 +245,6 @@ describe('a job without a copy, at anchors', () => {
         actions: [...actions, { action: 'delete', node: actions[0].node ?? actions[0].nodes[0] }],
       });
       for (const [argv, lie] of [
-        [DRAW, withAction({ value: 77 })],
         [DRAW, withAction({ path: ['other'] })],
         [DRAW, withDelete],
         [claim, withAction({ leaseMs: 1_000 })],
@@ -261,6 +265,10 @@ describe('a job without a copy, at anchors', () => {
             )
           : answer;
       assert.equal(await draw(), 2);
+      wire.change = (_, answer) =>
+        answer.draft ? withRequest(answer, withAction({ value: 77 })) : answer;
+      wire.calls = [];
+      assert.deepEqual([await draw(), wire.calls.includes('submit')], [3, false]);
       const forged = (receipt: string): string =>
         receipt.slice(0, -40) + [...receipt.slice(-40)].reverse().join('');
       for (const replace of [() => old, (it: Json) => ({ ...it, receipt: forged(it.receipt) })]) {
@@ -269,7 +277,15 @@ describe('a job without a copy, at anchors', () => {
         assert.deepEqual([failure?.code, text], ['unknown_outcome', '']);
       }
       await desk.ok('sync');
-      assert.match(desk.read('counters.md'), /build: 4/);
+      assert.match(desk.read('counters.md'), /build: 5/);
+    }));
+
+  it('goes on with other anchors if one has a full disk', () =>
+    inWorld(async (world) => {
+      const { anchors, ok, draw } = await setUp(world, 3);
+      anchors[0]!.command.process.setDiskFault('write ENOSPC');
+      await ok('new', 'builds/1.txt');
+      assert.equal(await draw(), 1);
     }));
 
   it('is served by wn serve, too', () =>

@@ -63,6 +63,7 @@ for (const decider of [1, 'bucket'] as const) {
         await desk.ok('claim', 'deploy.md');
         assert.deepEqual(readdirSync(`${desk.folder}/builds`), ['0.txt', 'in.txt']);
         assert.match(desk.read('counters.md'), /build: 1/);
+        assert.deepEqual((await desk.ok('conflicts')).items, []);
       }));
 
     it('stays within its ticket’s folder, and gets nothing once the ticket is revoked', () =>
