@@ -132,6 +132,7 @@ export function updateHelp(version: string): string {
     ['1.', 'In a checkout of the newer wn, read the upgrade steps in CHANGELOG.md.'],
     ['2.', 'Run npm pack there, and copy the file that it names to each machine.'],
     ['3.', 'On each machine, run npm install -g ./FILE, and check with wn --version.'],
+    ['', 'For a copy that ssh reaches, it is enough to run here: wn clone . HOST:DIR --install'],
     ['4.', 'Restart servers and workers, and anchors one after the other.'],
     ['5.', 'Run wn sync. To see which devices still run another version: wn doctor'],
   ]);
