@@ -17,7 +17,7 @@ export const LOGIN_REFUSED_REASON = 'login_refused';
 export const WN_MISSING_REASON = 'wn_missing';
 export const NODE_MISSING_REASON = 'node_missing';
 
-const INSTALL_HINT =
+export const INSTALL_HINT =
   'install it with Node.js 20.19 or newer: run npm pack in a checkout of wn, copy the file there, ' +
   'and run there npm install -g ./wn-sync-wn-*.tgz';
 

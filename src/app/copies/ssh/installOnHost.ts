@@ -5,7 +5,9 @@ import { VERSION } from '../../../core/version.js';
 import { UPLOAD_FOLDER } from '../../../node/ssh/hostLauncher.js';
 import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
 import {
+  INSTALL_HINT,
   isNoWnAnswer,
+  stderrSuffix,
   NODE_MISSING_REASON,
   uploadCommand,
 } from '../../../node/ssh/remoteCommand.js';
@@ -51,7 +53,9 @@ export async function installOnHost(context: Context, login: SshLogin): Promise<
     login,
     { words: ['node', '-'], isLaunched: true },
     { input },
-  );
+  ).catch((error: unknown) => {
+    throw withoutUploadHint(rethrowIfBug(error), host);
+  });
   noteNeedsLauncher(context.env, address, ['wn'], true);
   const other = `${host} also has wn ${plain} in its PATH, which each of your other devices uses until it runs: ${uploadCommand(remote.url)}`;
   return { installed: { path, version: VERSION }, notes: plain === null ? [] : [other] };
@@ -81,6 +85,20 @@ function isNewer(version: string): boolean {
   const own = numbers(VERSION);
   const differences = numbers(version).map((number, at) => number - own[at]!);
   return (differences.find((difference) => difference !== 0) ?? 0) > 0;
+}
+
+/** A host without a POSIX shell can't take the upload, so the hint must not name it again. */
+function withoutUploadHint(error: WnError, host: string): WnError {
+  if (!isNoWnAnswer(error)) return error;
+  const { details } = error;
+  return new WnError(
+    'unreachable',
+    `the upload of wn to ${host} has failed${stderrSuffix(String(details['stderr']))}`,
+    {
+      hint: `nothing was changed; if that host has no sh, as on Windows, ${INSTALL_HINT}`,
+      details,
+    },
+  );
 }
 
 function ownProgramError({ remote: { name, url, servePath } }: SshLogin): WnError {
