@@ -30,7 +30,25 @@ describe('a copy that leaves a folder out', () => {
     assert(sent() > before && sent() - before < PHOTO_BYTES, `${sent() - before} bytes`);
   }
 
-  async function check(open: (root: string) => Promise<{ address: string; close(): unknown }>) {
+  /** The first round makes temporary copies, and the second uses their summary. */
+  async function checkJobs(desk: Machine, job: Machine, ticket: string): Promise<void> {
+    await desk.ok('anchors', 'add', 'origin');
+    for (const n of [1, 2]) {
+      await downloadsNoPhoto(async () => {
+        const { values } = await job.ok('set', 'a.md', 'n++', '--strong', '--ticket', ticket);
+        assert.equal(values.n, n);
+        await job.ok('new', `site/${n}.txt`, '--body', 'built', '--ticket', ticket);
+      });
+    }
+    await downloadsNoPhoto(() => job.ok('show', 'site/logo.png', '--raw', '--ticket', ticket));
+    await desk.ok('sync');
+    assert(fs.existsSync(join(desk.folder, 'site/2.txt')));
+  }
+
+  async function check(
+    open: (root: string) => Promise<{ address: string; close(): unknown }>,
+    decides = false,
+  ) {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' });
     const server = await open(desk.root);
     try {
@@ -40,7 +58,8 @@ describe('a copy that leaves a folder out', () => {
       desk.write('site/logo.png', noise(150_000, 4));
       await desk.ok('remote', 'add', 'origin', server.address);
       await desk.ok('sync', '-m', 'start');
-      await desk.ok('invite', '--act', 'write', '--out', ticket);
+      await desk.ok('invite', '--act', 'write,strong', '--out', ticket);
+      if (decides) await checkJobs(desk, lap, ticket);
       await downloadsNoPhoto(() => lap.ok('join', ticket, lap.folder, '--without', 'photos'));
       assert(fs.existsSync(join(lap.folder, 'site/logo.png')));
 
@@ -69,12 +88,12 @@ describe('a copy that leaves a folder out', () => {
 
   it('doesn’t download it from a bucket', () => check(() => Bucket.open()));
 
-  it('doesn’t download it from a Git host', function () {
+  it('doesn’t download it from a Git host, nor does a job with a ticket', function () {
     const why = whyNoGitServer();
     if (why !== null) skip(this, why);
     return check(async (root) => {
       const server = await gitServer(join(root, 'server'));
       return { address: server.create('notes.git'), close: () => server.close() };
-    });
+    }, true);
   });
 });
