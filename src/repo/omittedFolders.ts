@@ -13,8 +13,8 @@ import type { View } from './view.js';
 export const WITHOUT = 'receive.without';
 
 /**
- * The setting's value for a copy that fetches a blob only when a command reads it. No tracked folder
- * can have this name, so commands still work on all files.
+ * The setting's value for a copy that writes no files, and fetches a blob only when a command reads it.
+ * No tracked folder can have this name, so commands still work on all files.
  */
 export const ALL_CONTENTS = '.wn';
 

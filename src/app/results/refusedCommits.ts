@@ -7,7 +7,6 @@ import { EXIT, WnError } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
 import { FORK_REFUSAL, type RejectedRun } from '../../repo/history/transfer.js';
 import { holdsWhole, incompleteCommits } from '../../repo/history/incomplete.js';
-import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
@@ -168,8 +167,7 @@ export function missingContentNotes(
   const commits = incompleteCommitsText(incompleteCommitIds(replica));
   const more = paths.length > 1 ? ` and ${paths.length - 1} more` : '';
   const files = `the newest content of ${paths[0]}${more} is not here yet; run wn sync with a copy that has it`;
-  const lacksFiles = paths.length > 0 && !new OmittedFolders(replica).hasAllContents;
-  return [commits ?? [], lacksFiles ? files : []].flat();
+  return [commits ?? [], paths.length > 0 ? files : []].flat();
 }
 
 /** Gives a bundle or backup the exit code 3 if incomplete commits kept a part of the history out. */

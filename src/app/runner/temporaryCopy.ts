@@ -16,7 +16,6 @@ import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import { createWorknode } from '../../tree/commit/edit.js';
-import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
 import { newTaskFile } from '../../tree/tasks/newTask.js';
@@ -36,7 +35,7 @@ import { withHandIn } from '../strong/withHandIn.js';
 import type { Context } from '../workspace/context.js';
 import { findRepository } from '../workspace/location.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
-import { openRepositoryAt, Repository } from '../workspace/repository.js';
+import { openRepositoryAt, type Repository } from '../workspace/repository.js';
 import type {
   RunnerAccess,
   RunnerChange,
@@ -75,7 +74,11 @@ export class TemporaryCopy implements RunnerAccess {
       const context = { ...caller, env, inBatch: false, shared: { session: undefined } };
       await joinAsRunner(context, runner, root);
       const inCopy = { ...context, cwd: root };
-      return new TemporaryCopy(inCopy, await openWithoutFiles(inCopy, root), removeFolder);
+      return new TemporaryCopy(
+        inCopy,
+        await openRepositoryAt(inCopy, findRepository(root, {})),
+        removeFolder,
+      );
     } catch (error) {
       removeFolder();
       throw error;
@@ -228,14 +231,4 @@ async function joinAsRunner(context: Context, runner: Runner, dir: string): Prom
   throw new WnError(code, gaps.map(({ message }) => message).join('; '), {
     hint: 'nothing was changed',
   });
-}
-
-/** Without files on disk, `wn.yaml` must come from the commits. */
-async function openWithoutFiles(context: Context, root: string): Promise<Repository> {
-  const { location, replica, own, signer } = await openRepositoryAt(
-    context,
-    findRepository(root, {}),
-  );
-  const work = new FilelessCopy(replica, own.dir, signer, context.lockTimeoutMs);
-  return new Repository(location, replica, work, context, signer);
 }

@@ -45,6 +45,8 @@ import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { isTagName } from '../../core/text/tagName.js';
 import { findTag } from '../../repo/tags/moves.js';
+import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
+import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
@@ -348,7 +350,8 @@ export function repositoryFromReplica(
   });
   const signer = deviceSigner(context, location);
   replica.signer = signer;
-  const work: WorkCopy = new WorkCopy(replica, dir, signer, context.lockTimeoutMs, context.inBatch);
+  const Copy = settingOf(replica.config, WITHOUT) === ALL_CONTENTS ? FilelessCopy : WorkCopy;
+  const work: WorkCopy = new Copy(replica, dir, signer, context.lockTimeoutMs, context.inBatch);
   work.guard = async (state, found, moves) => {
     if (gitWorkTreeRoot(location.root) === null) return found;
     return withoutChangesByGit({ location, work, state }, found, moves);
