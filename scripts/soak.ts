@@ -25,6 +25,7 @@ import { runOnKubernetes } from '../test/system/soak/deploy/kubernetes.js';
 import { runInMicroVm } from '../test/system/soak/deploy/microVm.js';
 import { runNixPackage } from '../test/system/soak/deploy/nix.js';
 import { runOnSlurm } from '../test/system/soak/deploy/slurm.js';
+import { runUnderSystemd } from '../test/system/soak/deploy/systemd.js';
 import { runEditors } from '../test/system/soak/editors.js';
 import { AFTER_LAST_PUSH_MS } from '../test/system/soak/followers.js';
 import { runClaims } from '../test/system/soak/claims.js';
@@ -326,6 +327,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     run: runOnKubernetes,
   },
   microvm: { what: 'images of a worker that boot in qemu and run jobs', n: 1, run: runInMicroVm },
+  systemd: {
+    what: 'emulated servers that run all units, wn up and a schedule, through a logout and a reboot',
+    n: 1,
+    run: runUnderSystemd,
+  },
   nix: { what: 'builds of the Nix package, whose worker runs jobs', n: 1, run: runNixPackage },
   claims: {
     what: 'races of twenty processes for one task, some killed, by turns without and with three anchors',
