@@ -118,6 +118,19 @@ describe('a job with a summary', () => {
       assert.equal((await run('new', 'builds/x.txt', '--body', 'x')).failure?.code, 'denied');
     }));
 
+  it('loses its summary in a purge, and goes on', () =>
+    inWorld(async (world) => {
+      const { desk, bucket, build } = await withSummary(world);
+      await build();
+      await desk.ok('sync');
+      await desk.ok('purge', 'builds/2.txt', '--yes');
+      await desk.ok('sync');
+      assert(![...bucket.files.keys()].some((name) => /\/0{20}/.test(name)));
+      assert.deepEqual([await build(), await build()], [3, 4]);
+      await desk.ok('sync');
+      assert.equal(desk.read('builds/4.txt'), 'commit 4\n');
+    }));
+
   it('decides nothing in a mirror', () =>
     inWorld(async (world) => {
       const { bucket, invite, run, draw } = await withSummary(world);
