@@ -48,7 +48,8 @@ describe('a volume with the group of a pod', function () {
     if (usersOfGroup(FS_GROUP) === null) skip(this, 'this machine has a directory service');
   });
   beforeEach(() => {
-    folder = scratch();
+    // `TMPDIR` may be closed to the pod's user.
+    folder = fs.mkdtempSync('/tmp/wn-volume-');
     home = join(folder, 'home');
     delete process.env['KUBERNETES_SERVICE_HOST'];
   });
@@ -97,16 +98,19 @@ describe('a volume with the group of a pod', function () {
       for (const name of [KEY, 'secrets.yaml']) fs.chmodSync(join(home, name), mode);
       applyFsGroup(home, gid, 'r');
     };
-    const read = async (): Promise<unknown> => [
-      (await loadOrCreateDeviceKey(home)).publicKey,
-      resolveSecretHeaders({ key: 'A' }, new URL('https://a.example/'), { WN_HOME: home }),
+    const read = async (from = home): Promise<unknown> => [
+      (await loadOrCreateDeviceKey(from)).publicKey,
+      resolveSecretHeaders({ key: 'A' }, new URL('https://a.example/'), { WN_HOME: from }),
     ];
     const expected = (): unknown => [publicKey, [{ header: 'key', value: 'b' }]];
 
     beforeEach(async () => {
       const data = join(home, '..data');
       ({ publicKey } = await loadOrCreateDeviceKey(data));
-      fs.writeFileSync(join(data, 'secrets.yaml'), 'A: {value: b, for: [https://a.example/]}');
+      const secrets = 'A: {value: b, for: [https://a.example/]}';
+      fs.writeFileSync(join(data, 'secrets.yaml'), secrets, { mode: 0o600 });
+      // Loads all modules, since the checkout may be closed to the pod's user.
+      await read(data);
       for (const name of [KEY, 'secrets.yaml']) fs.symlinkSync(`..data/${name}`, join(home, name));
       for (const each of [folder, home, data]) fs.chmodSync(each, 0o755);
     });
