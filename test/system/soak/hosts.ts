@@ -83,6 +83,10 @@ async function onFuse(top: string, line: string): Promise<void> {
   await whileMounted(top, line, async () => {
     run('ls -R disk; cp -a disk/notes disk/copy', top);
     await workAgain(desk);
+    if (line === MOUNTS.sshfs) {
+      const renamed = ['unshare', '-u', 'sh', '-c', 'hostname other; exec "$@"', '-'];
+      await desk.startedBy(renamed).refuses(['set', 'a.md', 'k=1'], 11, 'busy');
+    }
     await desk.in(join(top, 'disk/copy')).json(['set', 'a.md', 'n++', '--strong'], 13);
   });
 }
