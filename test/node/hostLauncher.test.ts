@@ -95,6 +95,8 @@ describe('wn on a host', () => {
     wn('apps');
     const shell = script('shell', 'echo Welcome; echo "PATH=/none:$HOME/apps"');
     assert.equal(launch(['wn'], [], shell), 'v24.0.0 apps');
+    const csh = script('tcsh', '[ "$*" = -l ] && read c && [ $c = env ] && echo "PATH=$HOME/apps"');
+    assert.equal(launch(['wn'], [], csh), 'v24.0.0 apps');
   });
 
   it('is replaced only by a whole program that starts, in a folder of the user alone', () => {

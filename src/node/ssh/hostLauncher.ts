@@ -68,8 +68,10 @@ export const LAUNCHER_SCRIPT = [
   `for d in ${[...IN_HOME.map((folder) => `~/${folder}`), ...IN_SYSTEM].join(' ')}; do look "$d"; done`,
   'if [ -z "$node" ] || [ -z "$program" ]',
   // An interactive shell would take the terminal away from the caller.
-  'then if (: </dev/tty) 2>/dev/null; then flags=-lc; else flags=-lic; fi',
-  'login=$("${SHELL:-sh}" $flags env 2>/dev/null </dev/null | sed -n s/^PATH=//p); IFS=:',
+  'then if (: </dev/tty) 2>/dev/null; then flags="-lc env"; else flags="-lic env"; fi',
+  // csh takes `-l` only as its sole flag, so it reads the command from its input.
+  'case $SHELL in *csh) flags=-l;; esac',
+  'login=$(echo env | "${SHELL:-sh}" $flags 2>/dev/null | sed -n s/^PATH=//p); IFS=:',
   // Each `sshd` has these two folders in its own `PATH`.
   'for d in $login; do case $d in /bin|/usr/bin) ;; *) look "$d";; esac; done; unset IFS; fi',
   `[ -n "$node" ] || { echo "${NEEDS_NODE_TEXT}, but found $old" >&2; exit 127; }`,

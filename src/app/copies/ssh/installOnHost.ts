@@ -57,7 +57,7 @@ export async function installOnHost(context: Context, login: SshLogin): Promise<
     throw withoutUploadHint(rethrowIfBug(error), host);
   });
   noteNeedsLauncher(context.env, address, ['wn'], true);
-  const other = `${host} also has wn ${plain} in its PATH, which each of your other devices uses until it runs: ${uploadCommand(remote.url)}`;
+  const other = `${host} has another wn (${plain}) in its PATH, which other devices still use; two versions on one copy are slow, and claims may time out, so update that one, or remove it there: npm uninstall -g @wn-sync/wn`;
   return { installed: { path, version: VERSION }, notes: plain === null ? [] : [other] };
 }
 
