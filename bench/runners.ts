@@ -18,10 +18,13 @@ const INVITE = ['invite', '--act', 'write,strong'];
 const LOCK = ['claim', DEPLOY, '--for', '2m', '--wait', '10m'];
 const BUILDS_MEASURED = 5;
 
-/** Starts a server in `folder` behind the proxy, and lets it decide. */
-type Host = (folder: string, desk: Device, proxy: DelayProxy) => Promise<Server>;
+/** Starts a server in `folder`. */
+type Host = (folder: string) => Promise<Server>;
 
 interface Server {
+  readonly address: string;
+  /** Lets the server decide, at an address that leads to it. */
+  add(desk: Device, address: string): Promise<unknown>;
   stop(): Promise<unknown>;
   /** The CPU time that it has used, in seconds. */
   cpu?(): number;
@@ -32,18 +35,24 @@ const behind = async (proxy: DelayProxy, url: string): Promise<string> => {
   return url.replace(`:${port}`, `:${await proxy.forward(Number(port))}`);
 };
 
-const onGitHost: Host = async (folder, desk, proxy) => {
+const onGitHost: Host = async (folder) => {
   const server = await gitServer(folder);
-  await desk.json(['remote', 'add', 'origin', await behind(proxy, server.create('state.git'))]);
-  await desk.json(['sync']);
-  await desk.json(['anchors', 'add', 'origin']);
-  return { stop: () => server.close() };
+  const add: Server['add'] = async (desk, address) => {
+    await desk.json(['remote', 'add', 'origin', address]);
+    await desk.json(['sync']);
+    await desk.json(['anchors', 'add', 'origin']);
+  };
+  return { address: server.create('state.git'), add, stop: () => server.close() };
 };
 
-const onAnchor: Host = async (folder, desk, proxy) => {
+const onAnchor: Host = async (folder) => {
   const anchor = await AnchorProcess.start(folder);
-  await desk.json(['anchors', 'add', await behind(proxy, anchor.address), '--timeout', '60s']);
-  return { stop: () => anchor.stop('SIGTERM'), cpu: () => cpuMsOf(anchor.pid) / 1_000 };
+  return {
+    address: anchor.address,
+    add: (desk, address) => desk.json(['anchors', 'add', address, '--timeout', '60s']),
+    stop: () => anchor.stop('SIGTERM'),
+    cpu: () => cpuMsOf(anchor.pid) / 1_000,
+  };
 };
 
 interface Workspace {
@@ -108,7 +117,7 @@ async function measure(
     await desk.json(['commit', '.', '--force', '-m', 'files']);
   }
   const proxy = new DelayProxy();
-  const server = await host(at('server'), desk, proxy);
+  const server = await host(at('server'));
   const timed = ['/usr/bin/time', '-a', '-o', at('times'), '-f', '%U %S'];
   const job = new Device(at('job'), 'ci').with(env).startedBy(timed);
   const costOf = async (build: typeof buildWithCopy) => {
@@ -123,6 +132,7 @@ async function measure(
     };
   };
   try {
+    await server.add(desk, await behind(proxy, server.address));
     await desk.json([...INVITE, '--out', at('ticket')]);
     await desk.json(['sync']);
     const first = await costOf(buildWithTicket);
