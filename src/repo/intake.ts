@@ -46,6 +46,7 @@ export class CommitIntake {
   /** Cached, because each verdict needs them. */
   private restamped: readonly LogRecord[] | null = null;
   readonly entryWait: EntryWait;
+  private declaredEntry = 0;
 
   constructor(
     private readonly replica: ReplicaState,
@@ -53,6 +54,11 @@ export class CommitIntake {
     private readonly ownLog: () => LogId | null,
   ) {
     this.entryWait = new EntryWait(replica);
+  }
+
+  /** True while a commit is pending because its `seen` op declares an entry that isn't here. */
+  get lacksDeclaredEntry(): boolean {
+    return this.declaredEntry > this.replica.strong.index;
   }
 
   /** Decides about the next commit of a log. Begins the log with its first commit. */
@@ -241,7 +247,10 @@ export class CommitIntake {
     const { seq, deps } = commit.header;
     if ((history.log(commit.log)?.folded ?? -1) < seq - 1) return false;
     const seen = strongIndexDeclaredIn(fold.groups.of(commit));
-    if (seen > 0 && seen > strong.index && !this.entryWait.predatesRecovery(commit)) return false;
+    if (seen > 0 && seen > strong.index && !this.entryWait.predatesRecovery(commit)) {
+      this.declaredEntry = seen;
+      return false;
+    }
     return deps.every((dep) => this.isFolded(dep));
   }
 

@@ -342,7 +342,8 @@ export function ingestRuns(
     if (isLong) await replica.progress.step('receiving', held, total);
     const completed = await completeCommits(replica, (at) => commitInRuns(history, runs, at));
     const counts = { added: orders + completed, pending: 0, forks: 0 };
-    let quota = new PendingCommitQuota(history);
+    const awaitsEntry = (): boolean => replica.intake.lacksDeclaredEntry;
+    let quota = new PendingCommitQuota(history, awaitsEntry);
     await prepareArrivalsFile(replica);
     let moved = movedLogs(history);
     const restamped = restampedLogs(history).map(({ epoch }) => epoch);
@@ -355,7 +356,7 @@ export function ingestRuns(
       if (replica.intake.entryWait.isOn && !quota.hasRoom(run.dev, run.payloads)) {
         replica.intake.entryWait.giveUp();
         await flushAndSettle(replica);
-        quota = new PendingCommitQuota(history);
+        quota = new PendingCommitQuota(history, awaitsEntry);
       }
       const fault =
         (await repairFork(replica, run)) ?? (await storeRun(replica, run, counts, quota));
@@ -369,9 +370,10 @@ export function ingestRuns(
     await (counts.added > 0 ? flushAndSettle(replica) : replica.flush(null));
     for (const made of restampedLogs(history))
       if (!restamped.includes(made.epoch)) await dropRestampedOriginals(replica, made);
-    if (moved.length === 0 || (await continueMoves(replica)) === 0) return { ...counts, rejected };
+    const result = { ...counts, rejected, ...(awaitsEntry() && { awaitsEntry: true }) };
+    if (moved.length === 0 || (await continueMoves(replica)) === 0) return result;
     const pending = Math.min(counts.pending, replica.view.waiting().pending);
-    return { ...counts, added: counts.added + counts.pending - pending, pending, rejected };
+    return { ...result, added: counts.added + counts.pending - pending, pending };
   });
 }
 

@@ -42,6 +42,20 @@ describe('repo, flooded by a member', function () {
     assert.equal(hostile.victim.replica.view.waiting().pending, PENDING_COMMITS_MAX);
   });
 
+  it('takes more while an entry is missing that one of them has seen, since entries come last', async () => {
+    const rest = new Array(PENDING_COMMITS_MAX).fill({ sign: null });
+    const first = {
+      ops: [{ op: 'seen', index: 5 } as const],
+      form: 'control',
+      sign: null,
+    } as const;
+    const [log, half] = [hostile.log(), PENDING_COMMITS_MAX / 2];
+    await take([log.run([first, ...rest.slice(half), {}])]);
+    const { rejected, awaitsEntry } = await take([log.run([...rest.slice(half), {}])]);
+    assert.deepEqual([rejected, awaitsEntry], [[], true]);
+    assert.equal(hostile.victim.replica.view.waiting().pending, PENDING_COMMITS_MAX + 3);
+  });
+
   it('and no more bytes than may', async () => {
     const log = hostile.log();
     const node = hostile.victim.replica.root;

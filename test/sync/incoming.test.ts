@@ -94,6 +94,7 @@ describe('the receiving half', () => {
     const incoming = new IncomingStream(config);
     const rejected = new Array(SYNC_REJECTED_MAX).fill({ why: 'bad' });
     incoming.ingested({ ...counts, rejected, pending: PENDING_COMMITS_MAX });
+    incoming.ingested({ ...counts, pending: 1, awaitsEntry: true });
     incoming.checkStored();
     incoming.ingested({ ...counts, pending: 1 });
     assert.throws(() => incoming.checkStored(), /that wait for others/);

@@ -73,6 +73,8 @@ export interface IngestResult {
   /** Commits that are pending for their time or past. Those that wait for an entry count as added. */
   readonly pending: number;
   readonly rejected: readonly RejectedRun[];
+  /** True if the pending commits may only wait for entries of the strong log, which come after them. */
+  readonly awaitsEntry?: boolean;
   /** Newly detected forks. */
   readonly forks: number;
 }

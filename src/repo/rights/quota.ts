@@ -32,7 +32,14 @@ export class PendingCommitQuota {
   private readonly pending = new Map<DeviceId, Pending>();
   private logsByDevice: ReadonlyMap<DeviceId, readonly LogRecord[]> | null = null;
 
-  constructor(private readonly history: History) {}
+  /**
+   * A sync sends all commits before the entries. So if one commit needs an entry, the whole later
+   * history waits with it. While `awaitsEntry`, only the limit on bytes applies.
+   */
+  constructor(
+    private readonly history: History,
+    private readonly awaitsEntry: () => boolean,
+  ) {}
 
   /** Adds a commit of this length. Throws `invalid` if the device has too many. */
   add(dev: DeviceId, bytes: number): void {
@@ -46,7 +53,8 @@ export class PendingCommitQuota {
   hasRoom(dev: DeviceId, payloads: readonly Uint8Array[]): boolean {
     const { commits, bytes } = this.pending.get(dev) ?? this.lookUp(dev);
     const allBytes = payloads.reduce((sum, { byteLength }) => sum + byteLength, bytes);
-    return commits + payloads.length <= PENDING_COMMITS_MAX && allBytes <= PENDING_BYTES_MAX;
+    const areFew = commits + payloads.length <= PENDING_COMMITS_MAX;
+    return (areFew || this.awaitsEntry()) && allBytes <= PENDING_BYTES_MAX;
   }
 
   private lookUp(dev: DeviceId): Pending {

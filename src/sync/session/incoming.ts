@@ -84,6 +84,8 @@ export class IncomingStream {
   storedCommits = 0;
   added = 0;
   pending = 0;
+  /** Those of `pending` that the entries at the end of this session won't help. */
+  private pendingForOthers = 0;
   forksProven = 0;
   blobs = 0;
   readonly rejected: RejectedRun[] = [];
@@ -160,6 +162,7 @@ export class IncomingStream {
     this.unasked = true;
     this.added += result.added;
     this.pending += result.pending;
+    if (result.awaitsEntry !== true) this.pendingForOthers += result.pending;
     this.forksProven += result.forks;
     this.rejected.push(...result.rejected);
   }
@@ -190,7 +193,7 @@ export class IncomingStream {
     if (this.rejected.length > SYNC_REJECTED_MAX) {
       throw refusalError('protocol', `more than ${SYNC_REJECTED_MAX} runs with invalid commits`);
     }
-    if (this.pending > PENDING_COMMITS_MAX) {
+    if (this.pendingForOthers > PENDING_COMMITS_MAX) {
       throw refusalError('later', `more than ${PENDING_COMMITS_MAX} commits that wait for others`);
     }
   }
