@@ -68,12 +68,19 @@ class AnchorsOrCopy implements RunnerAccess {
 
 /** Replaces advice that holds only for a device with one copy of its own. */
 function wordedForRunner(error: WnError): WnError {
-  const { code, message, details, result } = error;
-  const reworded = (text: string, hint: string): WnError =>
-    new WnError(code, text, { hint, details, result, cause: error });
+  const { code, message, hint = '', details, result } = error;
+  const reworded = (text: string, advice: string): WnError =>
+    new WnError(code, text, { hint: advice, details, result, cause: error });
   if (code === 'unknown_outcome') {
     const next = 'running the command again is safe, but may skip a number, or meet its own claim';
     return reworded(message, `the group may have accepted it or not; ${next}`);
+  }
+  // A storage's refusal of the login has its own advice.
+  if (code === 'denied' && /^nothing was changed$|wn (?:request|join|invite)/.test(hint)) {
+    const text = details['reason'] === 'right' ? 'the ticket lacks the right for that' : message;
+    const next =
+      'if the ticket is revoked or has too few rights, make a new one: wn invite --act write,strong';
+    return reworded(text, `nothing was changed; ${next}`);
   }
   if (details['reason'] !== 'claimed') return error;
   // Other jobs are the same device.

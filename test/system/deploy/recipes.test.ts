@@ -18,8 +18,6 @@ const blocks = (language: string): string[] =>
 const [SET_UP = ''] = blocks('sh');
 const [GITHUB = '', GITLAB = ''] = blocks('yaml');
 const TOKEN = 's3cret';
-/** The built program stands in for the package. */
-const isInstall = (step: string): boolean => step.startsWith('npm install');
 
 /** Fails if another job deploys at the same time. */
 const DEPLOY = `#!/bin/sh -e
@@ -41,7 +39,7 @@ async function runGitHubJob(checkout: string, base: Env, ticket: string): Promis
   const job = parse(GITHUB).jobs.deploy;
   const given = { ...base, ...filled(job.env), GITHUB_SHA: 'c0ffee' };
   for (const { run, env } of job.steps) {
-    if (run === undefined || isInstall(run)) continue;
+    if (run === undefined) continue;
     await bash(run, checkout, { ...given, ...filled(env) });
   }
 }
@@ -49,7 +47,7 @@ async function runGitHubJob(checkout: string, base: Env, ticket: string): Promis
 /** All lines run in one shell. */
 function runGitLabJob(checkout: string, base: Env, ticket: string): Promise<void> {
   const { before_script: before, script } = parse(GITLAB).deploy;
-  const lines: string[] = [...before, ...script].filter((line) => !isInstall(line));
+  const lines: string[] = [...before, ...script];
   const given = { WN_TICKET: ticket, CI_JOB_TOKEN: TOKEN, CI_COMMIT_SHA: 'c0ffee' };
   return bash(lines.join('\n'), checkout, { ...base, ...given });
 }
@@ -89,18 +87,20 @@ describe('the recipes for CI', function () {
       const login = `${user}:${TOKEN}`;
       const server = await gitServer(join(top, 'server'), { login });
       try {
+        const checkout = folder('checkout');
+        // The built program stands in for the standalone file.
         const launcher = `#!/bin/sh\nexec '${process.execPath}' '${ROOT}/bin/wn.js' "$@"\n`;
-        fs.writeFileSync(join(folder('bin'), 'wn'), launcher, { mode: 0o755 });
-        const PATH = `${top}/bin:${process.env['PATH']}`;
+        fs.writeFileSync(join(folder('checkout/ci'), 'wn'), launcher, { mode: 0o755 });
+        const PATH = `${checkout}/ci:${process.env['PATH']}`;
         const [desk, own] = [folder('desk'), { ...gitUser(top, server.url, login), PATH }];
         await bash(SET_UP.replace(/https:\S+/, server.create('app.git')), desk, own);
         const ticket = fs.readFileSync(join(top, 'ci.ticket'), 'utf8').trim();
-        const checkout = folder('checkout');
         fs.writeFileSync(join(checkout, 'deploy.sh'), DEPLOY, { mode: 0o755 });
         const { origin } = new URL(server.url);
         const host = { GITHUB_SERVER_URL: origin, CI_SERVER_URL: origin };
         const jobs = ['one', 'two'].map(folder).map((HOME) => {
-          const env = { PATH, HOME, TMPDIR: HOME, CI: 'true', GIT_CONFIG_NOSYSTEM: '1' };
+          const own = { PATH: process.env['PATH'] ?? '', HOME, TMPDIR: HOME };
+          const env = { ...own, CI: 'true', GIT_CONFIG_NOSYSTEM: '1' };
           return runJob(checkout, { ...env, ...host }, ticket);
         });
         await Promise.allSettled(jobs);

@@ -76,15 +76,17 @@ for (const decider of [1, 'bucket'] as const) {
           ['claim', 'deploy.md'],
         ];
         await ok('new', 'builds/1.txt');
-        for (const argv of refused) assert.equal((await run(...argv)).exit, 12, argv[0]);
+        const assertRefused = async (...argv: string[]): Promise<void> => {
+          const { exit, text, failure } = await run(...argv);
+          assert.deepEqual([exit, text], [12, ''], argv.join(' '));
+          assert.match(failure!.hint!, /make a new one: wn invite --act write,strong$/);
+        };
+        for (const argv of refused) await assertRefused(...argv);
         await desk.ok('sync');
         await desk.ok('cap', 'revoke', cap, '--with-invited');
         await desk.ok('sync');
         for (const argv of [['show', 'deploy.md'], ['new', 'builds/2.txt'], ...refused])
-          for (const name of ['ci', 'unseen']) {
-            const { exit, text } = await run(...argv, '--as', name);
-            assert.deepEqual([exit, text], [12, ''], `${argv[0]} as ${name}`);
-          }
+          for (const name of ['ci', 'unseen']) await assertRefused(...argv, '--as', name);
       }));
   });
 }
