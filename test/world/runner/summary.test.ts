@@ -131,6 +131,23 @@ describe('a job with a summary', () => {
       assert.equal(desk.read('builds/4.txt'), 'commit 4\n');
     }));
 
+  it('stops deciding in a storage that has come back after a recovery', () =>
+    inWorld(async (world) => {
+      const { desk, run, draw } = await withSummary(world);
+      await desk.ok('sync');
+      await draw();
+      await desk.ok('sync');
+      world.network.barred.add('desk bucket');
+      await desk.ok('anchors', 'recover');
+      await desk.ok(...DRAW);
+      world.network.barred.clear();
+      await desk.ok('sync');
+      assert.equal((await run(...DRAW)).exit, 13);
+      assert.equal((await run('claim', 'deploy.md')).exit, 13);
+      await desk.ok('anchors', 'add', 'origin');
+      assert.deepEqual([await draw(), await draw()], [4, 5]);
+    }));
+
   it('decides nothing in a mirror', () =>
     inWorld(async (world) => {
       const { bucket, invite, run, draw } = await withSummary(world);

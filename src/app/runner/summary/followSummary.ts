@@ -19,6 +19,7 @@ import type { DeviceId, NodeId } from '../../../core/model/ids.js';
 import { targetOf, type Op } from '../../../core/model/op.js';
 import { purgePlaceholderId } from '../../../core/model/purge.js';
 import { nextFencingToken } from '../../../repo/fencingTokens.js';
+import { branchOfSuccessions } from '../../../sync/storage/publish.js';
 import { runsInSegment } from '../../../sync/storage/reading.js';
 import type { Segment } from '../../../sync/storage/segment.js';
 import { splitEntries } from '../../../sync/storage/slots.js';
@@ -83,7 +84,15 @@ export class FollowedSummary {
     };
   }
 
-  takeCommits(segment: Segment): void {
+  /** For a segment that is no slot. A recovery comes in such a segment, and leaves the slots as they are. */
+  takeSegment(segment: Segment): void {
+    const branch = branchOfSuccessions(this.state.successions);
+    if ((segment.strong?.branch ?? branch) !== branch)
+      throw new SummaryMiss('the group has been recovered');
+    this.takeCommits(segment);
+  }
+
+  private takeCommits(segment: Segment): void {
     const { ws } = this.state.group;
     for (const { dev, epoch, firstSeq: seq, payloads } of runsInSegment(segment)) {
       for (const [at, payload] of payloads.entries()) {

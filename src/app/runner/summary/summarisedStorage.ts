@@ -194,7 +194,7 @@ export class SummarisedStorage {
       unread.filter((each) => !skipped.has(each)),
     )) {
       if (segment === null) return false;
-      followed.takeCommits(segment);
+      followed.takeSegment(segment);
       this.included.set(this.nameOf(part), part.tag);
       this.readFiles += Math.ceil(
         segment.frames.reduce((sum, { frame }) => sum + frame.byteLength, 1) / 8_192,
