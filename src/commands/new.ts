@@ -1,4 +1,5 @@
 /** Creates a file with fields and a body. */
+import { isUtf8 } from 'node:buffer';
 import { Args, Flags, ResultWithExitCode, WnError, type TextOutput } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
@@ -116,7 +117,21 @@ export default class New extends CommitCommand<typeof New> {
   }
 
   private async givenBody(): Promise<string> {
-    const { body = '' } = this.flags;
-    return body !== '-' ? body : Buffer.from(await readStdin(this.context)).toString('utf8');
+    const { body = '', ticket } = this.flags;
+    if (body !== '-') return body;
+    const bytes = await readStdin(this.context);
+    if (!isUtf8(bytes)) {
+      const problem = 'standard input is not UTF-8 text';
+      // A job's input is gone with its runner, and nobody reads its warnings.
+      if (ticket !== undefined) {
+        throw new WnError('usage', `${problem}, so the file would be damaged`, {
+          hint: 'nothing was changed; convert a text with iconv; for other files, make a copy (wn join TICKET DIR --as ci), save the file there, and run wn sync -m MESSAGE',
+        });
+      }
+      await this.notice(
+        `${problem}, so wn replaces some bytes; to keep them all, save the file yourself and run wn commit`,
+      );
+    }
+    return Buffer.from(bytes).toString('utf8');
   }
 }
