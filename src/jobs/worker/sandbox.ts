@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { WnError } from '../../core/errors.js';
 import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
 import type { Context } from '../../app/workspace/context.js';
-import type { RepositoryLocation } from '../../app/workspace/location.js';
+import { ownDeviceFolder, type RepositoryLocation } from '../../app/workspace/location.js';
 import { execFile } from '../../node/system/childProcess.js';
 
 /** Changes a job's command into one that runs it with fewer rights. */
@@ -21,20 +21,24 @@ export interface SandboxOptions {
 /** Throws `failed` if this machine can't confine commands. */
 export async function createSandboxWrapper(
   { env }: Context,
-  { root, data }: RepositoryLocation,
+  location: RepositoryLocation,
   { network }: SandboxOptions,
 ): Promise<SandboxWrapper> {
+  const { root, data } = location;
   // The sandbox mounts an empty folder over each of these, to hide the user's files and the key.
   const hidden = [userHomeFolder(env), deviceHomeFolder(env)].filter(
     (folder) =>
       // In a container, a user without a home has `/` instead.
       folder !== '/' && existsSync(folder),
   );
+  // An agent's copy has its key in the repository, and so has that of a user without a home.
+  const ownKey = ownDeviceFolder(location);
   const words = [
     'bwrap',
     ...['--ro-bind', '/', '/', '--dev', '/dev', '--proc', '/proc', '--tmpfs', '/tmp'],
     ...hidden.flatMap((folder) => ['--tmpfs', folder]),
     ...['--bind', root, root, '--ro-bind', data, data],
+    ...(existsSync(ownKey) ? ['--tmpfs', ownKey] : []),
     ...['--unshare-all', ...(network ? ['--share-net'] : [])],
     ...['--die-with-parent', '--new-session', '--chdir', root, '--'],
   ];
