@@ -24,7 +24,13 @@ import { pushAndReleaseClaim } from '../claims/handIn.js';
 import { claimTask } from '../claims/wait.js';
 import { joinWorkspace } from '../copies/adopt.js';
 import { ConsensusClient } from '../group/client.js';
+import {
+  decidingRemoteOf,
+  secondAddressCommand,
+  storageAddressOf,
+} from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import type { Gap } from '../remotes/gaps.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
 import { commitCommandResult } from '../results/committed.js';
@@ -72,13 +78,13 @@ export class TemporaryCopy implements RunnerAccess {
       await loadOrCreateDeviceKey(home, { name: runner.name, rng });
       const env = { ...caller.env, WN_HOME: home, WN_DIR: undefined, WN_TOKEN: undefined };
       const context = { ...caller, env, inBatch: false, shared: { session: undefined } };
-      await joinAsRunner(context, runner, root);
+      const gaps = await joinAsRunner(context, runner, root);
       const inCopy = { ...context, cwd: root };
-      return new TemporaryCopy(
-        inCopy,
-        await openRepositoryAt(inCopy, findRepository(root, {})),
-        removeFolder,
-      );
+      const repository = await openRepositoryAt(inCopy, findRepository(root, {}));
+      if (gaps.length === 0) return new TemporaryCopy(inCopy, repository, removeFolder);
+      const error = incompleteCopyError(repository, runner, gaps);
+      await repository.close();
+      throw error;
     } catch (error) {
       removeFolder();
       throw error;
@@ -213,7 +219,11 @@ function makeTemporaryFolder(): string {
   }
 }
 
-async function joinAsRunner(context: Context, runner: Runner, dir: string): Promise<void> {
+async function joinAsRunner(
+  context: Context,
+  runner: Runner,
+  dir: string,
+): Promise<readonly Gap[]> {
   const settings = { 'receive.materialise': false, [WITHOUT]: ALL_CONTENTS };
   const options = { dir, serveCommand: undefined, runnerName: runner.name, settings };
   const { gaps = [] } = await joinWorkspace(context, runner.ticketText, options).catch(
@@ -223,12 +233,29 @@ async function joinAsRunner(context: Context, runner: Runner, dir: string): Prom
       throw new WnError(error.code, error.message, { hint, details: error.details, cause: error });
     },
   );
-  if (gaps.length === 0) return;
+  return gaps;
+}
+
+function incompleteCopyError(
+  repository: Repository,
+  { ticket }: Runner,
+  gaps: readonly Gap[],
+): WnError {
+  const message = gaps.map(({ message }) => message).join('; ');
+  const hint = 'nothing was changed';
   // A storage gets new keys when a ticket is revoked.
-  const code = gaps.some(({ kind }) => kind === 'right' || kind === 'key')
-    ? 'denied'
-    : 'unreachable';
-  throw new WnError(code, gaps.map(({ message }) => message).join('; '), {
-    hint: 'nothing was changed',
-  });
+  if (gaps.some(({ kind }) => kind === 'right' || kind === 'key'))
+    return new WnError('denied', message, { hint });
+  // A copy takes no decisions at an address that nobody has declared, and commits wait for them.
+  const deciding = decidingRemoteOf(repository)?.url;
+  const url = ticket.addresses.find((each) => storageAddressOf(each) !== null);
+  if (deciding === undefined || url === undefined || ticket.addresses.includes(deciding))
+    return new WnError('unreachable', message, { hint });
+  return new WnError(
+    'unreachable',
+    `the decisions are at ${deciding}, and this job couldn’t get them: ${message}`,
+    {
+      hint: `${hint}; if the ticket’s address is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(deciding, url)}`,
+    },
+  );
 }

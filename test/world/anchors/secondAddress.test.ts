@@ -59,6 +59,20 @@ describe('a second address of the storage that decides', () => {
       assert.equal(await draw(ann), 4);
     }));
 
+  it('is named to a job without a copy, if nobody has declared it', () =>
+    inWorld(async (world) => {
+      const { ann, ci, bucket, ticket, invite } = await setUp(world);
+      world.network.aliases.set('inside', bucket);
+      await invite('--via', SECOND);
+      await ann.ok('anchors', 'remove', SECOND);
+      world.network.barred.add('ci outside');
+      const argv = ['set', 'counters.md', 'build++', '--strong', '--ticket', ticket];
+      const { failure } = await ci.run(...argv);
+      const hinted = /declare that: wn (.*)$/.exec(failure?.hint ?? '')?.[1] ?? '';
+      await ann.ok(...hinted.replaceAll("'", '').split(' '));
+      assert.equal((await ci.ok(...argv)).values.build, 2);
+    }));
+
   it('is never a mirror, even one that has the declaration of another address', () =>
     inWorld(async (world) => {
       const { ann, ci, bucket, ticket, invite, closeFirst } = await setUp(world);
