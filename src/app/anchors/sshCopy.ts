@@ -9,7 +9,12 @@ import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../repo/config/configFiles.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { ConsensusClient } from '../group/client.js';
-import { decideAgainHint, isSshRemote, loneRepositoryOf } from '../group/sshVoter.js';
+import {
+  decideAgainHint,
+  isSshRemote,
+  loneRepositoryOf,
+  noteDecidingSshRemote,
+} from '../group/sshVoter.js';
 import { putRemote } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -54,9 +59,17 @@ export async function letSshCopyDecide(
   await syncOrThrow(context, repository, remote);
   const { device, seat } = await seatAt(context, repository, remote);
   const voter = loneRepositoryOf((await group.ledger()).state.configuration);
-  if (voter?.device === device && voter.seat === seat) return { device, remote, notes: [] };
+  if (voter?.device === device && voter.seat === seat) {
+    await noteDecidingSshRemote(repository, remote);
+    return { device, remote, notes: [] };
+  }
   if (device === repository.replica.device) throw sameDeviceError(remote);
-  if (voter?.device === device) throw lostSeatError(remote);
+  if (voter?.device === device) {
+    // Another copy of the same account may decide, and can hand over.
+    const present = await findRemoteWithSeat(context, repository, voter);
+    if (present === undefined) throw lostSeatError(remote);
+    await noteDecidingSshRemote(repository, present);
+  }
   // With this right, anchors accept the copy's calls when they replace it later.
   const right = await rightToVote(repository, device);
   const former = await placesInUse(group);
@@ -64,6 +77,7 @@ export async function letSshCopyDecide(
   await grantRightToVote(repository, right);
   // The copy must have all commits that earlier decisions rest on.
   await syncOrThrow(context, repository, remote);
+  await noteDecidingSshRemote(repository, remote);
   await moveFromHere(group, { device, seat, address: '' }, admin);
   await announceFormat(repository, 'A copy on a server');
   await syncOrThrow(context, repository, remote).catch((error: unknown) => {
@@ -81,15 +95,26 @@ async function findOrAddRemote(
   repository: Repository,
   given: Remote,
 ): Promise<Remote> {
-  const { replica } = repository;
-  const { device } = await seatAt(context, repository, given);
-  const known = replica.config.remotes.find(
-    (remote) =>
-      isSshRemote(repository, remote) &&
-      lastDeviceAtRemote(replica.ports.storage, remote.name) === device,
-  );
-  if (known === undefined) await putRemote(replica, given);
+  const copy = await seatAt(context, repository, given);
+  const known = await findRemoteWithSeat(context, repository, copy);
+  if (known === undefined) await putRemote(repository.replica, given);
   return known ?? given;
+}
+
+/** The copies of one account have one device key, so only the seat tells them apart. */
+async function findRemoteWithSeat(
+  context: Context,
+  repository: Repository,
+  { device, seat }: Pick<Member, 'device' | 'seat'>,
+): Promise<Remote | undefined> {
+  const { config, ports } = repository.replica;
+  for (const remote of config.remotes) {
+    if (!isSshRemote(repository, remote)) continue;
+    if (lastDeviceAtRemote(ports.storage, remote.name) !== device) continue;
+    const answer = await askForSeat(context, repository, remote).catch(rethrowIfBug);
+    if (!(answer instanceof WnError) && answer.seat === seat) return remote;
+  }
+  return undefined;
 }
 
 async function seatAt(

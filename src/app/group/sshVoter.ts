@@ -4,6 +4,7 @@
  */
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
+import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Remote } from '../../repo/config/configFiles.js';
@@ -11,6 +12,10 @@ import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { Repository } from '../workspace/repository.js';
+
+/** The name of the remote that `wn anchors add` has last let decide. */
+const CHOSEN_PATH = 'remotes/ssh-voter';
+const CHOSEN_BYTES_MAX = 1024;
 
 /** The group's only member, if that is a repository without an address. */
 export function loneRepositoryOf(configuration: Configuration): Member | null {
@@ -35,7 +40,18 @@ export function decidingSshRemoteOf(
   const leadsToVoter = (remote: Remote): boolean =>
     isSshRemote(repository, remote) &&
     lastDeviceAtRemote(ports.storage, remote.name) === voter.device;
-  return config.remotes.find(leadsToVoter) ?? null;
+  const [first = null, ...others] = config.remotes.filter(leadsToVoter);
+  if (others.length === 0) return first;
+  const chosen = Buffer.from(ports.storage.readSync(CHOSEN_PATH, 0, CHOSEN_BYTES_MAX) ?? []);
+  return others.find(({ name }) => name === chosen.toString()) ?? first;
+}
+
+/** All copies of one account answer as one device, so the device alone doesn't identify the remote. */
+export async function noteDecidingSshRemote(
+  { replica }: Repository,
+  { name }: Remote,
+): Promise<void> {
+  await replica.ports.storage.replace(CHOSEN_PATH, utf8(name));
 }
 
 /** The commands that let the copy at `remote` decide again after it has lost its seat. */

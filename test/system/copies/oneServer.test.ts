@@ -114,6 +114,17 @@ describe('one SSH server with only Node.js', function () {
     assert.deepEqual(invited.result?.['addresses'], [url]);
   });
 
+  it('tells two copies of one account apart', async () => {
+    const second = sshd.url('/~/second');
+    const decider = async (): Promise<unknown> =>
+      (await desk.json(['invite', '--act', 'read'])).result?.['addresses'];
+    await desk.json(['clone', '.', second]);
+    await desk.json(['anchors', 'add', second, '--timeout', '2m']);
+    assert.deepEqual(await decider(), [second]);
+    await desk.json(['anchors', 'add', url, '--timeout', '2m']);
+    assert.deepEqual(await decider(), [url]);
+  });
+
   it('hands the decisions back, also through a key that may only sync', async () => {
     const key = join(folder, 'restricted');
     keygen(key, '');
