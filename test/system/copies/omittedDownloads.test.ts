@@ -46,7 +46,7 @@ describe('a copy that leaves a folder out', () => {
   }
 
   async function check(
-    open: (root: string) => Promise<{ address: string; close(): unknown }>,
+    open: (root: string) => Promise<{ address: string; close(): void | Promise<void> }>,
     decides = false,
   ) {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'a\n' });

@@ -342,9 +342,7 @@ export class StorageDecider extends DeciderWrapper {
       urgency = afterReading(urgency, outcome);
       const ledger = await copy.open();
       if (isDone?.(ledger) === true) return;
-      // The declaration of this second address was withdrawn, so nothing was read.
-      if (outcome === null && remote.sameAs !== undefined && this.remote()?.url !== remote.url)
-        continue;
+      if (this.wasWithdrawn(remote, outcome)) continue;
       const nowMs = clock.monotonicMs();
       const isRead = !(outcome instanceof WnError) && (outcome?.state ?? 'current') === 'current';
       if (isRead && isDone === null && outcome?.lostRace !== true) return;
@@ -375,6 +373,11 @@ export class StorageDecider extends DeciderWrapper {
       const delayMs = backOffMs(FAILURE_BACK_OFF, ++tries.failures, rng);
       await sleep(clock, Math.max(delayMs, Math.min(pauseMs, timeoutMs)));
     }
+  }
+
+  /** True if nothing was read, because the declaration of this second address is gone. */
+  private wasWithdrawn(remote: Remote, outcome: SlotOutcome | WnError | null): boolean {
+    return outcome === null && remote.sameAs !== undefined && this.remote()?.url !== remote.url;
   }
 
   private slotMaker(make: RunMaker, onMade: (after: number) => void): SlotOptions['next'] {
