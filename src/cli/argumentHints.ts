@@ -29,3 +29,11 @@ function pastedAdvice(argv: readonly string[]): string | null {
   if (word === undefined) return null;
   return `type the quotes and dashes of ${word} yourself: a page or chat has changed them`;
 }
+
+/** A ticket in the wrong place comes back in the error, and CI keeps that in its logs. */
+export function withoutTickets(error: WnError): WnError {
+  const { code, hint, details, result } = error;
+  const message = error.message.replace(/(wn-ticket-\d+\.)[\w-]{20,}/g, '$1…');
+  if (message === error.message) return error;
+  return new WnError(code, message, { ...(hint !== undefined && { hint }), details, result });
+}

@@ -52,7 +52,7 @@ import {
 } from '../app/workspace/outcome.js';
 import { styleFor, TextOutput } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
-import { withArgumentHint } from './argumentHints.js';
+import { withArgumentHint, withoutTickets } from './argumentHints.js';
 import { printCommandOutcome } from './present.js';
 import { missingValueError, resultValueText } from './resultValue.js';
 import { withTerminalDetails } from './terminalDetails.js';
@@ -154,7 +154,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       ending = returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
     } catch (error) {
       const { session } = this.context.shared;
-      const failure = withArgumentHint(toWnError(error), this.argv, session);
+      const failure = withoutTickets(withArgumentHint(toWnError(error), this.argv, session));
       ending = endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
     }
     if (this.#keyPath !== undefined) return this.#withValueChecked(ending, this.#keyPath);

@@ -75,7 +75,7 @@ export class AnchorAccess implements RunnerAccess {
 
   async show(read: RunnerRead): Answer<'show'> {
     await this.reach(read.strong, read.timeoutMs);
-    return (await this.anchors.call('show', read, read)) as WorknodeResult;
+    return this.anchors.call<'show', WorknodeResult>('show', read, read);
   }
 
   async readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void> {

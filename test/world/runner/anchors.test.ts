@@ -148,6 +148,9 @@ describe('a job without a copy, at anchors', () => {
         const { exit, failure } = await run(...argv);
         assert.deepEqual([exit, failure?.hint?.includes('wn join')], [2, true]);
       }
+      const secret = job.env['WN_TICKET']!.trim();
+      for (const argv of [[secret], ['a.md', secret]])
+        assert.match((await run('show', ...argv)).failure!.message, /wn-ticket-1\.…( |$)/);
       const { exit, failure } = await run(...DRAW, '--get', 'values.built');
       assert.deepEqual([exit, failure?.hint], [3, 'it has: values.build']);
       assert.equal(

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Json } from '../../commands/machine.js';
 import type { SimWorld } from '../world.js';
 
 export const TICKET = ['--ticket', 'env:WN_TICKET'];
@@ -48,7 +49,7 @@ export async function setUp(world: SimWorld, decider: number | 'bucket' | 'serve
     const command = start(...argv);
     const answer = await command.wait();
     assert.equal(answer.exit, 0, `wn ${argv.join(' ')}: ${command.output}`);
-    return answer as typeof answer & { result: any };
+    return answer as typeof answer & { result: Json };
   };
   const draw = async (): Promise<number> =>
     Number((await ok('set', 'counters.md', 'build++', '--strong', '--get', 'values.build')).text);
