@@ -3,7 +3,6 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Context } from '../../../src/app/workspace/context.js';
-import type { RepositoryLocation } from '../../../src/app/workspace/location.js';
 import { createSandboxWrapper } from '../../../src/jobs/worker/sandbox.js';
 import { discard, scratch } from '../../support/device.js';
 import { skip } from '../../support/skip.js';
@@ -21,7 +20,7 @@ describe('a confined command', () => {
       const env = { HOME: join(root, 'missing'), WN_HOME: join(root, 'missing') };
       const confine = await createSandboxWrapper(
         { env } as unknown as Context,
-        { root, data } as RepositoryLocation,
+        { root, data },
         { network: false },
       );
       const [program, ...args] = confine(['find', '.wn', '-type', 'f']);
