@@ -82,7 +82,7 @@ describe('a copy that leaves a folder out', () => {
       await lap.ok('fsck', '--full');
     } finally {
       await server.close();
-      await dispose();
+      dispose();
     }
   }
 
