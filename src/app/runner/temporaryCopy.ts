@@ -21,6 +21,7 @@ import { parseAssignment } from '../../tree/fields/assignments.js';
 import { newTaskFile } from '../../tree/tasks/newTask.js';
 import { renewClaim, type LeaseOptions } from '../claims/claims.js';
 import { pushAndReleaseClaim } from '../claims/handIn.js';
+import { note } from '../claims/keeper.js';
 import { claimTask } from '../claims/wait.js';
 import { joinWorkspace } from '../copies/adopt.js';
 import { ConsensusClient } from '../group/client.js';
@@ -31,7 +32,7 @@ import {
 } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import type { Gap } from '../remotes/gaps.js';
-import { currentRemotes } from '../remotes/learnedRemotes.js';
+import { anchorAddresses, currentRemotes } from '../remotes/learnedRemotes.js';
 import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
 import { commitCommandResult } from '../results/committed.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
@@ -60,6 +61,7 @@ export class TemporaryCopy implements RunnerAccess {
   private constructor(
     private readonly context: Context,
     readonly repository: Repository,
+    private readonly runner: Runner,
     private readonly removeFolder: () => void,
   ) {
     this.group = new ConsensusClient(context, repository);
@@ -81,7 +83,7 @@ export class TemporaryCopy implements RunnerAccess {
       const gaps = await joinAsRunner(context, runner, root);
       const inCopy = { ...context, cwd: root };
       const repository = await openRepositoryAt(inCopy, findRepository(root, {}));
-      if (gaps.length === 0) return new TemporaryCopy(inCopy, repository, removeFolder);
+      if (gaps.length === 0) return new TemporaryCopy(inCopy, repository, runner, removeFolder);
       const error = incompleteCopyError(repository, runner, gaps);
       await repository.close();
       throw error;
@@ -91,18 +93,18 @@ export class TemporaryCopy implements RunnerAccess {
     }
   }
 
-  async show({ path, strong, timeoutMs }: RunnerRead): Answer<'show'> {
-    if (strong) await this.group.refresh(timeoutMs);
-    return showForRunner(this.repository.replica, path);
+  async show(read: RunnerRead): Answer<'show'> {
+    await this.catchUp(read);
+    // This copy skips large files on purpose, and fetches one to print it.
+    const { missing: _, ...shown } = showForRunner(this.repository.replica, read.path);
+    return shown;
   }
 
-  async readFile(
-    { path, strong, timeoutMs }: RunnerRead,
-    write: (piece: Uint8Array) => Promise<void>,
-  ): Promise<void> {
+  async readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void> {
     const { context, repository } = this;
     const { replica } = repository;
-    if (strong) await this.group.refresh(timeoutMs);
+    const { path } = read;
+    await this.catchUp(read);
     const blob = replica.view.blobOf(nodeForRunner(replica, path));
     if (blob !== null && !replica.view.holdsBlob(blob))
       await fetchBlobsOrThrow(context, repository, [blob]);
@@ -153,6 +155,25 @@ export class TemporaryCopy implements RunnerAccess {
 
   close(): Promise<void> {
     return this.repository.close().finally(this.removeFolder);
+  }
+
+  /** If the workspace has moved to anchors, the ticket's place may never get another change. */
+  private async catchUp({ strong, timeoutMs }: RunnerRead): Promise<void> {
+    const { context, repository, runner } = this;
+    if (strong) return void (await this.group.refresh(timeoutMs));
+    const anchors = await anchorAddresses(repository.replica);
+    if (anchors.length === 0 || anchors.some((url) => runner.ticket.addresses.includes(url)))
+      return;
+    const remotes = (await currentRemotes(repository.replica)).filter(({ url }) =>
+      anchors.includes(url),
+    );
+    const options = { withFailover: true };
+    const { ends } = await exchangeWithRemotes(context, repository, remotes, 'pull', options);
+    if (ends.every(({ error }) => error !== null))
+      await note(
+        context,
+        'no anchor answered, so this may be out of date; with --strong, wn fails instead',
+      );
   }
 
   /** Gives the device its name in `wn log`. The next request to the group sends that commit. */

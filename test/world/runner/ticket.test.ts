@@ -90,3 +90,22 @@ for (const decider of [1, 'bucket'] as const) {
       }));
   });
 }
+
+describe('a job whose ticket names a bucket that has handed over to an anchor', () => {
+  it('reads the anchor’s value, or says that it couldn’t', () =>
+    inWorld(async (world) => {
+      const { desk, start, ok, draw } = await setUp(world, 'bucket');
+      assert.equal(await draw(), 1);
+      const anchor = await world.machine('a1').serveAnchor();
+      await desk.ok('anchors', 'add', anchor.address);
+      await desk.ok('remote', 'remove', 'origin');
+      await desk.ok('set', 'counters.md', 'build++', '--strong');
+      const read = ['show', 'counters.md', '--get', 'fields.build'];
+      assert.equal((await ok(...read)).text, '2\n');
+
+      await anchor.stop();
+      const command = start(...read);
+      assert.equal((await command.wait()).text, '1\n');
+      assert.match(command.output, /no anchor answered, so this may be out of date/);
+    }));
+});
