@@ -65,7 +65,7 @@ export async function declareSecondAddress(
   }
   await pair.declare(admin);
   if (isSame === true) return `${url} is a second address of it`;
-  return `${url} is a second address of it, but wn couldn’t test that: ${isSame.message}; if it is a mirror, both will decide, so run: wn anchors remove ${shellQuoteIfNeeded(url)}`;
+  return `${url} is a second address of it, but that couldn’t be tested: ${isSame.message}; if it is a mirror, both will decide, so run: wn anchors remove ${shellQuoteIfNeeded(url)}`;
 }
 
 /**

@@ -127,7 +127,7 @@ async function seatAt(
     if (details['refusal'] !== 'version') throw error;
     const how =
       remote.servePath === undefined ? `: ${uploadCommand(remote.url)}` : ' (see wn help update)';
-    throw new WnError(code, `wn at ${remote.name} is too old to decide`, {
+    throw new WnError(code, `the version of wn at ${remote.name} is too old to decide`, {
       hint: `nothing was changed; repeat this command after you have updated it${how}`,
       details,
     });

@@ -39,7 +39,7 @@ try {
 } catch (error) {
   for (const file of written) fs.rmSync(file, { force: true });
   const hint = 'nothing was changed; fix this there, then repeat the command';
-  answer = { ok: false, error: { code: 'failed', message: 'wn could not be installed: ' + error.message, hint } };
+  answer = { ok: false, error: { code: 'failed', message: 'the installation failed: ' + error.message, hint } };
 }
 console.log(JSON.stringify(answer));
 `;
