@@ -16,7 +16,7 @@ import { measureSection } from './results.js';
 
 const INVITE = ['invite', '--act', 'write,strong'];
 const LOCK = ['claim', DEPLOY, '--for', '2m', '--wait', '10m'];
-const BUILDS_MEASURED = 5;
+const BUILDS_MEASURED = 9;
 
 /** Starts a server in `folder`. */
 type Host = (folder: string) => Promise<Server>;
@@ -99,16 +99,25 @@ async function buildWithCopy(job: Device, ticket: string): Promise<void> {
   await copy.json(['sync', '-m', 'build']);
 }
 
-async function measure(
+interface Cost {
+  readonly cpu: number;
+  readonly traffic: number;
+  readonly server: number;
+}
+
+type CostOf = (build: typeof buildWithCopy) => Promise<Cost>;
+
+/** Fills a workspace in `top`, lets a server decide for it, and stops that server after `use`. */
+async function withWorkspace<T>(
   top: string,
-  name: string,
   host: Host,
   workspace: Workspace,
-): Promise<Row[]> {
+  use: (costOf: CostOf) => Promise<T>,
+): Promise<T> {
   const at = (path: string): string => join(top, path);
   const env = { HOME: top, PATH: process.env['PATH'] ?? '' };
   const desk = new Device(at('desk'), 'desk').with(env);
-  for (const folder of ['desk', 'job']) mkdirSync(at(folder));
+  for (const folder of ['desk', 'job']) mkdirSync(at(folder), { recursive: true });
   await desk.json(['init', '--no-recovery-key']);
   await desk.json([...INVITE, '--via', desk.root, '--out', at('earlier')]);
   await addBuilds(desk, at('earlier'), workspace.builds - 1, '--ticket');
@@ -120,7 +129,7 @@ async function measure(
   const server = await host(at('server'));
   const timed = ['/usr/bin/time', '-a', '-o', at('times'), '-f', '%U %S'];
   const job = new Device(at('job'), 'ci').with(env).startedBy(timed);
-  const costOf = async (build: typeof buildWithCopy) => {
+  const costOf: CostOf = async (build) => {
     rmSync(at('times'), { force: true });
     const [bytes, serverCpu] = [proxy.bytes, server.cpu?.() ?? 0];
     await build(job, at('ticket'));
@@ -135,41 +144,65 @@ async function measure(
     await server.add(desk, await behind(proxy, server.address));
     await desk.json([...INVITE, '--out', at('ticket')]);
     await desk.json(['sync']);
-    const first = await costOf(buildWithTicket);
-    const later: (typeof first)[] = [];
-    while (later.length < BUILDS_MEASURED) later.push(await costOf(buildWithTicket));
-    const joined = await costOf(buildWithCopy);
-    const rowOf = (what: keyof typeof first, title: string, costs = later): Row => {
-      const ours = median(costs.map((cost) => cost[what]));
-      const shown = (value: number): string =>
-        what === 'traffic'
-          ? `${Math.round(value).toLocaleString('en')} kB`
-          : `${value.toFixed(2)} s`;
-      const label = `${name}, ${workspace.title}: ${title}`;
-      return row(label, shown(ours), `with wn join: ${shown(joined[what])}`, ours / joined[what]);
-    };
-    return [
-      rowOf('cpu', 'CPU time'),
-      rowOf('traffic', 'traffic'),
-      server.cpu
-        ? rowOf('server', 'CPU time of the anchor')
-        : rowOf('cpu', 'CPU time of a ticket’s first job', [first]),
-    ];
+    return await use(costOf);
   } finally {
     await server.stop();
     proxy.close();
   }
 }
 
+/** Takes turns with a new workspace, because a machine's speed drifts by more than the difference. */
+async function measure(
+  title: string,
+  host: Host,
+  costOf: CostOf,
+  costOfNew: CostOf,
+): Promise<Row[]> {
+  const first = await costOf(buildWithTicket);
+  await costOfNew(buildWithTicket);
+  const [later, early]: [Cost[], Cost[]] = [[], []];
+  while (later.length < BUILDS_MEASURED) {
+    early.push(await costOfNew(buildWithTicket));
+    later.push(await costOf(buildWithTicket));
+  }
+  const joined = await costOf(buildWithCopy);
+  const rowOf = (
+    what: keyof Cost,
+    label: string,
+    costs: Cost[],
+    peer: string,
+    peers: Cost[],
+  ): Row => {
+    const [ours, theirs] = [costs, peers].map((all) => median(all.map((cost) => cost[what])));
+    const shown = (value = 0): string =>
+      what === 'traffic' ? `${Math.round(value).toLocaleString('en')} kB` : `${value.toFixed(2)} s`;
+    return row(`${title}: ${label}`, shown(ours), `${peer}: ${shown(theirs)}`, ours! / theirs!);
+  };
+  return [
+    rowOf('cpu', 'CPU time', later, 'build 10', early),
+    rowOf('cpu', 'CPU time', later, 'with wn join', [joined]),
+    rowOf('traffic', 'traffic', later, 'with wn join', [joined]),
+    host === onAnchor
+      ? rowOf('server', 'CPU time of the anchor', later, 'build 10', early)
+      : rowOf('cpu', 'CPU time of a ticket’s first job', [first], 'with wn join', [joined]),
+  ];
+}
+
 const rowsAt = (key: string, name: string, host: Host, sizes: readonly string[]) =>
-  sizes.map(
-    (size) =>
-      [`${key}-${size}`, (top: string) => measure(top, name, host, WORKSPACES[size]!)] as const,
-  );
+  sizes.map((size) => {
+    const workspace = WORKSPACES[size]!;
+    const rows = (top: string): Promise<Row[]> =>
+      withWorkspace(join(top, 'grown'), host, workspace, (costOf) =>
+        withWorkspace(join(top, 'new'), host, WORKSPACES['10']!, (costOfNew) =>
+          measure(`${name}, ${workspace.title}`, host, costOf, costOfNew),
+        ),
+      );
+    return [`${key}-${size}`, rows] as const;
+  });
 
 await measureSection(
   'bench:runners',
-  `The three commands of the [CI recipe](../guide/ci.md), on loopback: the median of ${BUILDS_MEASURED} builds after a first one. The peer is one build that joins, draws, locks and syncs. The earlier builds were made in process, as one device, and uploaded at once. The owner has just synced, so a copy begins at a current [starting point](../design/starting-points.md).`,
+  `The three commands of the [CI recipe](../guide/ci.md), on loopback: the median of ${BUILDS_MEASURED} builds after a first one. They take turns with the builds of a second workspace that begins at build 10. The other peer is one build that joins, draws, locks and syncs. The earlier builds were made in process, as one device, and uploaded at once. The owner has just synced, so a copy begins at a current [starting point](../design/starting-points.md).`,
   Object.fromEntries([
     ...rowsAt('anchor', 'an anchor', onAnchor, Object.keys(WORKSPACES)),
     ...rowsAt('git', 'a Git host', onGitHost, ['10', '1000', '10000']),
