@@ -11,7 +11,6 @@ import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/de
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const PARTY = '# Party\n\n- Ann brings cake\n';
-const PICTURE_BYTES = 700_000;
 
 describe('a folder that rclone carries', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -87,27 +86,43 @@ describe('a folder that rclone carries', function () {
     );
   });
 
-  it('may bring the newest files first, and break off in the middle of another', async () => {
-    const picture = randomBytes(PICTURE_BYTES);
+  /** Stops the copy in the middle of a picture, after a later edit has arrived. Returns why the sync fails. */
+  async function breakOffIn(picture: Buffer): Promise<string> {
     desk.write('picture.bin', picture);
     await sync(desk);
     desk.write('party.md', `${PARTY}- Ben brings lamps\n`);
     await sync(desk);
     const order = ['--check-first', '--order-by', 'name,descending', '--transfers', '1'];
-    const slowly = [...order, '--inplace', '--bwlimit', '200k'];
+    const slowly = [...order, '--inplace', '--bwlimit', `${picture.length / 12_500}k`];
     const child = rclone('copy', drive('desk'), drive('lap'), ...slowly);
-    await isPartlyThere(largest(drive('desk')));
+    await isPartlyThere(largest(drive('desk')), picture.length);
     const gone = once(child, 'exit');
     child.kill('SIGKILL');
     await gone;
-    const why = await lap.refuses(['sync'], 3, 'partly');
-    assert.match(why, /1 file there can’t be opened.*1 file there can’t be used/);
-    assert.equal(readFileSync(join(lap.root, 'party.md'), 'utf8'), PARTY);
+    return lap.refuses(['sync'], 3, 'partly');
+  }
+
+  async function bringsTheRest(picture: Buffer): Promise<void> {
     carry('desk');
     carry('lap', '--resync', '--resync-mode', 'path2');
     assert.equal(await sync(lap), '');
     assert(readFileSync(join(lap.root, 'picture.bin')).equals(picture));
     assert.match(readFileSync(join(lap.root, 'party.md'), 'utf8'), /lamps/);
+  }
+
+  it('may bring the newest files first, and break off in the middle of another', async () => {
+    const picture = randomBytes(250_000);
+    const why = await breakOffIn(picture);
+    assert.match(why, /1 file there can’t be opened.*1 file there can’t be used/);
+    assert.equal(readFileSync(join(lap.root, 'party.md'), 'utf8'), PARTY);
+    await bringsTheRest(picture);
+  });
+
+  it('may break off in a picture that is stored apart from its commit', async () => {
+    const picture = randomBytes(700_000);
+    assert.match(await breakOffIn(picture), /the newest content of picture\.bin is not here yet/);
+    assert.match(readFileSync(join(lap.root, 'party.md'), 'utf8'), /lamps/);
+    await bringsTheRest(picture);
   });
 
   function largest(root: string): string {
@@ -116,9 +131,9 @@ describe('a folder that rclone carries', function () {
     return paths.reduce((a, b) => (size(b) > size(a) ? b : a));
   }
 
-  async function isPartlyThere(path: string): Promise<void> {
+  async function isPartlyThere(path: string, bytes: number): Promise<void> {
     const target = join(drive('lap'), path);
     while (!existsSync(target) || statSync(target).size === 0) await pause(10);
-    assert(statSync(target).size < PICTURE_BYTES);
+    assert(statSync(target).size < bytes);
   }
 });
