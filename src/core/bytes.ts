@@ -59,7 +59,8 @@ export function cachedToHex(bytes: Uint8Array): string {
   if (known !== undefined && equalBytes(known.bytes, bytes)) return known.hex;
   const hex = toHex(bytes);
   if (idsInHex.size >= IDS_CACHED_MAX) idsInHex = new Map();
-  idsInHex.set(head, { bytes: bytes.slice(), hex });
+  // A Buffer's `slice` is a view, whose memory the caller may use again.
+  idsInHex.set(head, { bytes: new Uint8Array(bytes), hex });
   return hex;
 }
 
