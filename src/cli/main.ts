@@ -6,7 +6,7 @@
 import { EXIT } from '../core/errors.js';
 import { startEarlySshLogin } from '../app/remotes/connect/earlyLogin.js';
 import { closeRepositorySession, type InterruptReason } from '../app/workspace/context.js';
-import { prepareExit } from '../node/beforeExit.js';
+import { prepareExit, untilDiskAnswers } from '../node/beforeExit.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
 import type { CommandContext } from './context.js';
 import { interruptedError, toWnError } from '../app/workspace/failure.js';
@@ -78,6 +78,8 @@ export async function main(
     await printFailure(context, failure).catch(() => undefined);
   }
   await prepareExit();
+  // If the disk hangs, the signal's default action ends this wait.
+  if (context.interruption.reason !== undefined) await untilDiskAnswers();
 }
 
 /** Whether the line runs a command that may have to wait for an SSH login. */

@@ -3,6 +3,7 @@
  * do little, the duties of the base class show best.
  */
 import { once, type EventEmitter } from 'node:events';
+import { open } from 'node:fs/promises';
 import {
   Args,
   Flags,
@@ -78,6 +79,13 @@ class Probe extends WnCommand<typeof Probe, Plain> {
     return new Promise(() => undefined);
   }
 
+  /** Opens a named pipe that nobody writes, which holds a thread as a disk that hangs does. */
+  async stuck(): Promise<undefined> {
+    const opening = open(this.trailing[0]!);
+    await this.announce({ ready: true }, 'ready');
+    await opening;
+  }
+
   /** Sends itself Ctrl-C at a moment around synchronous work. */
   async interruptWork(moment: 'start' | 'middle' | 'end' | 'later'): Promise<undefined> {
     const { progress, interruption } = this.context as ProcessContext;
@@ -139,6 +147,7 @@ const acts: Readonly<Record<string, Act>> = {
   forever: (probe) => probe.forever(),
   wait: (probe) => probe.wait(),
   deaf: (probe) => probe.deaf(),
+  stuck: (probe) => probe.stuck(),
   'ctrl-c-start': (probe) => probe.interruptWork('start'),
   'ctrl-c-middle': (probe) => probe.interruptWork('middle'),
   'ctrl-c-end': (probe) => probe.interruptWork('end'),
@@ -184,4 +193,7 @@ const find = (argv: readonly string[], context: CommandContext) => {
   return Promise.resolve({ id: 'probe', command, class: commandClass });
 };
 
-void main(TABLE, process.argv.slice(2), find);
+void main(TABLE, process.argv.slice(2), find).then(() => {
+  // As `bin/wn.js` does. The other probes show that `main` leaves nothing running.
+  if (process.argv[2] === 'stuck') process.exit();
+});

@@ -1,7 +1,9 @@
 /** Duties of the base class and `main` to every command. The commands are in probe.ts. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-
+import { join } from 'node:path';
+import { discard, scratch } from '../../support/device.js';
 import { finished, onlyDocument, probe, startProbe } from '../../support/program.js';
 
 describe('a result', () => {
@@ -166,6 +168,16 @@ describe('an interruption', () => {
     child.kill('SIGINT');
     const { status, signal } = await ended;
     assert.ok(status === 130 || signal === 'SIGINT', `${status} ${signal}`);
+  });
+
+  it('ends a command whose disk hangs', async () => {
+    const folder = scratch();
+    execFileSync('mkfifo', [join(folder, 'pipe')]);
+    const child = startProbe(['stuck', '--', join(folder, 'pipe')]);
+    const ended = finished(child).finally(() => discard(folder));
+    await once(child.stdout, 'data');
+    child.kill('SIGTERM');
+    assert.equal((await ended).signal, 'SIGTERM');
   });
 
   it('by a reader that goes away is silent', async () => {
