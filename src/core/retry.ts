@@ -189,6 +189,11 @@ export function isOverloaded({ details }: WnError): boolean {
   return details['overloaded'] === true || details['reason'] === 'too_much';
 }
 
+/** Like `isOverloaded`, but also true if a login at `wn` began and broke, as on a starved machine. */
+export function mayBeOverloaded(error: WnError): boolean {
+  return isOverloaded(error) || error.details['brokenLogin'] === true;
+}
+
 /** This copy can't be written for now: another process holds its lock, or the disk is full. */
 export function isWriteBlocked(error: unknown): boolean {
   return hasObstacle(error, 'lock', 'space');

@@ -6,8 +6,8 @@
 import { WnError } from '../../core/errors.js';
 import {
   backOffMs,
-  isOverloaded,
   isTransient,
+  mayBeOverloaded,
   retry,
   sleep,
   type RetryPolicy,
@@ -134,7 +134,7 @@ function retryPolicy(
   return {
     ...EXCHANGE_RETRY_POLICY,
     forMs: retryMs,
-    ...(retriesOnlyOverload && { retryIf: isOverloaded, forMs: OVERLOAD_RETRY_MS }),
+    ...(retriesOnlyOverload && { retryIf: mayBeOverloaded, forMs: OVERLOAD_RETRY_MS }),
     signal: failover.retrySignal(remote, context.interruption.signal),
     onRetry: ({ message }, delayMs) =>
       logDebug(context, 'retry', () => `${name} in ${Math.round(delayMs)} ms, after: ${message}`),

@@ -68,6 +68,7 @@ export const SSH_ALGORITHMS = {
 export async function startSshClientChannel(
   transport: Duplex,
   options: DeviceSshOptions & { readonly expected: string | null },
+  onLoginAccepted?: () => void,
 ): Promise<FramedChannel> {
   const { Client, utils } = (await import('ssh2')).default;
   checkOpen(transport);
@@ -77,13 +78,14 @@ export async function startSshClientChannel(
   let shown: string | null = null;
   let peer = '';
   const opened = new Promise<FramedChannel>((resolve, reject) => {
-    client.on('error', (error) => reject(wrong ? otherDevice(shown) : unreachable(error.message)));
-    client.on('close', () => reject(unreachable('the connection was closed')));
+    client.on('error', (error) => reject(wrong ? otherDevice(shown) : brokenLogin(error.message)));
+    client.on('close', () => reject(brokenLogin('the connection was closed')));
+    client.once('ready', () => onLoginAccepted?.());
     const key = sshKeyOf(options.seed, utils.parseKey);
     const logIn = (): void =>
       void openSubsystemAtOnce(client, USER, key, SUBSYSTEM).then(
         (stream) => resolve(channelOver(stream, transport, guard, peer)),
-        (error: Error) => reject(unreachable(error.message)),
+        (error: Error) => reject(brokenLogin(error.message)),
       );
     // `ssh2` sends its service request right after this event, and that must go first.
     client.once('handshake', () => queueMicrotask(logIn));
@@ -117,8 +119,11 @@ export async function startSshClientConnection(
   options: Parameters<typeof startSshClientChannel>[1],
 ): Promise<Connection> {
   const closed = new Promise<void>((resolve) => transport.once('close', () => resolve()));
-  const channel = await startSshClientChannel(transport, options);
-  return { channel, fault: () => Promise.resolve(null), gone: () => closed };
+  // The channel opens before the listener has answered the login, which can still break.
+  let isAccepted = false;
+  const channel = await startSshClientChannel(transport, options, () => (isAccepted = true));
+  const fault = async () => (isAccepted ? null : brokenLogin('the login got no answer'));
+  return { channel, fault, gone: () => closed };
 }
 
 /** Returns an error if the peer's first bytes weren't the SSH banner of `wn`, else null. */
@@ -373,10 +378,16 @@ class Guard {
   }
 }
 
-function unreachable(why: string, remedy?: string): WnError {
+/** A listener that lacks CPU time drops logins, or answers too late. */
+function brokenLogin(why: string): WnError {
+  const remedy = 'wn runs there, but may be too busy; try again later';
+  return unreachable(why, remedy, { brokenLogin: true });
+}
+
+function unreachable(why: string, remedy?: string, details?: WnError['details']): WnError {
   return new WnError('unreachable', `no secure connection: ${why}`, {
     ...(remedy !== undefined && { hint: `nothing was exchanged; ${remedy}` }),
-    details: { reason: 'no_connection' },
+    details: { reason: 'no_connection', ...details },
   });
 }
 

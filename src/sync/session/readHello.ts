@@ -9,6 +9,7 @@ import { decodeMessage, encodeMessage, type HelloMessage } from './frames.js';
 import { notAdmittedError } from './hello.js';
 import {
   connectionLostError,
+  NO_GREETING_TEXT,
   refusalError,
   refusalCodeOf,
   withoutLocalDetails,
@@ -40,10 +41,7 @@ export async function readGreeting(
     late ??= why;
     void sendErrorAndClose(channel, late);
   };
-  const cancel = clock.after(
-    SYNC_ADMISSION_MS,
-    cutOff(refusalError('timeout', 'no greeting in time')),
-  );
+  const cancel = clock.after(SYNC_ADMISSION_MS, cutOff(refusalError('timeout', NO_GREETING_TEXT)));
   const stop = cutOff(refusalError('interrupted', 'this program is stopping'));
   signal?.addEventListener('abort', stop);
   if (signal?.aborted === true) stop();

@@ -79,6 +79,8 @@ const HINTS: Partial<Record<RefusalCode, string>> = {
   version: UPDATE_HINT,
 };
 
+export const NO_GREETING_TEXT = 'no greeting in time';
+
 /** The start of the peer's text when it refuses strong log records, which has no own code. */
 const OF_STRONG_LOG = 'wn refused records of the strong log';
 
@@ -92,7 +94,12 @@ export function refusedByPeerError(kind: RefusalCode, text: string): WnError {
     kind === 'denied' ? 'denied' : 'unreachable',
     `the other side ended the session: ${text}`,
     {
-      details: { refusal: kind, ...(text === TOO_MANY_SESSIONS_TEXT && { overloaded: true }) },
+      details: {
+        refusal: kind,
+        ...(text === TOO_MANY_SESSIONS_TEXT && { overloaded: true }),
+        // A caller sends its greeting at once, so one of the two machines was too busy.
+        ...(text === NO_GREETING_TEXT && { brokenLogin: true }),
+      },
       hint,
     },
   );

@@ -47,6 +47,7 @@ import { packRuns } from './pack.js';
 import { FirstExchange } from './peerPosition.js';
 import {
   connectionLostError,
+  NO_GREETING_TEXT,
   RESUME_HINT,
   refusalError,
   refusalCodeOf,
@@ -517,7 +518,7 @@ export class SyncSession {
   }
 
   private timeout(): readonly SyncEffect[] {
-    const text = this.admitted ? 'no message for too long' : 'no greeting in time';
+    const text = this.admitted ? 'no message for too long' : NO_GREETING_TEXT;
     const frame = encodeMessage({ type: 'error', code: 'timeout', text });
     return [{ do: 'send', frame }, ...this.salvage(refusalError('timeout', text, RESUME_HINT))];
   }
