@@ -1,6 +1,7 @@
 /** A commit reads a large tracked file once, unless a write during the reading could go unseen. */
 import assert from 'node:assert/strict';
 import { chunkOf } from '../../src/repo/blobs/chunkLists.js';
+import { findPackedChunk } from '../../src/repo/blobs/packs.js';
 import { chunkBoundaries } from '../../src/tree/text/chunker.js';
 import { World } from '../simulation/world.js';
 import { noise } from '../support/noise.js';
@@ -55,6 +56,22 @@ describe('tree, with a large file', () => {
       [...chunkBoundaries(edited)].map(([from, to]) => chunkOf(edited.subarray(from, to)).hash),
     );
   });
+
+  for (const blank of [0, 0xff]) {
+    it(`doesn’t take a chunk for unchanged if the file and its pack both have a sector of ${blank}`, async () => {
+      const edited = Buffer.from(FILM).fill(blank, 4_096, 4_608);
+      const { world, replica, ref, commit } = await editedFilm(edited);
+      const [first, ...others] = replica.blobs.chunksOf(ref())!;
+      const { file, offset, length } = findPackedChunk(replica.tables, first!)!;
+      const { storage } = replica.ports;
+      const pack = Buffer.from(storage.readSync(file)!);
+      await storage.replace(file, pack.fill(blank, offset + 4_096, offset + 4_608));
+      world.passTime();
+      assert.deepEqual(await commit(), []);
+      const changed = chunkOf(edited.subarray(0, length)).hash;
+      assert.deepEqual(replica.blobs.chunksOf(ref()), [changed, ...others]);
+    });
+  }
 
   it('takes a file with only a new time for unchanged', async () => {
     const { world } = await editedFilm(FILM);

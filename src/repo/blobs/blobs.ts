@@ -6,7 +6,7 @@
  *             | [size, hash of the whole, hash of a chunk that holds the list]      `chunkLists.ts`
  */
 import type { Canonical } from '../../core/encoding/canonical.js';
-import { fromHex } from '../../core/bytes.js';
+import { bufferOf, fromHex } from '../../core/bytes.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import { WnError, orNull, unlessBadSector } from '../../core/errors.js';
 import type { Path, Storage } from '../../core/ports.js';
@@ -61,6 +61,8 @@ export interface BlobOutline {
 }
 
 const WINDOW_BYTES = 8 * CHUNK_BYTES_MAX;
+/** Half a sector each, because a chunk may begin or end within one. */
+const BLANK_SECTORS = [Buffer.alloc(256, 0), Buffer.alloc(256, 0xff)];
 const INLINE_CHUNKS_MAX = 64;
 /** Parts may repeat, so a few bytes of lists could name more chunks than fit into memory. */
 const LISTED_IN_PARTS_MAX = WORKDIR_FILE_BYTES_MAX / CHUNK_BYTES_MIN + 1;
@@ -292,23 +294,39 @@ export class Blobs {
   /**
    * Returns a function that cuts the next chunk off a content. It first tries the chunk that came next
    * in `earlier`, because the search for a cut takes longer than a hash, and would find the same one.
+   * Comparing it with the stored bytes is faster still than the hash.
    */
   private chunkFinder(earlier: BlobRef | null): (rest: Uint8Array) => Chunk {
     // The last chunk ended with the file, not at a cut.
     const known = (earlier && this.chunksOf(earlier))?.slice(0, -1) ?? [];
     const places = new Map(known.map((hash, at) => [hash, at]));
+    const room = new ArrayBuffer(known.length > 0 ? CHUNK_BYTES_MAX : 0);
     let next = 0;
     return (rest) => {
       const likely = known[next++];
       const length = likely === undefined ? 0 : this.sizeOf(likely);
-      const isPossible = length >= CHUNK_BYTES_MIN && length <= CHUNK_BYTES_MAX;
-      const tried = isPossible ? chunkOf(rest.subarray(0, length)) : null;
-      if (tried !== null && tried.hash === likely) return tried;
+      if (likely !== undefined && length >= CHUNK_BYTES_MIN && length <= CHUNK_BYTES_MAX) {
+        const bytes = rest.subarray(0, length);
+        if (this.isStoredAs(likely, bytes, room) || chunkOf(bytes).hash === likely)
+          return { hash: likely, bytes };
+      }
       const [first] = this.boundaries(rest);
       const chunk = chunkOf(rest.subarray(0, first?.[1]));
       next = (places.get(chunk.hash) ?? known.length) + 1;
       return chunk;
     };
+  }
+
+  /**
+   * True if a pack has these bytes under `hash`. Blank sectors prove nothing: one fault of the disk can
+   * wipe the same part of the file and of the pack, and the hash would then stand for other bytes.
+   */
+  private isStoredAs(hash: string, bytes: Uint8Array, room: ArrayBuffer): boolean {
+    const packed = findPackedChunk(this.tables, hash);
+    const content = bufferOf(bytes);
+    if (packed === null || BLANK_SECTORS.some((blank) => content.includes(blank))) return false;
+    const stored = orNull(() => readPackRange(this.storage, packed, room));
+    return stored !== null && content.equals(stored);
   }
 
   /** Reads a chunk that lists other chunks. Null if it is missing or malformed. */

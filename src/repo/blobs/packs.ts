@@ -83,8 +83,9 @@ function parsePackTable(file: Path, table: Uint8Array): readonly PackedChunk[] {
 export function readPackRange(
   storage: Storage,
   { file, offset, length }: PackRange,
+  room?: ArrayBuffer,
 ): Uint8Array | null {
-  const bytes = storage.readSync(file, offset, offset + length);
+  const bytes = storage.readSync(file, offset, offset + length, room);
   return bytes?.byteLength === length ? bytes : null;
 }
 
