@@ -4,6 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
+import { orNull } from '../core/errors.js';
 import { EventFeed, type BoardSession } from './cards/session.js';
 import { FileCatalog } from './cards/catalog.js';
 import { GuestSessions } from './cards/guests.js';
@@ -124,9 +125,5 @@ class Sites {
 
 function workspaceIn(path: string): WorkspaceId | null {
   const name = path.split('/')[1] ?? '';
-  try {
-    return path.startsWith(`/${name}/`) ? parseId(name) : null;
-  } catch {
-    return null;
-  }
+  return path.startsWith(`/${name}/`) ? orNull(() => parseId(name)) : null;
 }

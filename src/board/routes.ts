@@ -1,5 +1,5 @@
 /** The board's JSON API. It calls the same functions as the commands. `api.ts` has the types. */
-import { WnError } from '../core/errors.js';
+import { nullOn, WnError } from '../core/errors.js';
 import { BOARD_BODY_BYTES_MAX } from '../core/limits.js';
 import { sleep } from '../core/retry.js';
 import { resolveRevision } from '../app/results/revision.js';
@@ -347,10 +347,7 @@ async function undo(
     return undoChange(repository, commit, { only }, context.clock.wallMs());
   });
   // Undoing the commit that made the file deletes it.
-  const shown = await card(session, id).catch((error: unknown) => {
-    if (error instanceof WnError && error.code === 'not_found') return null;
-    throw error;
-  });
+  const shown = await card(session, id).catch(nullOn('not_found'));
   return { ...undone, card: shown };
 }
 

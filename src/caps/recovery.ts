@@ -3,7 +3,8 @@
  * the key that genesis names. `recoveryCap` is that key's capability.
  */
 import { concat, fromBase32, fromHex, toBase32, toHex, utf8 } from '../core/bytes.js';
-import { WnError } from '../core/errors.js';
+import { parseJson } from '../core/encoding/json.js';
+import { orNull, WnError } from '../core/errors.js';
 import { crc32c } from '../core/encoding/crc32c.js';
 import { showId, type WorkspaceId } from '../core/model/ids.js';
 import { RECOVERY_FILE_CHARS_MAX } from '../core/limits.js';
@@ -94,12 +95,7 @@ function field(lines: readonly string[], name: string): string {
 function base32Field(lines: readonly string[], name: string, length: number): Uint8Array {
   const typed = field(lines, name).toLowerCase().replace(/[\s-]/g, '');
   const text = typed.replaceAll('o', '0').replace(/[il]/g, '1');
-  let bytes: Uint8Array | null = null;
-  try {
-    bytes = fromBase32(text);
-  } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-  }
+  const bytes = orNull(() => fromBase32(text));
   if (bytes?.byteLength === length) return bytes;
   const chars = Math.ceil((length * 8) / 5);
   throw new WnError(
@@ -114,10 +110,6 @@ function base32Field(lines: readonly string[], name: string, length: number): Ui
 /** The name is only shown to people, so edited text is accepted unchanged. */
 function nameField(lines: readonly string[]): string {
   const text = field(lines, 'name');
-  try {
-    const name: unknown = JSON.parse(text);
-    return typeof name === 'string' ? name : text;
-  } catch {
-    return text;
-  }
+  const name = parseJson(text);
+  return typeof name === 'string' ? name : text;
 }

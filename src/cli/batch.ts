@@ -7,6 +7,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 
+import { parseJson } from '../core/encoding/json.js';
 import { EXIT, WnError, type ExitCode } from '../core/errors.js';
 import {
   BATCH_GROUP_LINES_MAX,
@@ -256,12 +257,7 @@ function parseLine({ text }: Line): readonly string[] | WnError {
 }
 
 function parseArray(text: string): readonly string[] {
-  let words: unknown;
-  try {
-    words = JSON.parse(text);
-  } catch {
-    words = undefined;
-  }
+  const words = parseJson(text);
   if (!Array.isArray(words) || !words.every((word) => typeof word === 'string')) {
     throw new WnError('usage', 'the line is not a JSON array of strings');
   }

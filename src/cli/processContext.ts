@@ -1,5 +1,6 @@
 /** The context of a command started from a shell, with the process's own streams and signals. */
 import { resolve } from 'node:path';
+import { tryOr } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
 import { applyOnlyWriterSetting } from '../node/deviceSettings.js';
@@ -63,11 +64,7 @@ export async function processContext(
  * existing folder.
  */
 function workingFolder({ PWD = '/' }: NodeJS.ProcessEnv): string {
-  try {
-    return process.cwd();
-  } catch {
-    return resolve('/', PWD);
-  }
+  return tryOr(resolve('/', PWD), () => process.cwd());
 }
 
 /** See https://no-color.org: any non-empty value turns colours off. */

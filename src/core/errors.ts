@@ -102,13 +102,42 @@ export function pathFaultOrThrow(error: unknown): string {
   throw error;
 }
 
-/** The result of `run`. Null if it throws a `WnError`. */
-export function orNull<T>(run: () => T): T | null {
+/**
+ * Returns a `WnError`, so that the caller can continue after an expected failure. Rethrows any
+ * other error, since that is a bug.
+ */
+export function rethrowIfBug(error: unknown): WnError {
+  if (error instanceof WnError) return error;
+  throw error;
+}
+
+/** For a promise's `catch`: gives null for a `WnError` with one of `codes`, and throws all others. */
+export function nullOn(...codes: readonly ErrorCode[]): (error: unknown) => null {
+  return (error) => {
+    if (codes.includes(rethrowIfBug(error).code)) return null;
+    throw error;
+  };
+}
+
+/** The result of `run`. Null if it throws a `WnError`; with `code`, only one that has this code. */
+export function orNull<T>(run: () => T, code?: ErrorCode): T | null {
   try {
     return run();
   } catch (error) {
-    if (error instanceof WnError) return null;
+    if (error instanceof WnError && (code === undefined || error.code === code)) return null;
     throw error;
+  }
+}
+
+/**
+ * The result of `run`, or `fallback` if it throws anything. It would hide a bug, so it is only for
+ * calls of the system and of libraries that throw to say no.
+ */
+export function tryOr<T, F>(fallback: F, run: () => T): T | F {
+  try {
+    return run();
+  } catch {
+    return fallback;
   }
 }
 

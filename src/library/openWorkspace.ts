@@ -3,7 +3,7 @@ import { semaphore } from '../core/pool.js';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.js';
-import { orNull, WnError } from '../core/errors.js';
+import { nullOn, orNull, WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { realWorld } from '../node/world/world.js';
 import { applyOnlyWriterSetting } from '../node/deviceSettings.js';
@@ -236,9 +236,7 @@ class OpenedWorkspace implements api.Workspace {
           if (events.length > 0 || ended.signal.aborted) resolve();
         });
       }
-      await watching.catch((error: unknown) => {
-        if (!(error instanceof WnError) || error.code !== 'interrupted') throw error;
-      });
+      await watching.catch(nullOn('interrupted'));
     } finally {
       signal?.removeEventListener('abort', stop);
       stop();

@@ -1,6 +1,7 @@
 /** Reads and writes `settings.json` in the device's home: settings that hold for all workspaces. */
 import { join } from 'node:path';
 import { utf8 } from '../core/bytes.js';
+import { parseJson } from '../core/encoding/json.js';
 import { orNull } from '../core/errors.js';
 import { splitAbsolutePaths } from '../core/text/absolutePaths.js';
 import { machineMark } from './disk/copyIdentity.js';
@@ -40,12 +41,7 @@ export function applyOnlyWriterSetting(env: Environment): void {
 
 /** A missing or damaged file counts as one without settings. */
 function readStored(env: Environment): Readonly<Record<string, unknown>> {
-  const text = readSettingsFile(join(deviceHomeFolder(env), SETTINGS_FILE)) ?? '{}';
-  try {
-    return { ...(JSON.parse(text) as object) };
-  } catch {
-    return {};
-  }
+  return { ...(parseJson(readSettingsFile(join(deviceHomeFolder(env), SETTINGS_FILE))) as object) };
 }
 
 /** A null `value` removes the setting. */

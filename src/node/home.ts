@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, isAbsolute, resolve } from 'node:path';
 import { equalBytes, utf8 } from '../core/bytes.js';
+import { parseJson } from '../core/encoding/json.js';
 import { WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
 import { createFileIfAbsent, ensureFolderDurably } from './disk/durable.js';
@@ -205,21 +206,11 @@ async function loadOrCreateName(file: string, wanted: string): Promise<string> {
 }
 
 function parseName(text: string, file: string): string {
-  const name = nameOf(text);
-  if (name !== null && name !== '' && cleanDeviceName(name) === name) return name;
+  const { name } = (parseJson(text.replace(/^\ufeff/, '')) ?? {}) as { name?: unknown };
+  if (typeof name === 'string' && name !== '' && cleanDeviceName(name) === name) return name;
   throw new WnError('invalid', `'${file}' doesn’t hold a device’s name`, {
     hint: `write {"name": "…"} into it, or remove it and have it named after the machine`,
   });
-}
-
-function nameOf(text: string): string | null {
-  try {
-    const value: unknown = JSON.parse(text.replace(/^\ufeff/, ''));
-    if (typeof value !== 'object' || value === null || !('name' in value)) return null;
-    return typeof value.name === 'string' ? value.name : null;
-  } catch {
-    return null;
-  }
 }
 
 /** Removes control characters and cuts the name to the limit for a commit; never empty. */

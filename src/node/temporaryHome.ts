@@ -4,8 +4,8 @@
  */
 import * as fs from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { errnoOf, ignoringSystemErrors } from './disk/faults.js';
-import { FOLDER_MODE } from './disk/durable.js';
+import { ignoringSystemErrors } from './disk/faults.js';
+import { makeFolder } from './disk/durable.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -35,11 +35,7 @@ export function openTemporaryHome(env: Environment): string | null {
     const above = fs.statSync(dirname(home));
     // The owner of a folder can replace all that is in it.
     if (!isOursOrRoots(above)) return false;
-    try {
-      fs.mkdirSync(home, { mode: FOLDER_MODE });
-    } catch (error) {
-      if (errnoOf(error) !== 'EEXIST') throw error;
-    }
+    makeFolder(home);
     const stat = fs.lstatSync(home);
     return stat.isDirectory() && stat.uid === process.geteuid?.() && (stat.mode & 0o077) === 0;
   });

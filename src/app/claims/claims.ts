@@ -4,7 +4,7 @@
  * ends before the group can give the task to another device. `keeper.ts` renews a claim while a
  * command runs.
  */
-import { WnError } from '../../core/errors.js';
+import { nullOn, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import {
@@ -151,10 +151,7 @@ export async function claimNext(
     }
     const candidates = free.slice(0, CLAIM_CANDIDATES_MAX);
     const changesBefore = new Map(candidates.map((node) => [node, changesOf(node)]));
-    const claimed = await claim(group, candidates, 'all', options).catch((error: unknown) => {
-      if (!(error instanceof WnError) || error.code !== 'conflict') throw error;
-      return null;
-    });
+    const claimed = await claim(group, candidates, 'all', options).catch(nullOn('conflict'));
     if (claimed === null) continue;
     await withEarlierWork(group, claimed, options);
     // The commits that came with the claim may have finished the task, too.

@@ -10,7 +10,7 @@ import { signerFromSeed } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { NAME_BYTES_MAX } from '../../core/limits.js';
 import { ensureFolderDurably, removeEmptyFolders } from '../../node/disk/durable.js';
-import { errnoOf, toFileError } from '../../node/disk/faults.js';
+import { ignoringSystemErrors, toFileError } from '../../node/disk/faults.js';
 import { gitDataAround, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
 import { createWorkspace } from '../../repo/create.js';
@@ -180,11 +180,7 @@ export function emptyFolder(root: string): void {
 
 /** Removes a folder and ignores file system errors, which would hide the original failure. */
 function removeAfterFailure(folder: string): void {
-  try {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 2 });
-  } catch (error) {
-    if (errnoOf(error) === undefined) throw error;
-  }
+  ignoringSystemErrors(() => rmSync(folder, { recursive: true, force: true, maxRetries: 2 }));
 }
 
 /**

@@ -3,7 +3,7 @@ import { existsSync, lutimesSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
-import { errnoOf } from '../../node/disk/faults.js';
+import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import {
   openWithIsomorphicGit,
@@ -199,12 +199,8 @@ function dateFiles(
   for (const path of paths) {
     const time = Math.max(seconds, (dated.get(path) ?? 0) + SECONDS_APART_MIN);
     dated.set(path, time);
-    try {
-      lutimesSync(join(root, path), time, time);
-    } catch (error) {
-      // The file was left out, or this drive lets nobody set times.
-      if (errnoOf(error) === undefined) throw error;
-    }
+    // The file was left out, or this drive lets nobody set times.
+    ignoringSystemErrors(() => lutimesSync(join(root, path), time, time));
   }
 }
 

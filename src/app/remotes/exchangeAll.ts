@@ -3,7 +3,7 @@
  * remote doesn't delay the others or their files. At the end, forwards what one remote sent to
  * those that lack it.
  */
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
@@ -320,11 +320,7 @@ export async function tryIntroduceDevice(
   { replica, signer }: Repository,
 ): Promise<void> {
   if (isSilentRunner(replica) && !(await lacksStorageKey(replica))) return;
-  try {
-    await commitDeviceIntroduction(replica, signer, lockTimeoutMs);
-  } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-  }
+  await commitDeviceIntroduction(replica, signer, lockTimeoutMs).catch(rethrowIfBug);
 }
 
 /** Members give a storage's new key only to devices that they know. */

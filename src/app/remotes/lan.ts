@@ -2,7 +2,7 @@
  * Exchanges with members in the local network. Each member acts as a temporary remote.
  * `connect/lanMembers.ts` finds and connects to them.
  */
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
 import { showLanAddress } from './connect/address.js';
@@ -41,13 +41,8 @@ export async function exchangeWithLan(
     remotes: required ? [{ name, url: 'mdns:' }] : [],
     ends: required ? [{ name, ...NOTHING_EXCHANGED, error }] : [],
   });
-  let devices: readonly DeviceId[];
-  try {
-    devices = await lan.findMembers();
-  } catch (error) {
-    if (error instanceof WnError) return failed(error);
-    throw error;
-  }
+  const devices = await lan.findMembers().catch(rethrowIfBug);
+  if (devices instanceof WnError) return failed(devices);
   if (devices.length === 0) return failed(noMemberFound());
   const remotes = devices.map(lanRemoteOf);
   return { remotes, ends: await exchangeWithEach(remotes) };

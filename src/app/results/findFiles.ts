@@ -2,7 +2,7 @@
  * Finds the files that match a command's words: a path, a query, or both, as in `tasks/
  * status=todo`. Without words it finds all files.
  */
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, tryOr, WnError } from '../../core/errors.js';
 import { parseSchema } from '../../tree/fields/parseSchema.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { candidatesBelow } from '../../tree/query/candidates.js';
@@ -143,12 +143,7 @@ export function leadingPath(repository: Repository, words: readonly string[]): s
  */
 function isQuery(text: string): boolean {
   if (/^[^\s=<>!~"()]*\//.test(text)) return false;
-  try {
-    parseQuery(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return tryOr(null, () => parseQuery(text)) !== null;
 }
 
 /** Turns plain words that are neither a path nor a query into a search for all of them. */

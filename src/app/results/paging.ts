@@ -2,6 +2,7 @@
  * Pages of a list: `{items, total, next}`. A cursor holds the sort key of the page's last item. So
  * items that are added or removed between two calls don't shift the next page.
  */
+import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
 
 export interface Page<T> {
@@ -25,12 +26,8 @@ export function encodeCursor(key: unknown): string {
 
 /** Throws `usage` if the text isn't a cursor of this list. */
 export function decodeCursor<Key>(cursor: string, isKey: (value: unknown) => value is Key): Key {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(cursor, 'base64url').toString('utf8'));
-    if (isKey(value)) return value;
-  } catch {
-    // refused below
-  }
+  const value = parseJson(Buffer.from(cursor, 'base64url'));
+  if (value !== undefined && isKey(value)) return value;
   throw new WnError('usage', `not a cursor of this list: ${cursor}`, {
     hint: 'use next from the last answer, with the same sorting',
   });

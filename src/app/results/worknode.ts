@@ -1,5 +1,5 @@
 /** A worknode as `--json` shows it. */
-import { WnError } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { hlcFromMs, showTime, type Stamp } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType } from '../../core/model/op.js';
@@ -125,12 +125,7 @@ function fileFacts(folded: FoldedState, node: NodeId, path: string): Facts {
 
 /** Returns an empty schema if `wn.yaml` is broken, so that reading still works. */
 export function schemaOrEmpty(work: WorkCopyWithoutCommit): Schema {
-  try {
-    return work.schema();
-  } catch (error) {
-    if (error instanceof WnError) return new Schema([]);
-    throw error;
-  }
+  return orNull(() => work.schema()) ?? new Schema([]);
 }
 
 /** Nested fields have their path as name. */

@@ -1,6 +1,6 @@
 /** Turns the value of `--since` into the commits that a revocation leaves valid. */
 import type { SignedCap } from '../../caps/cap.js';
-import { WnError } from '../../core/errors.js';
+import { nullOn, WnError } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
 import { frontierArrivedBy } from '../../repo/arrivals.js';
@@ -20,10 +20,7 @@ export async function prepareCutoff(
   rev: string,
   nowMs: number,
 ): Promise<(rights: readonly SignedCap[]) => Promise<RevocationCutoff>> {
-  const known = await resolveRevision(replica, rev, nowMs).catch((error: unknown) => {
-    if (error instanceof WnError && error.code === 'not_found') return null;
-    throw error;
-  });
+  const known = await resolveRevision(replica, rev, nowMs).catch(nullOn('not_found'));
   const arrivedMs = Math.min(nowMs, hlcMs(known?.time ?? 0n));
   const arrived = await frontierArrivedBy(replica, arrivedMs);
   return async (rights) => {

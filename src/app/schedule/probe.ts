@@ -4,6 +4,7 @@
  * So this starts the schedule's own program as its scheduler would, with `wn schedule probe`.
  */
 import { existsSync } from 'node:fs';
+import { parseJson } from '../../core/encoding/json.js';
 import type { WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
@@ -19,7 +20,7 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { openCurrentRepository } from '../workspace/repository.js';
 import { launchOfSchedule, type ScheduleWithCommand } from './schedule.js';
-import { parseJsonOrNull, withStoredVariables } from './variables.js';
+import { withStoredVariables } from './variables.js';
 
 export interface ScheduleProbeOptions {
   /** The names of the remotes to try. */
@@ -81,7 +82,7 @@ export async function probeSchedule(
   const { stdout, stderr } = await collectOutput(child, ended).finally(cancel);
   if (context.interruption.signal.aborted) throw interruptedError();
   if (late.signal.aborted) return { kind: 'late' };
-  const { result, error } = (parseJsonOrNull(stdout) ?? {}) as ProbeDocument;
+  const { result, error } = (parseJson(stdout) ?? {}) as ProbeDocument;
   if (result?.failed !== undefined) return { kind: 'tried', failed: result.failed };
   if (error?.code === 'usage') return { kind: 'older', path: script };
   const why = (await ended)?.message ?? /^\w*Error\b.*/m.exec(stderr)?.[0] ?? stderr;

@@ -6,6 +6,7 @@
 import { existsSync, rmSync, statSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
+import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
@@ -111,17 +112,9 @@ export async function writeIfChanged(file: string, text: string): Promise<boolea
   return true;
 }
 
-export function parseJsonOrNull(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-}
-
 /** Null if the file is missing or damaged. */
 export function readVariables(file: string): Variables | null {
-  const stored = parseJsonOrNull(readSettingsFile(file) ?? '');
+  const stored = parseJson(readSettingsFile(file) ?? '');
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) return null;
   const areTexts = Object.values(stored).every((value) => typeof value === 'string');
   return areTexts ? (stored as Variables) : null;

@@ -6,6 +6,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
+import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
 import { sleep } from '../../core/retry.js';
@@ -35,12 +36,7 @@ import {
   type ServiceManager,
   type SystemJob,
 } from './systemJob.js';
-import {
-  parseJsonOrNull,
-  withoutLoginVariables,
-  writeIfChanged,
-  writePrivateFile,
-} from './variables.js';
+import { withoutLoginVariables, writeIfChanged, writePrivateFile } from './variables.js';
 import { escapeXml } from './xml.js';
 
 const FIRST_RUN_AFTER_MS = 60_000;
@@ -73,7 +69,7 @@ function readScript(env: Env, id: string): Partial<ScheduleEntry & Pick<SystemJo
   const script = readText(scriptFile(env, scheduleName(id)));
   if (script === null) return null;
   const json = /\nconst task = ([^\n]*);\r?\n/.exec(script)?.[1] ?? '';
-  return parseJsonOrNull(json) ?? {};
+  return parseJson(json) ?? {};
 }
 
 function taskEntry(env: Env, id: string): ScheduleEntry | null {

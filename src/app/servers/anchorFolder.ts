@@ -11,7 +11,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { orNull, tryOr, WnError } from '../../core/errors.js';
 import {
   parseDevice,
   parseId,
@@ -92,11 +92,7 @@ export class AnchorFolder {
   /** True also if its folder is unreadable, so that opening the workspace reports the reason. */
   isHosted(workspace: WorkspaceId): boolean {
     const format = join(this.locate(workspace).data, 'format');
-    try {
-      return statSync(format, { throwIfNoEntry: false }) !== undefined;
-    } catch {
-      return true;
-    }
+    return tryOr(true, () => statSync(format, { throwIfNoEntry: false }) !== undefined);
   }
 
   hosted(): readonly WorkspaceId[] {
@@ -134,9 +130,5 @@ export class AnchorFolder {
 
 /** Empty for the other entries of the root. */
 function parseFolderName(name: string): readonly WorkspaceId[] {
-  try {
-    return [parseId(name)];
-  } catch {
-    return [];
-  }
+  return orNull(() => [parseId(name)]) ?? [];
 }

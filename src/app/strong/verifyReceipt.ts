@@ -1,5 +1,5 @@
 /** Reads and verifies receipts, and explains the result. */
-import { readFileSync } from 'node:fs';
+import { parseJson } from '../../core/encoding/json.js';
 import { orNull } from '../../core/errors.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
@@ -10,6 +10,7 @@ import { decodeReceipt } from '../../consensus/receipts/receiptText.js';
 import type { Effect, MemberId, Receipt } from '../../consensus/strong/types.js';
 import type { Value } from '../../core/encoding/value.js';
 import { marksPlaceholderId } from '../../core/model/strong.js';
+import { readText } from '../../node/disk/readFile.js';
 import type { Context } from '../workspace/context.js';
 import { findRepositoryOrNull } from '../workspace/location.js';
 import { fieldName, fieldValueForJson } from '../results/operations.js';
@@ -175,14 +176,8 @@ function effectResult(effect: Effect): EffectResult {
 function workspaceAround({ cwd, env }: Context): WorkspaceId | null {
   const location = findRepositoryOrNull(cwd, env);
   if (location === null) return null;
-  try {
-    const { workspace } = JSON.parse(readFileSync(`${location.data}/config`, 'utf8')) as {
-      workspace?: unknown;
-    };
-    return typeof workspace === 'string' ? workspace : null;
-  } catch {
-    return null;
-  }
+  const config = parseJson(readText(`${location.data}/config`)) as { workspace?: unknown } | null;
+  return typeof config?.workspace === 'string' ? config.workspace : null;
 }
 
 function timeOf(data: Uint8Array): string | null {

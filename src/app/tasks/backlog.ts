@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { orNull } from '../../core/errors.js';
+import { orNull, tryOr } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { declareTypes, folderPattern } from '../../tree/fields/declareTypes.js';
@@ -82,9 +82,5 @@ function fileIn(dir: WorkDir, path: string): Uint8Array | null {
 }
 
 function fileAbove(root: string): Uint8Array | null {
-  try {
-    return readFileSync(join(root, '..', PROJECT_CONFIG));
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => readFileSync(join(root, '..', PROJECT_CONFIG)));
 }

@@ -4,11 +4,11 @@
  * watches the folder, and needs no other messages.
  */
 import { createHash } from 'node:crypto';
-import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '../../core/bytes.js';
 import type { ErrorCode } from '../../core/errors.js';
 import { ensureFolder } from '../../node/disk/durable.js';
+import { realPathOrNull } from '../../node/disk/nativePaths.js';
 import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
 import { deviceHomeFolder } from '../../node/home.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
@@ -113,9 +113,5 @@ function pathOf({ root }: Registration): string {
 }
 
 function realPathOf(folder: string): string {
-  try {
-    return realpathSync.native(folder);
-  } catch {
-    return folder;
-  }
+  return realPathOrNull(folder) ?? folder;
 }

@@ -1,11 +1,11 @@
 /** Reads arguments that name a device by its key: a request, a `did:key`, or an SSH public key. */
-import { readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { decodeCapRequest } from '../../caps/request.js';
 import { WnError } from '../../core/errors.js';
 import { whyBadPublicKey } from '../../core/model/crypto.js';
 import { parseDevice, showDevice, type DeviceId } from '../../core/model/ids.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { readRegularFile } from '../../node/disk/readFile.js';
 import { cleanDeviceName, userHomeFolder } from '../../node/home.js';
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
 import type { Context } from './context.js';
@@ -65,11 +65,6 @@ function keyIn(text: string): DeviceKeyArgument | null {
 /** Null unless the path leads to a file that could hold a key. Windows' shells don't expand `~`. */
 function smallFileAt({ cwd, env }: Pick<Context, 'cwd' | 'env'>, path: string): string | null {
   const file = /^~[/\\]/.test(path) ? join(userHomeFolder(env), path.slice(2)) : resolve(cwd, path);
-  try {
-    const stat = statSync(file);
-    if (path === '-' || !stat.isFile() || stat.size > KEY_FILE_BYTES_MAX) return null;
-    return decodeSettingsFile(readFileSync(file));
-  } catch {
-    return null;
-  }
+  const bytes = path === '-' ? null : readRegularFile(file, KEY_FILE_BYTES_MAX);
+  return bytes && decodeSettingsFile(bytes);
 }

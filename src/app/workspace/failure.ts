@@ -5,6 +5,8 @@
 import { WnError } from '../../core/errors.js';
 import { toFileError } from '../../node/disk/faults.js';
 
+export { rethrowIfBug } from '../../core/errors.js';
+
 /** Codes that always come from a disk. Others may also come from the network. */
 const DISK_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS']);
 const DENIED: ReadonlySet<string> = new Set(['EACCES', 'EPERM']);
@@ -25,15 +27,6 @@ export function toWnError(error: unknown): WnError {
     cause: error,
     hint: 'this is a bug in wn; run the command again with WN_LOG=debug and report what it prints',
   });
-}
-
-/**
- * Returns a `WnError`, so that the caller can continue after an expected failure. Rethrows any
- * other error, since that is a bug.
- */
-export function rethrowIfBug(error: unknown): WnError {
-  if (error instanceof WnError) return error;
-  throw error;
 }
 
 export function interruptedError(hint?: string): WnError {

@@ -4,13 +4,13 @@
  */
 import { toHex, utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Replica } from '../../repo/replica.js';
 import { rethrowIfBug } from './failure.js';
 import { sha256 } from '../../core/model/crypto.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/workCopy.js';
 import { matchesPathFilter, type NewFileGuard } from '../../tree/paths/names.js';
 import type { HeldChange } from '../../tree/scan/massChange.js';
-import { readJsonList, writeJsonList } from '../../tree/snapshot/jsonList.js';
 
 const HELD_BACK_PATH = 'held-back';
 const FAILED_PATH = 'commit-failed';

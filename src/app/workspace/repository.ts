@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import type { Decider } from '../../consensus/driver/decider.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
-import { WnError } from '../../core/errors.js';
+import { nullOn, WnError } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { nodeDeflate } from '../../node/deflate.js';
@@ -290,9 +290,7 @@ async function openHere(context: Context, heals: boolean): Promise<Repository> {
 /** Goes on with a purge that was interrupted, unless another process is at work or nothing can be written. */
 async function resumePurges({ replica, own }: Repository): Promise<void> {
   if (!hasUnfinishedPurges(replica) && !replica.purges.isDue('files')) return;
-  await own.updateFiles().catch((error: unknown) => {
-    if (!(error instanceof WnError) || !['busy', 'read_only'].includes(error.code)) throw error;
-  });
+  await own.updateFiles().catch(nullOn('busy', 'read_only'));
 }
 
 /** Opens a repository at a known location. The caller closes it. For `heals`, see `ReplicaPorts`. */

@@ -3,7 +3,7 @@
  * is certified and applied by Raft. A member that missed certificates gets the ledger's records
  * from the leader. `member.ts` decides when a vote may be sent.
  */
-import { WnError } from '../../core/errors.js';
+import { nullOn } from '../../core/errors.js';
 import {
   RAFT_ELECTION_TICKS,
   LEDGER_WRITE_DELAY_MS,
@@ -253,23 +253,16 @@ export class Certifier {
     await this.idle();
     const { ledger, overlay } = this.options;
     if (records.after > ledger.head().index) return false;
+    // A peer's bad records must not stop this member.
     const settled = await this.options
       .write(() => ledger.take(records.after, records.records))
-      .catch(ignoreInvalid);
-    if (settled.length === 0) return false;
+      .catch(nullOn('invalid'));
+    if (settled === null || settled.length === 0) return false;
     overlay.restart(ledger.state);
     this.answerWaiters(settled);
     this.written(settled);
     return true;
   }
-}
-
-/**
- * Turns an `invalid` error into "no new entries", so a peer's bad records can't stop this member.
- */
-function ignoreInvalid(error: unknown): readonly SettledEntry[] {
-  if (error instanceof WnError && error.code === 'invalid') return [];
-  throw error;
 }
 
 function settledOf({

@@ -7,7 +7,7 @@
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { id, record, uint } from '../../core/encoding/codec.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
 import { REDIAL_BACK_OFF } from '../limits.js';
 import type { Clock, Rng, SecureChannel } from '../../core/ports.js';
@@ -61,7 +61,8 @@ export class MemberLinks {
       if (this.closed || !isMeant || !isMember(caller)) return;
       await this.link(caller).take(channel, frames, false);
     } catch (error) {
-      ignoreUnlessBug(error);
+      // A broken or rejected connection is dialled again.
+      rethrowIfBug(error);
     } finally {
       await channel.close();
     }
@@ -124,10 +125,10 @@ class Link {
       const channel = withFragmentation(await dial(this.member));
       const { id, seat } = this.member;
       await channel.send(encodeCanonical(GREETING.encode({ caller: self, id, seat })));
-      void this.take(channel, channel.frames(), true).catch(ignoreUnlessBug);
+      void this.take(channel, channel.frames(), true).catch(rethrowIfBug);
     } catch (error) {
       // During shutdown, `dial` may fail in any way because its resources are closed already.
-      if (!this.closed) ignoreUnlessBug(error);
+      if (!this.closed) rethrowIfBug(error);
     }
   }
 
@@ -207,18 +208,10 @@ export async function readMemberGreeting(
       if (greeting.caller.device === opened.peer) return { ...greeting, channel, frames: rest };
     }
   } catch (error) {
-    ignoreUnlessBug(error);
+    rethrowIfBug(error);
   } finally {
     cancel();
   }
   await channel.close();
   return null;
-}
-
-/**
- * Ignores a broken or rejected connection, which is dialled again. Throws any error that isn't a
- * `WnError`.
- */
-function ignoreUnlessBug(error: unknown): void {
-  if (!(error instanceof WnError)) throw error;
 }

@@ -9,7 +9,7 @@
  * its own log is as up to date as that one, this member votes only for candidates whose log is.
  */
 import { equalBytes } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { nullOn } from '../../core/errors.js';
 import { STRONG_RECORDS_BATCH_BYTES } from '../limits.js';
 import type { EntryId } from '../raft/entries.js';
 import { membersOf } from '../strong/configuration.js';
@@ -82,11 +82,8 @@ export class MemberRecall {
       if (!this.positions.has(from.id)) this.positions.set(from.id, frame);
       await this.finishIfAllAnswered();
     } else if (frame.frame === 'records') {
-      const taken = await ledger.take(frame.after, frame.records).catch((error: unknown) => {
-        if (error instanceof WnError && error.code === 'invalid') return [];
-        throw error;
-      });
-      if (taken.length > 0) settled(taken);
+      const taken = await ledger.take(frame.after, frame.records).catch(nullOn('invalid'));
+      if (taken !== null && taken.length > 0) settled(taken);
     }
   }
 

@@ -6,7 +6,7 @@
 import { concat, equalBytes } from '../../core/bytes.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import { hashHex } from '../../core/model/crypto.js';
-import { assert, WnError } from '../../core/errors.js';
+import { assert, nullOn, WnError } from '../../core/errors.js';
 import { STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
 import { STRONG_CHECKPOINT_ENTRIES } from '../limits.js';
 import { hlcMs } from '../../core/model/hlc.js';
@@ -538,12 +538,8 @@ export class Ledger {
       this.current.index - this.checkpointed >= STRONG_CHECKPOINT_ENTRIES ||
       this.ledgerIndex.unwrittenBytes >= CHECKPOINT_BYTES;
     if (!isDue) return;
-    try {
-      await this.checkpoint();
-    } catch (error) {
-      // The records are durable without a checkpoint, so it can wait until the disk has room.
-      if (!(error instanceof WnError && error.code === 'disk_full')) throw error;
-    }
+    // The records are durable without a checkpoint, so it can wait until the disk has room.
+    await this.checkpoint().catch(nullOn('disk_full'));
   }
 
   private groupOf({ configuration }: Pick<Certificate, 'configuration'>): GroupId {

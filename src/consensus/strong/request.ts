@@ -15,7 +15,7 @@ import {
 import { equalBytes, cachedFromHex, cachedToHex, toHex } from '../../core/bytes.js';
 import { ALGORITHM_SUITE_ID, decodeHlc } from '../../core/model/commit.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
-import { assert, WnError } from '../../core/errors.js';
+import { assert, orNull, WnError } from '../../core/errors.js';
 import { nodeId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import {
@@ -209,12 +209,7 @@ export function parseSignedRequest(signed: SignedRequest): ParsedRequest {
 
 /** Returns null if `read` throws `invalid`. */
 export function nullIfInvalid<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof WnError && error.code === 'invalid') return null;
-    throw error;
-  }
+  return orNull(read, 'invalid');
 }
 
 /** Returns the id of the worknode that action `index` creates. */

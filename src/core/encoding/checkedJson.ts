@@ -4,6 +4,7 @@
  */
 import { utf8 } from '../bytes.js';
 import { crc32c } from './crc32c.js';
+import { parseJson } from './json.js';
 
 const CHECKSUM_BYTES = 32;
 
@@ -19,11 +20,7 @@ export function decodeCheckedJson(bytes: Uint8Array | null): unknown {
   const checksum = text.slice(-CHECKSUM_BYTES);
   const isChecked = /^[ \t]{32}$/.test(checksum);
   if (isChecked && checksum !== checksumOf(bytes.subarray(0, -CHECKSUM_BYTES))) return null;
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
+  return parseJson(text) ?? null;
 }
 
 function checksumOf(bytes: Uint8Array): string {

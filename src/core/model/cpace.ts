@@ -6,7 +6,7 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { ristretto255, ristretto255_hasher } from '@noble/curves/ed25519.js';
 import { concat, toHex, utf8 } from '../bytes.js';
-import { assert } from '../errors.js';
+import { assert, tryOr } from '../errors.js';
 import type { Rng } from '../ports.js';
 
 export const CPACE_SHARE_BYTES = 32;
@@ -84,11 +84,7 @@ function generatorOf({ password, channel, session }: CpaceInputs): Element {
 }
 
 function decodeElement(share: Uint8Array): Element | null {
-  try {
-    return ristretto255.Point.fromBytes(share);
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => ristretto255.Point.fromBytes(share));
 }
 
 /** The draft's `lv_cat`: each part after its length in LEB128. */

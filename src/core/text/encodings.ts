@@ -2,6 +2,7 @@
  * Reads and writes texts in UTF-16 and in the code pages of older programs. Files in these encodings
  * are stored as bytes, so only a merge and files of settings need this.
  */
+import { tryOr } from '../errors.js';
 import { TEXT_BYTES_MAX } from '../limits.js';
 
 /** A code page is `legacy`, because a file doesn't say which one it uses. `ascii` fits them all. */
@@ -58,11 +59,7 @@ export function decodeWith(label: string, bytes: Uint8Array): string | null {
     const text = Buffer.from(bytes).toString('latin1');
     return text.replace(/[\x80-\x9f]/g, (byte) => WINDOWS_1252[byte.charCodeAt(0) - 0x80]!);
   }
-  try {
-    return new TextDecoder(label, { fatal: true, ignoreBOM: true }).decode(bytes);
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => new TextDecoder(label, { fatal: true, ignoreBOM: true }).decode(bytes));
 }
 
 /**

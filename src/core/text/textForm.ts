@@ -4,6 +4,7 @@
  * characters. `encodeText(decodeText(bytes))` gives the same bytes. `content.ts` decides which
  * files are text.
  */
+import { tryOr } from '../errors.js';
 import { TEXT_BYTES_MAX } from '../limits.js';
 
 /**
@@ -30,12 +31,8 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 export function decodeText(bytes: Uint8Array): DecodedText {
   if (bytes.byteLength > TEXT_BYTES_MAX) return { ok: false, why: 'too-large' };
   if (bytes.includes(0)) return { ok: false, why: 'binary' };
-  let text: string;
-  try {
-    text = UTF8.decode(bytes);
-  } catch {
-    return { ok: false, why: 'invalid-utf8' };
-  }
+  let text = tryOr(null, () => UTF8.decode(bytes));
+  if (text === null) return { ok: false, why: 'invalid-utf8' };
   const bom = text.startsWith(BOM);
   if (bom) text = text.slice(BOM.length);
   if (!text.includes('\r')) return { ok: true, text, eol: 'lf', bom };

@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import { isAbsolute, posix, resolve } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
@@ -143,12 +143,8 @@ function savedContent(dir: WorkDir, path: string, size: number): BytesOrPieces {
 }
 
 function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile();
-  } catch {
-    // An argument can be any text, such as one that is too long for a path.
-    return false;
-  }
+  // An argument can be any text, such as one that is too long for a path.
+  return tryOr(false, () => statSync(path).isFile());
 }
 
 /** Null if there is no committed file at this path, or its content hasn't arrived. */

@@ -3,6 +3,7 @@
  * machine's `secrets.yaml`, go only to the addresses listed there, and are masked in the response.
  */
 import type { Context } from '../../app/workspace/context.js';
+import { tryOr } from '../../core/errors.js';
 import type { WebResponse, WebClient } from '../../node/net/webClient.js';
 import { JOB_HTTP_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
 import { resolveSecretHeaders, type SecretHeader } from './secrets.js';
@@ -142,9 +143,5 @@ function readResponse(
 }
 
 function parseJsonOrText(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
+  return tryOr(text, (): unknown => JSON.parse(text));
 }

@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
-import { errnoOf } from './faults.js';
+import { errnoOf, ignoringSystemErrors } from './faults.js';
 import { retryWhileHeld, retryWhileHeldSync } from './heldFiles.js';
 import { withOpenFile } from './readFile.js';
 import { SYSTEM } from '../system/current.js';
@@ -95,14 +95,19 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
   }
 }
 
-/** Makes one folder, durably; false if something of that name is there. */
-export async function makeFolderDurably(folder: string): Promise<boolean> {
+/** Makes one folder; false if something of that name is there. */
+export function makeFolder(folder: string): boolean {
   try {
     fs.mkdirSync(folder, { mode: FOLDER_MODE });
+    return true;
   } catch (error) {
     if (errnoOf(error) === 'EEXIST') return false;
     throw error;
   }
+}
+
+export async function makeFolderDurably(folder: string): Promise<boolean> {
+  if (!makeFolder(folder)) return false;
   await fsyncFolder(dirname(folder));
   return true;
 }
@@ -140,11 +145,7 @@ export function ensureFolderDurably(folder: string, mode = FOLDER_MODE): readonl
 
 /** Removes the given folders in order, and stops at the first that can't be removed. */
 export function removeEmptyFolders(folders: readonly string[]): void {
-  try {
-    for (const folder of folders) fs.rmdirSync(folder);
-  } catch (error) {
-    if (errnoOf(error) === undefined) throw error;
-  }
+  ignoringSystemErrors(() => folders.forEach((folder) => fs.rmdirSync(folder)));
 }
 
 /** Writes content under a temporary name beside `path`, and syncs it if it is `lasting`. */

@@ -5,8 +5,8 @@
 import * as fs from 'node:fs';
 import { WnError } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
-import { FOLDER_MODE, fsyncFolder } from './durable.js';
-import { errnoOf, isMissingFileError, toFileError, withFileErrors } from './faults.js';
+import { fsyncFolder, makeFolder } from './durable.js';
+import { isMissingFileError, toFileError, withFileErrors } from './faults.js';
 import { checkRelativePath, foldersAbove, parentOf } from './paths.js';
 
 export class StorageFolders {
@@ -43,11 +43,7 @@ export class StorageFolders {
   make(path: Path): void {
     for (const folder of foldersAbove(path)) {
       if (this.#known.has(folder)) continue;
-      try {
-        fs.mkdirSync(this.absolute(folder), { mode: FOLDER_MODE });
-      } catch (error) {
-        if (errnoOf(error) !== 'EEXIST') throw error;
-      }
+      makeFolder(this.absolute(folder));
       this.#isFolder(folder); // what was there may be a symlink
     }
   }

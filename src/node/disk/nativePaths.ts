@@ -1,6 +1,7 @@
 /** Converts between the system's own paths and relative paths with forward slashes. */
 import { realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, sep } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 
 /** Like `relative`, but in the form that every system and shell reads. */
 export function relativeWithSlashes(from: string, to: string): string {
@@ -33,10 +34,6 @@ function lineage(absolute: string): string[] {
   return paths.reverse();
 }
 
-function realPathOrNull(path: string): string | null {
-  try {
-    return realpathSync.native(path);
-  } catch {
-    return null;
-  }
+export function realPathOrNull(path: string): string | null {
+  return tryOr(null, () => realpathSync.native(path));
 }

@@ -11,7 +11,7 @@ import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { SYSTEM } from '../system/current.js';
 import {
   ensureFolder,
@@ -79,12 +79,8 @@ export class PublishedLink {
 
   /** Null if the list is lost. */
   listOf(name: string): FolderList | null {
-    try {
-      const text = readText(this.pathOf(name) + LIST_ENDING) ?? '';
-      return new Map(JSON.parse(text) as [string, ListedPath][]);
-    } catch {
-      return null;
-    }
+    const text = readText(this.pathOf(name) + LIST_ENDING) ?? '';
+    return tryOr(null, () => new Map(JSON.parse(text) as [string, ListedPath][]));
   }
 
   /** The files that somebody has edited in a folder or added to it, unless `noteSaved` has them. */

@@ -1,5 +1,6 @@
 /** Helpers that read a file as text, in pieces, or a byte range of it into a new buffer. */
 import * as fs from 'node:fs';
+import { tryOr } from '../../core/errors.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 
 /** Opens a file, and closes it after `use`. */
@@ -14,20 +15,12 @@ export function withOpenFile<T>(path: string, flags: string | number, use: (fd: 
 
 /** Null if there is no such file, or it can't be read. */
 export function readText(file: string): string | null {
-  try {
-    return fs.readFileSync(file, 'utf8');
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => fs.readFileSync(file, 'utf8'));
 }
 
 /** Like `readText`, for a file that a person may have saved in UTF-16 or Windows-1252. */
 export function readSettingsFile(file: string): string | null {
-  try {
-    return decodeSettingsFile(fs.readFileSync(file));
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => decodeSettingsFile(fs.readFileSync(file)));
 }
 
 /** Follows links. Null if the file can't be read, is larger, or is something like a pipe. */

@@ -6,6 +6,7 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { SYSTEM } from '../system/current.js';
+import { ignoringSystemErrors } from './faults.js';
 
 const SETGID = 0o2000;
 const GROUP_BITS = 0o070;
@@ -34,9 +35,6 @@ function hasGroupOfFolder(path: string, stat: fs.Stats): boolean {
 /** Takes the group's rights away, since the host or another pod may have users in that group. */
 export function closeToGroupIfOwner(path: string, stat: fs.Stats): void {
   if (stat.uid !== process.geteuid?.()) return;
-  try {
-    fs.chmodSync(path, stat.mode & 0o7777 & ~GROUP_BITS);
-  } catch {
-    // The volume is read-only.
-  }
+  // Fails if the volume is read-only.
+  ignoringSystemErrors(() => fs.chmodSync(path, stat.mode & 0o7777 & ~GROUP_BITS));
 }

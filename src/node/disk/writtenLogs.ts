@@ -4,6 +4,8 @@
  */
 import { constants, mkdirSync, readFileSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { parseJson } from '../../core/encoding/json.js';
+import { tryOr } from '../../core/errors.js';
 import type { LogHighWaterMarks } from '../../repo/log/api.js';
 import { withOpenFile } from './readFile.js';
 
@@ -17,20 +19,11 @@ function overwrite(file: string, text: string): void {
 
 /** Opens the record of each log's last written seq. `file` returns its path when first needed. */
 export function openLastWrittenSeqs(file: () => string): LogHighWaterMarks {
-  const read = (): string => {
-    try {
-      return readFileSync(file(), 'utf8');
-    } catch {
-      return ''; // not there yet, or there is no home
-    }
-  };
-  const parse = (text: string): Readonly<Record<string, unknown>> => {
-    try {
-      return JSON.parse(text) as Record<string, unknown>;
-    } catch {
-      return {}; // torn by a crash
-    }
-  };
+  // The file isn't there at first, or without a home. A crash may have torn it.
+  const read = (): string => tryOr('', () => readFileSync(file(), 'utf8'));
+  const parse = (text: string): Readonly<Record<string, unknown>> => ({
+    ...(parseJson(text) as object),
+  });
   return {
     last: (log) => {
       const last = parse(read())[log];

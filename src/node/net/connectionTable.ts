@@ -3,12 +3,12 @@
  * a member afterwards. Strangers give way to new callers, since a few silent ones could otherwise
  * block all others. The limits for strangers don't count members, so an office can share an address.
  */
-import { readFileSync } from 'node:fs';
 import {
   CONNECTIONS_DEFAULT,
   STRANGERS_DEFAULT,
   STRANGERS_PER_ADDRESS_DEFAULT,
 } from '../../core/limits.js';
+import { readText } from '../disk/readFile.js';
 
 export interface ConnectionLimits {
   readonly all: number;
@@ -129,12 +129,8 @@ class EntryGroups {
 
 /** Without this bound, strangers could take the descriptors that the process needs to store commits. */
 function descriptorsForConnections(): number {
-  try {
-    const [, max] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? [];
-    if (max === undefined) return Infinity;
-    return Math.max(Number(max) / 2, Number(max) - DESCRIPTORS_RESERVED);
-  } catch {
-    // Only Linux has that file. The limits of the other systems are above the defaults.
-    return Infinity;
-  }
+  // Only Linux has that file. The limits of the other systems are above the defaults.
+  const [, max] = /^Max open files +(\d+)/m.exec(readText('/proc/self/limits') ?? '') ?? [];
+  if (max === undefined) return Infinity;
+  return Math.max(Number(max) / 2, Number(max) - DESCRIPTORS_RESERVED);
 }

@@ -3,6 +3,7 @@
  * `AF_NETLINK` forbid listing them. Sockets work there all the same.
  */
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
+import { tryOr } from '../../core/errors.js';
 
 export type InterfaceAddress = NetworkInterfaceInfo & {
   /** The interface's name, such as `eth0`. */
@@ -13,11 +14,9 @@ export const INTERFACES_HIDDEN = 'this system doesn’t let wn list its network 
 
 /** Null if the system forbids the listing. */
 export function interfaceAddresses(): readonly InterfaceAddress[] | null {
-  try {
-    return Object.entries(networkInterfaces()).flatMap(([name, infos = []]) =>
+  return tryOr(null, () =>
+    Object.entries(networkInterfaces()).flatMap(([name, infos = []]) =>
       infos.map((info) => ({ ...info, name })),
-    );
-  } catch {
-    return null;
-  }
+    ),
+  );
 }

@@ -4,7 +4,7 @@
  */
 import { request, STATUS_CODES } from 'node:http';
 import { isIP, type Socket } from 'node:net';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { CONNECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
@@ -193,11 +193,7 @@ export function proxyLoginHeader({ username, password }: URL): Readonly<Record<s
 
 /** Leaves a `%` that escapes nothing as it is. */
 export function unescapeUrlPart(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return tryOr(text, () => decodeURIComponent(text));
 }
 
 const bracketed = (host: string): string => (isIP(host) === 6 ? `[${host}]` : host);

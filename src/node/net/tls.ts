@@ -3,7 +3,7 @@ import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { SSH_HANDSHAKE_TIMEOUT_MS } from '../../core/limits.js';
 import { toFileError } from '../disk/faults.js';
 import { startAnswerTimer } from './answerTimer.js';
@@ -103,11 +103,8 @@ function isPinned(key: KeyObject | undefined, pin: string | Buffer): boolean {
   if (key === undefined || der === undefined) return false;
   if (typeof pin === 'string')
     return pin === `sha256//${createHash('sha256').update(der).digest('base64')}`;
-  try {
-    return pin.equals(der) || createPublicKey(pin).equals(key);
-  } catch {
-    return false; // the file has no key in PEM
-  }
+  // Throws if the file has no key in PEM.
+  return tryOr(false, () => pin.equals(der) || createPublicKey(pin).equals(key));
 }
 
 function noTls(host: string, cause: NodeJS.ErrnoException, authorityHint?: string): WnError {

@@ -6,17 +6,15 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { crc32c } from '../../core/encoding/crc32c.js';
+import { tryOr } from '../../core/errors.js';
 import { deviceHomeFolder } from '../home.js';
 import type { SshTarget } from './systemSsh.js';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
 export function needsLauncher(env: Env, target: SshTarget, words: readonly string[]): boolean {
-  try {
-    return existsSync(fileOf(env, target, words));
-  } catch {
-    return false; // a user without a home folder
-  }
+  // Throws for a user without a home folder.
+  return tryOr(false, () => existsSync(fileOf(env, target, words)));
 }
 
 export function noteNeedsLauncher(

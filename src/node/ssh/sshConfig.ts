@@ -4,6 +4,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { isAbsolute, join, parse } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 import { readRegularFile } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -67,9 +68,5 @@ function namesMatching(folder: string, pattern: string): readonly string[] {
     return found === '?' || found.length > 1 ? '.' : `\\${found}`;
   });
   const wanted = new RegExp(`^${pattern.startsWith('.') ? '' : '(?!\\.)'}${source}$`);
-  try {
-    return readdirSync(folder).filter((name) => wanted.test(name));
-  } catch {
-    return [];
-  }
+  return tryOr([], () => readdirSync(folder).filter((name) => wanted.test(name)));
 }

@@ -1,6 +1,7 @@
 /** Linux, which tells about its disks and processes through statfs(2), `/proc` and `/sys`. */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 import { usersOfGroup } from './linuxGroups.js';
 import { inventsInodes, networkFileSystemName } from './linuxMounts.js';
 import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
@@ -31,12 +32,8 @@ export const LINUX: OperatingSystem = {
  * ctime. With statx, the birth time of `/proc` is 0, since that file system keeps none.
  */
 function lacksStatx(): boolean {
-  try {
-    const { birthtimeNs, ctimeNs } = fs.statSync('/proc/self', { bigint: true });
-    return birthtimeNs === ctimeNs;
-  } catch {
-    return false;
-  }
+  const stat = tryOr(null, () => fs.statSync('/proc/self', { bigint: true }));
+  return stat !== null && stat.birthtimeNs === stat.ctimeNs;
 }
 
 function isLocalDisk(folder: string): boolean {

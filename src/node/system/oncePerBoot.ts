@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { hostname, uptime } from 'node:os';
 import { dirname } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 
 const ANSWER_MS = 60_000;
 /** The time of the boot is computed from two clocks, one of which may count whole seconds. */
@@ -70,11 +70,8 @@ export function lastingId(file: string, ask: () => string | null): string | null
 }
 
 function readKept(file: string): Partial<KeptAnswer> {
-  try {
-    return { ...(JSON.parse(fs.readFileSync(file, 'utf8')) as object) };
-  } catch {
-    return {}; // missing, or another process is just writing it
-  }
+  // The file may be missing, or another process is just writing it.
+  return tryOr({}, () => ({ ...(JSON.parse(fs.readFileSync(file, 'utf8')) as object) }));
 }
 
 function keep(file: string, kept: KeptAnswer): void {

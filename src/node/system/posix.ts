@@ -1,5 +1,6 @@
 /** The common rules of Linux and macOS. They also serve for other systems, such as FreeBSD. */
 import { readFileSync } from 'node:fs';
+import { tryOr } from '../../core/errors.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import type { OperatingSystem } from './operatingSystem.js';
 
@@ -89,11 +90,7 @@ export function whyTooLongForSocket(path: string, bytesMax: number): string | nu
 
 /** Empty if the file is missing or can't be read. */
 export function readSystemFile(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
+  return tryOr('', () => readFileSync(file, 'utf8'));
 }
 
 /** Null on systems without that file. */

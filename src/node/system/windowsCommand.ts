@@ -10,7 +10,7 @@
  */
 import { lstatSync } from 'node:fs';
 import { win32 } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import type { ProgramEnvironment, ProgramLaunch, ProgramPlace } from './operatingSystem.js';
 import { readSystemFile } from './posix.js';
 
@@ -66,11 +66,7 @@ function pathFolders(env: ProgramEnvironment): string[] {
 
 /** Doesn't follow links, since stat fails for those that start apps from Microsoft's store. */
 function isFile(path: string): boolean {
-  try {
-    return lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === false;
-  } catch {
-    return false;
-  }
+  return tryOr(false, () => lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === false);
 }
 
 /** The last line of such a file: a script for `_prog`, or an executable. */

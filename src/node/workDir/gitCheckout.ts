@@ -1,6 +1,7 @@
 /** Finds the Git checkout that a folder is in, and runs the system's `git` there. */
 import { existsSync, statSync, type Stats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 import { readText } from '../disk/readFile.js';
 import { execFileSync } from '../system/childProcess.js';
 
@@ -67,11 +68,8 @@ export function gitOutputOrNull(
 }
 
 function statOrNull(path: string): Stats | null {
-  try {
-    return statSync(path, { throwIfNoEntry: false }) ?? null;
-  } catch {
-    return null; // a parent is a file, or can't be read
-  }
+  // Throws if a parent is a file, or can't be read.
+  return tryOr(null, () => statSync(path, { throwIfNoEntry: false }) ?? null);
 }
 
 /**

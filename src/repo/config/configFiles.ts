@@ -4,7 +4,7 @@
  * whole. `trustedCommands.ts` decides whether commands in them may run.
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, tryOr, WnError } from '../../core/errors.js';
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
 import type { DeviceId, Epoch, NodeId, WorkspaceId } from '../../core/model/ids.js';
@@ -247,11 +247,7 @@ export interface JoinCredentials {
 export async function readJoinCredentials(storage: Storage): Promise<JoinCredentials | null> {
   if ((await storage.size('joining')) === null) return null;
   const value = decodeCheckedJson(await storage.read('joining'));
-  try {
-    return parseJoinCredentials(value as object);
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => parseJoinCredentials(value as object));
 }
 
 export async function writeJoinCredentials(

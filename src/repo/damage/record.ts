@@ -7,6 +7,7 @@
  *   damage/known      JSON, see `DamageState`
  */
 import { equalBytes, utf8 } from '../../core/bytes.js';
+import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import { logId, type LogId, type NodeId } from '../../core/model/ids.js';
@@ -223,9 +224,5 @@ export function cutHistoryError(): WnError {
 
 /** A record that is damaged itself counts as empty. The slow reading finds the damage again. */
 function parse(bytes: Uint8Array): DamageState {
-  try {
-    return { ...NO_DAMAGE, ...(JSON.parse(Buffer.from(bytes).toString('utf8')) as object) };
-  } catch {
-    return NO_DAMAGE;
-  }
+  return { ...NO_DAMAGE, ...(parseJson(bytes) as object) };
 }

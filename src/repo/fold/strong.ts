@@ -15,7 +15,7 @@ import {
   type Canonical,
 } from '../../core/encoding/canonical.js';
 import { fromHex, toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { stamp, stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, LogId, NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type NodeType } from '../../core/model/op.js';
@@ -318,13 +318,9 @@ function statesOf(field: StrongField): FieldStateByType {
 
 /** Null if the field type can't hold the value. Such a write shows nothing. */
 function wholeState(type: AnyFieldType, { value, at }: StrongField): unknown {
-  try {
-    const arg = type.decode(wholeArg(type, value), STRONG_LOG_ID);
-    return type.apply(type.empty(), arg, at);
-  } catch (error) {
-    if (error instanceof WnError) return null;
-    throw error;
-  }
+  return orNull(() =>
+    type.apply(type.empty(), type.decode(wholeArg(type, value), STRONG_LOG_ID), at),
+  );
 }
 
 function wholeArg(type: AnyFieldType, value: Canonical | undefined): Canonical {

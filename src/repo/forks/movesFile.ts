@@ -5,6 +5,7 @@
  *   tree/moved-ids    JSON [id…]                   the former ids of all moved commits
  */
 import { utf8 } from '../../core/bytes.js';
+import { readJsonList } from '../../core/encoding/jsonList.js';
 import type { CommitId } from '../../core/model/ids.js';
 import type { Path, Storage } from '../../core/ports.js';
 import type { LogMove } from './repeat.js';
@@ -21,7 +22,7 @@ export async function noteMoves(
   formerIds: readonly CommitId[],
 ): Promise<void> {
   const add = (path: Path, items: readonly unknown[]): Promise<void> =>
-    storage.replace(path, utf8(JSON.stringify([...readList(storage, path), ...items])));
+    storage.replace(path, utf8(JSON.stringify([...readJsonList(storage, path), ...items])));
   await add(FORMER_IDS, formerIds);
   await add(
     MOVES,
@@ -30,7 +31,7 @@ export async function noteMoves(
 }
 
 export function notedMoves(storage: Storage): readonly NotedMove[] {
-  return readList(storage, MOVES);
+  return readJsonList(storage, MOVES);
 }
 
 export function forgetNotedMoves(storage: Storage): Promise<void> {
@@ -38,15 +39,5 @@ export function forgetNotedMoves(storage: Storage): Promise<void> {
 }
 
 export function isFormerId(storage: Storage, id: CommitId): boolean {
-  return readList(storage, FORMER_IDS).includes(id);
-}
-
-function readList<Item>(storage: Storage, path: Path): readonly Item[] {
-  const bytes = storage.readSync(path);
-  try {
-    return bytes === null ? [] : (JSON.parse(Buffer.from(bytes).toString('utf8')) as Item[]);
-  } catch {
-    // A damaged note must not stop every command.
-    return [];
-  }
+  return readJsonList(storage, FORMER_IDS).includes(id);
 }

@@ -4,6 +4,8 @@
  * since the last slice. Takes no lock, and only names suspects.
  */
 import { utf8 } from '../../core/bytes.js';
+import { parseJson } from '../../core/encoding/json.js';
+import { tryOr } from '../../core/errors.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { indexedChunkFiles } from '../blobs/packs.js';
 import type { ReplicaState } from '../replicaState.js';
@@ -44,13 +46,8 @@ export interface ScrubOptions {
 
 /** Null if the copy was never read. */
 export function readScrubState(storage: Storage): ScrubState | null {
-  try {
-    const text = Buffer.from(storage.readSync(STATE_PATH) ?? []).toString('utf8');
-    const state = JSON.parse(text) as ScrubState;
-    return typeof state.after === 'string' && Number.isFinite(state.sliceMs) ? state : null;
-  } catch {
-    return null;
-  }
+  const state = parseJson(tryOr(null, () => storage.readSync(STATE_PATH))) as ScrubState | null;
+  return typeof state?.after === 'string' && Number.isFinite(state.sliceMs) ? state : null;
 }
 
 /** Reads the slice that is due. Returns true if that has ended a pass. */

@@ -2,7 +2,7 @@
  * Reads a caller's first message, to learn the workspace and purpose before answering. The returned
  * channel repeats the message for the next reader. `hello.ts` decides who is admitted.
  */
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeMessage, encodeMessage, type HelloMessage } from './frames.js';
@@ -74,12 +74,8 @@ export function denyAndClose(channel: SecureChannel): Promise<void> {
 export async function sendErrorAndClose(channel: SecureChannel, why: WnError): Promise<void> {
   const reason = withoutLocalDetails(why);
   const frame = encodeMessage({ type: 'error', code: refusalCodeOf(reason), text: reason.message });
-  try {
-    await channel.send(frame);
-  } catch (error) {
-    // The peer may be gone already.
-    if (!(error instanceof WnError)) throw error;
-  }
+  // The peer may be gone already.
+  await channel.send(frame).catch(rethrowIfBug);
   await channel.close();
 }
 

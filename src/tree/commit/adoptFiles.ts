@@ -6,6 +6,7 @@
  * here.
  */
 import { utf8 } from '../../core/bytes.js';
+import { parseJson } from '../../core/encoding/json.js';
 import type { FileStat, Storage, WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -81,12 +82,9 @@ async function note(storage: Storage, noted: AdoptionMarker): Promise<void> {
 function readMarker(storage: Storage): AdoptionMarker | null {
   const bytes = storage.readSync(NOTED);
   if (bytes === null) return null;
-  try {
-    return JSON.parse(Buffer.from(bytes).toString('utf8')) as AdoptionMarker;
-  } catch {
-    // The marker still counts, and only its counts and the device's name are lost.
-    return { name: '', equal: 0, merged: [], apart: [], newThere: 0 };
-  }
+  // A damaged marker still counts, and only its counts and the device's name are lost.
+  const blank = { name: '', equal: 0, merged: [], apart: [], newThere: 0 };
+  return (parseJson(bytes) as AdoptionMarker | undefined) ?? blank;
 }
 
 /**

@@ -6,6 +6,7 @@
  * The record is local. It is written by the first autosave, not by each: later ones have their message.
  */
 import { utf8 } from '../../core/bytes.js';
+import { parseJson } from '../../core/encoding/json.js';
 import type { Commit } from '../../core/model/commit.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { AUTOSAVE_MESSAGE, commitsOfChange } from '../../repo/history/api.js';
@@ -49,15 +50,10 @@ export interface SaveRecord {
 
 /** Null if no save is open. A torn record counts as none. */
 export function readSaveRecord({ ports, author }: Replica): SaveRecord | null {
-  const bytes = ports.storage.readSync(SAVE_RECORD_PATH);
-  if (bytes === null) return null;
-  try {
-    const record = JSON.parse(Buffer.from(bytes).toString('utf8')) as SaveRecord;
-    if (![record.listed, record.closed, record.overtaken].every(Array.isArray)) return null;
-    return (record.log ?? author.log) === author.log ? { ...record, log: author.log } : null;
-  } catch {
+  const record = parseJson(ports.storage.readSync(SAVE_RECORD_PATH)) as SaveRecord | undefined;
+  if (!record || ![record.listed, record.closed, record.overtaken].every(Array.isArray))
     return null;
-  }
+  return (record.log ?? author.log) === author.log ? { ...record, log: author.log } : null;
 }
 
 function writeSaveRecord({ ports }: Replica, record: SaveRecord): Promise<void> {

@@ -1,8 +1,8 @@
 /** Tells the user what stays on this device although no rule ignores it any more. */
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Storage } from '../../core/ports.js';
 import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
 import { forceCommand } from '../scan/forceCommand.js';
-import { readJsonList, writeJsonList } from '../snapshot/jsonList.js';
 import { readPrivateRecord, type PrivateRecord } from './record.js';
 
 const TOLD = 'tree/private-told';

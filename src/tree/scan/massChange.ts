@@ -3,12 +3,12 @@
  * are a wrong command, a full disk, or a drive that isn't mounted.
  */
 import { WnError } from '../../core/errors.js';
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 import { parentPath } from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { readJsonList, writeJsonList } from '../snapshot/jsonList.js';
 import { namedPathTest, type ChangeSelection } from './selection.js';
 import { pathsAfter, withoutDeletes, type Findings } from './leftOut.js';
 

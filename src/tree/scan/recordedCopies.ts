@@ -1,9 +1,9 @@
 /** The list of the files that `../conflicts/versionCopies.ts` has written, which no commit takes. */
 import { groupBy } from '../../core/collections.js';
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { baseName } from '../paths/names.js';
-import { readJsonList, writeJsonList } from '../snapshot/jsonList.js';
 import type { ScanResult } from './scan.js';
 
 const COPIES = 'tree/version-copies.json';

@@ -5,13 +5,13 @@
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, type TreeEntry } from '../snapshot/entry.js';
-import { readJsonList, writeJsonList } from '../snapshot/jsonList.js';
 import type { TreeState } from '../snapshot/state.js';
 import { textOfEntry } from './editedBase.js';
 import { currentBase } from './renderFile.js';

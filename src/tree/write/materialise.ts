@@ -448,12 +448,7 @@ function make(
 
 /** Null if somebody has just put something there. */
 function link(dir: WorkDir, path: string, target: string): FileStat | null {
-  try {
-    return dir.symlink(path, target);
-  } catch (error) {
-    if (error instanceof WnError && error.code === 'exists') return null;
-    throw error;
-  }
+  return orNull(() => dir.symlink(path, target), 'exists');
 }
 
 function fileOf(input: Pass, step: WriteStep): FileWrite {

@@ -4,7 +4,7 @@
  */
 import { equalBytes } from '../../core/bytes.js';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { SYNC_UNWRITTEN_NAMED_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { isBelowAnyFolder, type SkippedPath } from '../paths/names.js';
@@ -37,7 +37,5 @@ export async function saveUnwrittenRecord(
   const unwritten = all.slice(0, SYNC_UNWRITTEN_NAMED_MAX).map(({ path, why }) => ({ path, why }));
   const bytes = encodeCheckedJson({ unwritten, total: all.length });
   if (before !== null && equalBytes(before, bytes)) return;
-  await storage.replace(PATH, bytes, false).catch((error: unknown) => {
-    if (!(error instanceof WnError)) throw error;
-  });
+  await storage.replace(PATH, bytes, false).catch(rethrowIfBug);
 }

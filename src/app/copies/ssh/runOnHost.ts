@@ -2,6 +2,7 @@
  * Runs an ordinary `wn` command on a host, as the account of the SSH login. Making copies and giving
  * rights go this way and never through `wn serve`, so a key that may only serve can do neither.
  */
+import { parseJson } from '../../../core/encoding/json.js';
 import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../../core/errors.js';
 import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
 import {
@@ -89,9 +90,5 @@ export async function runWordsOnHost<Result>(
 
 /** Skips other lines, which a start-up file of the shell may print. Empty if there is no document. */
 function jsonDocumentIn(stdout: string): JsonDocument {
-  try {
-    return JSON.parse(/\{"ok":[^\n]*/.exec(stdout)?.[0] ?? '') as JsonDocument;
-  } catch {
-    return {};
-  }
+  return parseJson(/\{"ok":[^\n]*/.exec(stdout)?.[0] ?? null) ?? {};
 }

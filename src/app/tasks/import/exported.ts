@@ -1,4 +1,5 @@
 /** Reads the records that another program has exported, and what an import needs of each. */
+import { parseJson } from '../../../core/encoding/json.js';
 import { WnError } from '../../../core/errors.js';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -55,14 +56,6 @@ function itemsOf(list: readonly unknown[], prefix: string): readonly ExportedRec
     where: `${prefix}item ${index + 1}`,
     record: isObject(item) ? item : null,
   }));
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 export function isObject(value: unknown): value is JsonObject {

@@ -1,15 +1,11 @@
-/** Small JSON files beside the tree state, which most copies don't have. */
-import { bufferOf, utf8 } from '../../core/bytes.js';
-import type { Storage } from '../../core/ports.js';
+/** Small files of a repository with a JSON list, which most copies don't have. */
+import { utf8 } from '../bytes.js';
+import { parseJson } from './json.js';
+import type { Storage } from '../ports.js';
 
 /** A missing or damaged file reads as empty. */
 export function readJsonList<T>(storage: Storage, path: string): readonly T[] {
-  const bytes = storage.readSync(path);
-  try {
-    return bytes === null ? [] : (JSON.parse(bufferOf(bytes).toString()) as T[]);
-  } catch {
-    return [];
-  }
+  return (parseJson(storage.readSync(path)) ?? []) as T[];
 }
 
 /** Durable. Writes only a list that has changed, and removes the file of an empty one. */
