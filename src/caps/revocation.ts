@@ -8,6 +8,7 @@
  * revoked the revoker, the revoker's later revocations have no effect. So the result depends only
  * on the set of commits, not on their order.
  */
+import { pushTo } from '../core/collections.js';
 import type { CapId, LogId } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../core/limits.js';
 import type { LogPosition } from '../core/model/op.js';
@@ -114,9 +115,7 @@ export function effectiveRevocations(
 }
 
 export function addRevocation(byCap: Map<CapId, Revocation[]>, one: Revocation): void {
-  const others = byCap.get(one.cap);
-  if (others === undefined) byCap.set(one.cap, [one]);
-  else others.push(one);
+  pushTo(byCap, one.cap, one);
 }
 
 /**

@@ -9,6 +9,7 @@
  */
 import { parse as oclifParse } from '@oclif/core/parser';
 import type { ArgInput, FlagInput } from '@oclif/core/interfaces';
+import { getOrInsert } from '../core/collections.js';
 import { toUsageError } from './usageError.js';
 
 export interface ParsableCommand {
@@ -46,9 +47,7 @@ interface WordSpec {
 const specs = new WeakMap<ParsableCommand, Spec>();
 
 function specOf(command: ParsableCommand): Spec {
-  let spec = specs.get(command);
-  if (spec === undefined) specs.set(command, (spec = buildSpec(command)));
-  return spec;
+  return getOrInsert(specs, command, () => buildSpec(command));
 }
 
 function buildSpec(command: ParsableCommand): Spec {

@@ -25,7 +25,7 @@ import { childrenNamed, childrenOf, type Child } from './index/children.js';
 import type { Tables } from './index/tables.js';
 import { liveOpsOnNode, type NodeOp } from './fold/nodeOps.js';
 import { formerTexts, hasFormerTexts } from './index/formerTexts.js';
-import { lowerBound, RecentCache } from '../core/collections.js';
+import { getOrInsert, lowerBound, RecentCache } from '../core/collections.js';
 
 /** A worknode as shown in its folder. */
 export interface ViewEntry {
@@ -109,11 +109,9 @@ export class View {
     for (const folder of united) this.beforeListing?.(folder);
     this.forgetOld();
     const name = nameOf(united);
-    const known = this.listed.get(name);
-    if (known !== undefined) return known;
-    const shown = this.withNames(united.flatMap((folder) => [...childrenOf(this.tables, folder)]));
-    this.listed.set(name, shown);
-    return shown;
+    return getOrInsert(this.listed, name, () =>
+      this.withNames(united.flatMap((folder) => [...childrenOf(this.tables, folder)])),
+    );
   }
 
   private withNames(children: readonly Child[]): readonly ShownSibling[] {

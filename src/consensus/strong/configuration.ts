@@ -3,6 +3,7 @@
  * one transition that the driver leaves by itself. The result must equal Raft's for `toRaftChanges`
  * with an explicit transition. `authority.ts` checks the right to change it.
  */
+import { getOrInsert } from '../../core/collections.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import {
   id,
@@ -68,12 +69,9 @@ export function storageOf({ voters, outgoing }: Configuration): Member | null {
 const hashes = new WeakMap<Configuration, Uint8Array>();
 
 export function configurationHash(configuration: Configuration): Uint8Array {
-  let known = hashes.get(configuration);
-  if (known === undefined) {
-    known = hash('wn/strong-config/1', encodeCanonical(CONFIGURATION_CODEC.encode(configuration)));
-    hashes.set(configuration, known);
-  }
-  return known;
+  return getOrInsert(hashes, configuration, () =>
+    hash('wn/strong-config/1', encodeCanonical(CONFIGURATION_CODEC.encode(configuration))),
+  );
 }
 
 export function sameConfiguration(a: Configuration, b: Configuration): boolean {

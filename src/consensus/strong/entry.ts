@@ -2,6 +2,7 @@
  * Entries of the strong log: encoding of their data, the hash chain, and the leaves of the Merkle
  * tree.
  */
+import { getOrInsert } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, record, uint, validated, enumByIndex } from '../../core/encoding/codec.js';
 import type { Codec, Decoded, DecodedFields } from '../../core/encoding/codec.js';
@@ -37,11 +38,7 @@ export function encodeEntryData(timeMs: number, signed: SignedRequest): Uint8Arr
 
 /** Throws `invalid`. */
 export function decodeEntryData(data: Uint8Array): EntryData {
-  const held = known.get(data);
-  if (held !== undefined) return held;
-  const read = DATA.decode(decodeCanonical(data, STRONG_ENTRY_BYTES_MAX));
-  known.set(data, read);
-  return read;
+  return getOrInsert(known, data, () => DATA.decode(decodeCanonical(data, STRONG_ENTRY_BYTES_MAX)));
 }
 
 /** Frees the decoded form, which is ten times as large as the data. */

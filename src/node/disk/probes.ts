@@ -1,6 +1,7 @@
 /** Finds out how a disk behaves by making and removing a file, because no system call reports it. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { getOrInsert } from '../../core/collections.js';
 import type { WorkDir } from '../../core/ports.js';
 import { TEMP_PREFIX } from './durable.js';
 import { SYSTEM } from '../system/current.js';
@@ -13,11 +14,7 @@ const resultsByFolder = new Map<string, boolean>();
  * `folder` must have been created with mode 0700.
  */
 export function keepsPermissions(folder: string): boolean {
-  const known = resultsByFolder.get(folder);
-  if (known !== undefined) return known;
-  const answer = probePermissions(folder);
-  resultsByFolder.set(folder, answer);
-  return answer;
+  return getOrInsert(resultsByFolder, folder, () => probePermissions(folder));
 }
 
 function probePermissions(folder: string): boolean {

@@ -1,5 +1,5 @@
 /** The commits stored here, by id and by position. `causality.ts` has the past of each. */
-import { RecentCache } from '../../core/collections.js';
+import { getOrInsert, pushTo, RecentCache } from '../../core/collections.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
@@ -172,8 +172,8 @@ export class History {
   private remember(log: LogId, record: LogRecord): LogRecord {
     this.logs.set(log, record);
     this.byNumber.set(record.number, log);
-    addTo(this.byDevice, record.dev, log);
-    addTo(this.byTag, record.epoch.slice(0, TAG_DIGITS), log);
+    pushTo(this.byDevice, record.dev, log);
+    pushTo(this.byTag, record.epoch.slice(0, TAG_DIGITS), log);
     return record;
   }
 
@@ -347,9 +347,7 @@ export class History {
 
   /** The capabilities that a log's commits cite, in order. Cached, because each revocation asks. */
   citedCaps(log: LogId): readonly CitedCapRange[] {
-    let ranges = this.allCited.get(log);
-    if (ranges === undefined) this.allCited.set(log, (ranges = citedCapRanges(this.tables, log)));
-    return ranges;
+    return getOrInsert(this.allCited, log, () => citedCapRanges(this.tables, log));
   }
 
   // Adding commits
@@ -529,12 +527,6 @@ export class History {
 }
 
 const NOWHERE: RecordPosition = { segment: 0, offset: 0, length: 0 };
-
-function addTo<K, V>(lists: Map<K, V[]>, name: K, value: V): void {
-  const list = lists.get(name);
-  if (list === undefined) lists.set(name, [value]);
-  else list.push(value);
-}
 
 /** Tells commits apart in sets and maps. */
 export function commitKey({ log, seq }: CommitRef): string {

@@ -5,6 +5,7 @@
  *
  *   early deps = (position in the log, other log, its seq)*     u32 each, in this machine's byte order
  */
+import { getOrInsert } from '../../core/collections.js';
 import type { CommitRefByLogNumber } from './ids.js';
 import { bytesOf, wordsOf } from './pasts.js';
 import { decodeSeq, encodeSeq, type LogNumber, type LogRecord } from './records.js';
@@ -59,12 +60,7 @@ export class DepIndex {
   }
 
   private earlyOf({ number }: LogRecord): Uint32Array {
-    let words = this.early.get(number);
-    if (words === undefined) {
-      words = wordsOf(this.tables.get(key.earlyDeps(number)));
-      this.early.set(number, words);
-    }
-    return words;
+    return getOrInsert(this.early, number, () => wordsOf(this.tables.get(key.earlyDeps(number))));
   }
 }
 

@@ -3,6 +3,7 @@
  * checkpoints (`crdt/text/checkpoint.ts`), and the earlier texts that commits keep asking for.
  */
 import { utf8 } from '../../core/bytes.js';
+import { getOrInsert } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
 import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
 import { hashHex } from '../../core/model/crypto.js';
@@ -128,13 +129,10 @@ export class TextCheckpointTable {
   }
 
   private listing(node: NodeId): Listing {
-    let listing = this.listings.get(node);
-    if (listing === undefined) {
+    return getOrInsert(this.listings, node, () => {
       const json = this.textOf(key.checkpoints(node));
-      listing = json === undefined ? EMPTY : (JSON.parse(json) as Listing);
-      this.listings.set(node, listing);
-    }
-    return listing;
+      return json === undefined ? EMPTY : (JSON.parse(json) as Listing);
+    });
   }
 
   private list(node: NodeId, listing: Listing): void {

@@ -3,6 +3,7 @@
  * creation chains, and the roster from the strong log. `caps` has the rules and looks things up here. Capabilities from void commits
  * are included, so that no answer depends on a verdict.
  */
+import { getOrInsert } from '../../core/collections.js';
 import {
   asArray,
   asBytes,
@@ -393,12 +394,10 @@ export class Authority implements AuthorizationLookup {
   }
 
   private givenTo(device: DeviceId): readonly SignedCap[] {
-    const known = this.given.get(device);
-    if (known !== undefined) return known;
-    const caps = this.deviceOf(device).caps.map((id) => this.signedCap(id));
-    const given = caps.filter((cap) => cap !== null).sort(widestFirst);
-    this.given.set(device, given);
-    return given;
+    return getOrInsert(this.given, device, () => {
+      const caps = this.deviceOf(device).caps.map((id) => this.signedCap(id));
+      return caps.filter((cap) => cap !== null).sort(widestFirst);
+    });
   }
 
   /** The chain of a capability. Null if it is invalid or not here. */

@@ -3,6 +3,7 @@
  * compares three versions: the rules that `wn` knew, those that the user `started` from, and those
  * that hold `now`. Only the step from the second to the third is the user's own.
  */
+import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
 import type { OuterIgnoreFile, WorkDir } from '../../core/ports.js';
@@ -34,12 +35,10 @@ export class RuleVersion {
 
   /** `holds` saves reading the ignore files that the folder lacks. */
   rulesIn(folder: string, holds?: (name: string) => boolean): IgnoreRules {
-    let rules = this.byFolder.get(folder);
-    if (rules === undefined) {
+    return getOrInsert(this.byFolder, folder, () => {
       const above = folder === '' ? this.root() : this.rulesIn(parentPath(folder));
-      this.byFolder.set(folder, (rules = enterFolder(this.read, folder, above, holds)));
-    }
-    return rules;
+      return enterFolder(this.read, folder, above, holds);
+    });
   }
 }
 

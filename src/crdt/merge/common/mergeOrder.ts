@@ -2,6 +2,7 @@
  * Merges the order of rows, columns or blocks. An item that one side moved gets that side's
  * position, and the later move counts if both moved it. A new item follows the item before it.
  */
+import { pushTo } from '../../../core/collections.js';
 import { commonSubsequencePairs } from './bestPairs.js';
 import type { ThreeWay } from './merged.js';
 
@@ -71,9 +72,7 @@ function runsAfter<Item>(
   let anchor: Item | null = null;
   for (const item of items) {
     if (isAnchor(item)) anchor = item;
-    else if (!isWanted(item)) continue;
-    else if (runs.has(anchor)) runs.get(anchor)!.push(item);
-    else runs.set(anchor, [item]);
+    else if (isWanted(item)) pushTo(runs, anchor, item);
   }
   return runs;
 }
