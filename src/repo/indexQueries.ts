@@ -138,8 +138,7 @@ export class IndexQueries {
   }
 
   hasPendingCommits(): boolean {
-    const [first] = this.tables.prefix(key.table('pending'));
-    return first !== undefined;
+    return this.tables.hasPrefix(key.table('pending'));
   }
 
   /** Devices that have a capability or a name. */

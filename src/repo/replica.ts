@@ -7,14 +7,16 @@ import type { Signer } from '../core/model/crypto.js';
 import { assert, WnError } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
+import { FORMAT_FOR_TEAMS } from '../core/model/op.js';
 import { CommitAuthor } from './author.js';
 import {
+  raiseRepositoryFormat,
   readConfig,
   readConfigIfValid,
   writeConfig,
   type Config,
-  type JoinCredentials,
   type CopyIdentity,
+  type JoinCredentials,
 } from './config/configFiles.js';
 import type { Chunk } from './history/transfer.js';
 import { writeBootId } from './bootId.js';
@@ -48,7 +50,6 @@ import type { LedgerPort, StrongLogSyncPort } from './strongSyncPort.js';
 import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCommands.js';
 import { signAndBufferOwnCommits, writeCommits } from './writer.js';
 import { FoldPacer } from './foldPacer.js';
-import { FormatFileGuard } from './formatFileGuard.js';
 import { ForkRepair } from './forkRepair.js';
 
 export interface ReplicaPorts extends ReplicaStatePorts {
@@ -76,7 +77,7 @@ export class Replica extends ReplicaState {
   private generation = '';
   /** True if the index has the mark of `savePart`. */
   private isPartial = false;
-  private readonly formatFile = new FormatFileGuard(this);
+  private hasRaisedFormat = false;
   /** Counts how often this process has found writes by other processes. */
   catchUps = 0;
   /** `Fold.onDisk` for the large change that the next `flush` folds. */
@@ -331,7 +332,7 @@ export class Replica extends ReplicaState {
   async flush(signer: Signer | null, extra: readonly FileAppend[] = []): Promise<void> {
     this.intake.rejudgeAll();
     await this.intake.entryWait.save();
-    if (this.formatFile.isBehind) await this.formatFile.raise();
+    if (!this.hasRaisedFormat && this.history.hasTeamFormat) await this.raiseFormat();
     if (this.unwritten) {
       await writeCommits(this, signer, extra);
       this.author.noteWritten();
@@ -342,6 +343,12 @@ export class Replica extends ReplicaState {
     this.tables.remove(key.meta('partial'));
     this.isPartial = false;
     this.writeIndex();
+  }
+
+  /** Locks earlier programs out of this copy before the upgrade to format 4 is on its disk. */
+  private async raiseFormat(): Promise<void> {
+    await raiseRepositoryFormat(this.ports.storage, FORMAT_FOR_TEAMS);
+    this.hasRaisedFormat = true;
   }
 
   /** Signs the waiting commits without writing them, so that `flush` has less to do. */
@@ -390,7 +397,7 @@ export class Replica extends ReplicaState {
    * the index. If the process ends before `flush`, the next one that opens the index folds the rest.
    */
   async savePart(): Promise<void> {
-    if (this.formatFile.isBehind) await this.formatFile.raise();
+    if (!this.hasRaisedFormat && this.history.hasTeamFormat) await this.raiseFormat();
     await this.pacer.mergeTexts();
     this.tables.put(key.meta('partial'), PRESENCE_MARKER);
     this.isPartial = true;

@@ -157,8 +157,7 @@ export class ReplicaState {
   }
 
   hasDirtyNodes(): boolean {
-    const [first] = this.tables.prefix(key.table('dirty'));
-    return first !== undefined;
+    return this.tables.hasPrefix(key.table('dirty'));
   }
 
   /** Clears all caches, because another process may have changed the index. */

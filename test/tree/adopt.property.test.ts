@@ -1,7 +1,7 @@
 /** If a device worked alone, adopting its revoked changes gives the workspace that it had. */
 import assert from 'node:assert/strict';
+import { commitsInRange } from '../../src/repo/history/api.js';
 import { stateWithVerdicts, type FoldedState } from '../../src/repo/past/past.js';
-import { commitsOfRevokedChange } from '../../src/repo/upkeep/quarantine.js';
 import { setFields } from '../../src/tree/commit/setFields.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { parseAssignment } from '../../src/tree/fields/assignments.js';
@@ -114,7 +114,7 @@ describe('tree/adopt, on histories at random', function () {
       const { first } = (await loseWork(seed, false)).world;
       const { waiting } = quarantineOf(first.replica);
       const merged = worknodes(
-        stateWithVerdicts(first.replica, waiting.flatMap(commitsOfRevokedChange), []),
+        stateWithVerdicts(first.replica, waiting.flatMap(commitsInRange), []),
       );
       const { notAdopted } = await adoptRevokedChanges(first.work, () => waiting);
       if (notAdopted.length === 0) assert.deepEqual(worknodes(first.replica), merged);

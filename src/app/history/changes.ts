@@ -1,9 +1,8 @@
 /** What a line of the history changed: in a few words, and as the differences of files. */
 import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
+import { commitsInRange, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { commitsOfRun } from '../../tree/history/autosaveRuns.js';
 import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import type { Versions } from '../../tree/versions/versions.js';
 import { opResults, opText, type OpResult } from '../results/operations.js';
@@ -32,7 +31,7 @@ export function* changesOf(
   }
   const { log, seq, autosaves } = listed;
   const [firstPart] = withParts ? commitsOfChange(versions.replica.history, listed) : [];
-  const commits = commitsOfRun({
+  const commits = commitsInRange({
     log,
     first: autosaves?.first ?? firstPart?.seq ?? seq,
     last: seq,

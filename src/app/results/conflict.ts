@@ -1,10 +1,10 @@
 /** A conflict as `--json` shows it: the winning value, and each losing value with its author. */
 import { utf8 } from '../../core/bytes.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
-import { stamp, type Stamp } from '../../core/model/hlc.js';
+import type { Stamp } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import type { Value } from '../../crdt/value.js';
-import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
+import { commitOfStamp } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { chooseSide } from '../../tree/conflicts/chooseSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
@@ -114,18 +114,22 @@ function sides(replica: Replica, conflict: Conflict): Sides {
     }
     case 'text': {
       const { clash, kept, line, before, after } = conflict.place;
-      const { value: _, ...keptBy } = lostSide(replica, kept, stampOf(replica, clash.keptBy));
+      const { value: _, ...keptBy } = lostSide(
+        replica,
+        kept,
+        replica.history.stampOf(clash.keptBy),
+      );
       return {
         kept,
         mine: chosenClashText(replica, conflict.node, conflict.place, 'mine'),
         theirs: chosenClashText(replica, conflict.node, conflict.place, 'theirs'),
-        lost: [lostSide(replica, clash.lost, stampOf(replica, clash.lostBy))],
+        lost: [lostSide(replica, clash.lost, replica.history.stampOf(clash.lostBy))],
         place: { line, before, after, keptBy },
       };
     }
     case 'delete': {
       const lost = conflict.deletes.map((ref) =>
-        lostSide(replica, 'deleted', stampOf(replica, ref)),
+        lostSide(replica, 'deleted', replica.history.stampOf(ref)),
       );
       return sidesWithoutValues(conflict.path, lost);
     }
@@ -154,7 +158,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
         lost: conflict.changes
           .slice(-1)
           .map((ref) =>
-            lostSide(replica, describeLateWork(replica, conflict), stampOf(replica, ref)),
+            lostSide(replica, describeLateWork(replica, conflict), replica.history.stampOf(ref)),
           ),
         late: lateWorkResult(replica, conflict),
       };
@@ -178,8 +182,4 @@ function commitIdOf({ history }: Replica, at: Stamp): string | null {
   const ref = commitOfStamp(history, at);
   const commit = ref === null ? undefined : history.record(ref)?.id;
   return commit === undefined ? null : showId(commit);
-}
-
-function stampOf({ history }: Replica, ref: CommitRef): Stamp {
-  return stamp(history.record(ref)?.hlc ?? 0n, ref.log);
 }

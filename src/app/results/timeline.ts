@@ -5,7 +5,7 @@
  */
 import { groupBy, lowerBound, mergeSorted } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
-import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
+import { stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import { type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
 import {
   countCommitsBeyond,
@@ -247,7 +247,7 @@ function* candidatesOf(
   };
   const firstSeq = history.log(log)?.firstSeq ?? 0;
   for (; seq >= firstSeq; seq = selection.floor(log, seq - 1))
-    yield { at: stampOf(history, { log, seq }), read };
+    yield { at: history.stampOf({ log, seq }), read };
 }
 
 /** True if the next commit is here, and continues the same change. */
@@ -270,11 +270,7 @@ function takePage(history: History, commits: Iterable<TimelineCommit>, limit: nu
 }
 
 export function cursorAfter(history: History, commit: TimelineCommit): string {
-  return encodeCursor('at' in commit ? commit.at : stampOf(history, commit));
-}
-
-function stampOf(history: History, ref: CommitRef): Stamp {
-  return stamp(history.record(ref)?.hlc ?? 0n, ref.log);
+  return encodeCursor('at' in commit ? commit.at : history.stampOf(commit));
 }
 
 /** The part of a frontier that is older than a stamp. */

@@ -5,9 +5,9 @@
 import { EXIT, WnError } from '../../core/errors.js';
 import { hlcToHex } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
-import type { CommitRef } from '../../repo/history/api.js';
+import { commitsInRange, type CommitRef } from '../../repo/history/api.js';
 import { nodeOpsInCommits, stateWithVerdicts } from '../../repo/past/api.js';
-import { commitsOfRevokedChange, type RevokedChange } from '../../repo/upkeep/api.js';
+import { type RevokedChange } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { adoptRevokedChanges, type AdoptionOutcome } from '../../tree/history/adopt.js';
 import { quarantineOf, type Quarantine } from '../../tree/history/adoptions.js';
@@ -47,7 +47,7 @@ export function listQuarantine(replica: Replica, options: PageOptions): Page<Qua
 
 function quarantineItem(replica: Replica, change: RevokedChange): QuarantineItem {
   const nodes = new Set(
-    [...nodeOpsInCommits(replica, commitsOfRevokedChange(change))].map(({ node }) => node),
+    [...nodeOpsInCommits(replica, commitsInRange(change))].map(({ node }) => node),
   );
   const paths = [...nodes].map((node) => lastKnownPath(replica.view, node));
   return {
@@ -71,12 +71,12 @@ export function quarantinedDiff(replica: Replica, ref: CommitRef): QuarantinedDi
   const all = [...waiting, ...adopted];
   const change = all.find((each) => holds(each, ref));
   if (change === undefined) return null;
-  const own = commitsOfRevokedChange(change);
+  const own = commitsInRange(change);
   const seen = all
     .filter(
       (each) => each !== change && replica.history.inPast({ log: each.log, seq: each.last }, ref),
     )
-    .flatMap(commitsOfRevokedChange);
+    .flatMap(commitsInRange);
   const before = stateWithVerdicts(replica, seen, standIns);
   const after = stateWithVerdicts(replica, [...seen, ...own], standIns);
   const touched = new Set([...nodeOpsInCommits(replica, own)].map(({ node }) => node));

@@ -6,13 +6,14 @@ import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import {
   AUTOSAVE_MESSAGE,
   commitKey,
+  commitsInRange,
   commitsOfChange,
   type CommitRef,
 } from '../../repo/history/api.js';
 import { nodeOpsInCommits } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { autosaveRunOf, commitsOfRun } from '../../tree/history/autosaveRuns.js';
+import { autosaveRunOf } from '../../tree/history/autosaveRuns.js';
 import { undoTargetPrefix } from '../../tree/history/undoMessage.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -157,7 +158,7 @@ function messageInWords(replica: Replica, ref: CommitRef, message: string | null
 /** The commits of the change that `ref` belongs to, or of its run of autosaves. */
 export function commitsOfEntry(replica: Replica, ref: CommitRef): readonly CommitRef[] {
   const run = autosaveRunOf(replica, ref);
-  return run === null ? commitsOfChange(replica.history, ref) : commitsOfRun(run);
+  return run === null ? commitsOfChange(replica.history, ref) : commitsInRange(run);
 }
 
 /** A moved folder counts as the files in it. An undo removes a new folder only if it is empty. */

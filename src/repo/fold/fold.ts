@@ -16,6 +16,7 @@ import { applyFieldOp, hasLosers, type NodeFieldStates } from '../../crdt/regist
 import { newerPlacement, type FolderMove, type Placement } from '../../crdt/tree.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
+import { newerStamp } from '../../crdt/versions.js';
 import type { CommitRef, History } from '../history/history.js';
 import {
   childrenNamed,
@@ -37,7 +38,6 @@ import { LateWorkIndex } from './lateWork.js';
 import {
   decodeNode,
   EMPTY_NODE,
-  maxStamp,
   copyNodeWith,
   putNode,
   withOpRecorded,
@@ -377,7 +377,7 @@ export class Fold {
         return this.withPlacement(id, moved, to, live);
       }
       case 'delete':
-        return live ? this.deletes.withDelete(node, ref, maxStamp(node.updated, at)) : node;
+        return live ? this.deletes.withDelete(node, ref, newerStamp(node.updated, at)) : node;
       case 'revive':
         return live ? this.deletes.withRevive(touched, ref) : touched;
       case 'text': {

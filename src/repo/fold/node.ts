@@ -25,6 +25,7 @@ import {
 } from '../../crdt/registry.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import type { Placement } from '../../crdt/tree.js';
+import { newerStamp } from '../../crdt/versions.js';
 import type { CommitRef } from '../history/history.js';
 import { decodeNewFile, type NewFile } from '../index/newFiles.js';
 import { notePlace } from '../index/places.js';
@@ -132,11 +133,7 @@ export function withOpRecorded(
 ): NodeRecord {
   const seq = Math.max(node.touches.get(ref.log) ?? -1, ref.seq);
   const touches = withEntry(node.touches, ref.log, seq);
-  return copyNodeWith(node, { touches, fields, updated: maxStamp(node.updated, at) });
-}
-
-export function maxStamp(a: Stamp | null, b: Stamp): Stamp {
-  return a === null || b > a ? b : a;
+  return copyNodeWith(node, { touches, fields, updated: newerStamp(node.updated, at) });
 }
 
 const TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];

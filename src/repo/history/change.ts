@@ -4,6 +4,7 @@
 import type { CommitRef, History } from './history.js';
 
 type Records = Pick<History, 'record'>;
+type CommitRange = Pick<CommitRef, 'log'> & Readonly<Record<'first' | 'last', number>>;
 
 /** All commits of the change that a commit belongs to, in order. */
 export function commitsOfChange(history: Records, { log, seq }: CommitRef): readonly CommitRef[] {
@@ -11,6 +12,11 @@ export function commitsOfChange(history: Records, { log, seq }: CommitRef): read
   let [first, last] = [seq, seq];
   while (isPart(first - 1)) first -= 1;
   while (isPart(last)) last += 1;
+  return commitsInRange({ log, first, last });
+}
+
+/** Oldest first. */
+export function commitsInRange({ log, first, last }: CommitRange): readonly CommitRef[] {
   return Array.from({ length: last - first + 1 }, (_, index) => ({ log, seq: first + index }));
 }
 

@@ -3,6 +3,7 @@ import { getOrInsert, pushTo, RecentCache } from '../../core/collections.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
+import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { CapId, CommitId, DeviceId, LogId, WorkspaceId } from '../../core/model/ids.js';
 import {
   capCitedAt,
@@ -218,6 +219,11 @@ export class History {
       held: 0,
       end: { segment: firstSeq, offset: 0 },
     });
+  }
+
+  /** The stamp of a commit's first op. */
+  stampOf(ref: CommitRef): Stamp {
+    return stamp(this.record(ref)?.hlc ?? 0n, ref.log);
   }
 
   /**
@@ -503,8 +509,7 @@ export class History {
   }
 
   get hasRunners(): boolean {
-    const [first] = this.tables.prefix(key.table('runner'));
-    return first !== undefined;
+    return this.tables.hasPrefix(key.table('runner'));
   }
 
   noteRunner(device: DeviceId): void {

@@ -34,8 +34,7 @@ export async function indexFormerTexts(
 }
 
 export function hasFormerTexts(tables: Tables): boolean {
-  const [first] = tables.prefix(key.table('formerText'));
-  return first !== undefined;
+  return tables.hasPrefix(key.table('formerText'));
 }
 
 export function formerTexts(tables: Tables, node: NodeId): readonly string[] {

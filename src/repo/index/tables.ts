@@ -375,6 +375,12 @@ export class Tables {
     return this.merged(fromHex(prefix), afterPrefix(prefix), prefix, options.reverse ?? false);
   }
 
+  /** Whether any key starts with `prefix`. */
+  hasPrefix(prefix: Key): boolean {
+    const [first] = this.prefix(prefix);
+    return first !== undefined;
+  }
+
   /** The pair with the greatest key up to `at` within the prefix. */
   floor(prefix: Key, at: Key): readonly [Key, Uint8Array] | undefined {
     const end = Buffer.concat([fromHex(at), Uint8Array.of(0)]);

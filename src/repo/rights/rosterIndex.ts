@@ -103,8 +103,7 @@ export class RosterIndex {
 
   isAwaitedCut(at: CommitRef): boolean {
     if (!this.roster.isStarted) return false;
-    const [first] = this.tables.prefix(key.awaitedCut(at));
-    return first !== undefined;
+    return this.tables.hasPrefix(key.awaitedCut(at));
   }
 
   /** Returns the endings that have waited for this commit. */

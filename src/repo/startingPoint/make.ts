@@ -76,12 +76,12 @@ export async function makeStartingPoint(
 }
 
 function isSettled({ tables, purges, strong, damage }: Replica): boolean {
-  const [waiting] = tables.prefix(key.table('pending'));
-  const [incomplete] = tables.prefix(key.table('incomplete'));
+  const isWaiting =
+    tables.hasPrefix(key.table('pending')) || tables.hasPrefix(key.table('incomplete'));
   const isErasing =
     purges.isDue('logs') ||
     purges.isDue('ledger') ||
     strong.unreadOrders.length > 0 ||
     hasUnerasedCommits({ tables });
-  return damage === null && waiting === undefined && incomplete === undefined && !isErasing;
+  return damage === null && !isWaiting && !isErasing;
 }

@@ -21,7 +21,6 @@ export {
 } from './largeFiles.js';
 export { PurgeFilter } from './purgeFilter.js';
 export {
-  commitsOfRevokedChange,
   mayComeBack,
   revokedChanges,
   whyDeviceMayNotApply,

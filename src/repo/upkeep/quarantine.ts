@@ -10,6 +10,7 @@ import { changesWorknodes } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { CommitId, LogId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
+import { commitsInRange } from '../history/change.js';
 import type { CommitRef } from '../history/history.js';
 import { capCitedAt } from '../index/citations.js';
 import type { LogRecord } from '../index/records.js';
@@ -35,7 +36,7 @@ export function revokedChanges(replica: ReplicaState): readonly RevokedChange[] 
   const changes = history.allLogs().flatMap((record) => [...revokedIn(replica, record)]);
   return changes
     .filter((change) =>
-      commitsOfRevokedChange(change).some(
+      commitsInRange(change).some(
         (ref) => changesWorknodes(history.commit(ref)) && moveInCommit(replica, ref) === null,
       ),
     )
@@ -64,10 +65,6 @@ function isRevoked({ history, fold, authority }: ReplicaState, ref: CommitRef): 
   const { id, header } = commit;
   const verdict = authorizeCommit({ id, header, groups: fold.groups.of(commit) }, authority);
   return !verdict.ok && verdict.why === 'revoked';
-}
-
-export function commitsOfRevokedChange({ log, first, last }: RevokedChange): readonly CommitRef[] {
-  return Array.from({ length: last - first + 1 }, (_, index) => ({ log, seq: first + index }));
 }
 
 /** The reason why this device isn't allowed to make a change itself. Null if it is. */

@@ -90,13 +90,13 @@ function deleteIn(
     kind: 'delete',
     path,
     wanted: was === null ? path : pathOf(replica, was),
-    at: stampOf(replica, deleted),
+    at: replica.history.stampOf(deleted),
     ...(decided && { author: decided.author }),
     by:
       decided?.at ??
       lastWorkOn(replica, node, before) ??
       (news && lastWorkOn(replica, news, before)) ??
-      stampOf(replica, deleted),
+      replica.history.stampOf(deleted),
   };
 }
 
@@ -110,13 +110,11 @@ function lastWorkOn(replica: Replica, node: NodeId, before: CommitRef): Stamp | 
     .filter(([log]) => log !== before.log)
     .map(([log, seq]) => ({ log, seq }))
     .filter((ref) => !history.inPast(ref, before));
-  return others.map((ref) => stampOf(replica, ref)).reduce((a, b) => (a > b ? a : b), '') || null;
+  return (
+    others.map((ref) => replica.history.stampOf(ref)).reduce((a, b) => (a > b ? a : b), '') || null
+  );
 }
 
 function pathOf({ view }: Replica, { parent, name }: Placement): string {
   return joinPath(lastKnownPath(view, parent), name);
-}
-
-function stampOf({ history }: Replica, ref: CommitRef): Stamp {
-  return stamp(history.record(ref)?.hlc ?? 0n, ref.log);
 }

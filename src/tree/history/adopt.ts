@@ -14,13 +14,14 @@ import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Placement } from '../../crdt/tree.js';
 import { denied } from '../../repo/rights/api.js';
 import type { Draft } from '../../repo/draft.js';
-import { commitKey, commitOfStamp, type CommitRef } from '../../repo/history/api.js';
-import { nodeOpsInCommits, stateWithVerdicts, type FoldedState } from '../../repo/past/api.js';
 import {
-  commitsOfRevokedChange,
-  whyDeviceMayNotApply,
-  type RevokedChange,
-} from '../../repo/upkeep/api.js';
+  commitKey,
+  commitOfStamp,
+  commitsInRange,
+  type CommitRef,
+} from '../../repo/history/api.js';
+import { nodeOpsInCommits, stateWithVerdicts, type FoldedState } from '../../repo/past/api.js';
+import { whyDeviceMayNotApply, type RevokedChange } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { blobRefsInOps } from '../../repo/blobs/api.js';
 import { adoptFieldOps } from './adoptField.js';
@@ -97,10 +98,10 @@ export function planAdoption(
   quarantine: Quarantine,
   wanted: readonly RevokedChange[],
 ): AdoptionPlan {
-  const earlier = quarantine.adopted.flatMap(commitsOfRevokedChange);
+  const earlier = quarantine.adopted.flatMap(commitsInRange);
   const before = stateWithVerdicts(replica, earlier, quarantine.standIns);
   const { adopted, left } = sort(replica, before, wanted);
-  const own = adopted.flatMap(commitsOfRevokedChange);
+  const own = adopted.flatMap(commitsInRange);
   const names = new Set(own.map(commitKey));
   const adopting: AdoptionContext = {
     replica,
@@ -129,7 +130,7 @@ function sort(replica: Replica, before: FoldedState, chosen: readonly RevokedCha
   const left: { change: RevokedChange; error: WnError }[] = [];
   const names = new Set<string>();
   for (const change of chosen.toSorted((a, b) => (a.hlc < b.hlc ? -1 : 1))) {
-    const commits = commitsOfRevokedChange(change).map(commitKey);
+    const commits = commitsInRange(change).map(commitKey);
     for (const name of commits) names.add(name);
     const error = whyNotAdoptable(replica, before, change, names);
     if (error === null) {
@@ -149,15 +150,13 @@ function whyNotAdoptable(
   adopted: ReadonlySet<string>,
 ): WnError | null {
   const { history, view, fold } = replica;
-  const groups = commitsOfRevokedChange(change).flatMap((ref) =>
-    fold.groups.of(history.commit(ref)),
-  );
+  const groups = commitsInRange(change).flatMap((ref) => fold.groups.of(history.commit(ref)));
   if (![...blobRefsInOps(groups)].every((ref) => view.holdsBlob(ref))) {
     return new WnError('not_found', `not all content of ${shortCommitId(change.id)} is here`, {
       hint: 'nothing was changed; first run wn pull --old-versions, or ask for a bundle from the device that made it',
     });
   }
-  for (const { node, op } of nodeOpsInCommits(replica, commitsOfRevokedChange(change))) {
+  for (const { node, op } of nodeOpsInCommits(replica, commitsInRange(change))) {
     const path = lastKnownPath(view, node);
     const why = whyDeviceMayNotApply(replica, op.op === 'create' ? { op: 'revive', node } : op);
     if (why !== null) return denied(`${shortCommitId(change.id)} changes ${path}: ${why}`);
@@ -180,7 +179,7 @@ function whyNotAdoptable(
 }
 
 function fill(draft: Draft, adopting: AdoptionContext, adopted: readonly RevokedChange[]): void {
-  const changes = nodeOpsInCommits(adopting.replica, adopted.flatMap(commitsOfRevokedChange));
+  const changes = nodeOpsInCommits(adopting.replica, adopted.flatMap(commitsInRange));
   // Parents come first. Otherwise a folder could be moved into one that is still inside it.
   const { view } = adopting.after;
   const depthOf = (node: NodeId): number => lastKnownPath(view, node).split('/').length;

@@ -71,8 +71,3 @@ export function autosaveReader(source: Source, log: LogId): (seq: number) => Aut
 export function isInRun({ log, first, last }: AutosaveRun, ref: CommitRef): boolean {
   return ref.log === log && ref.seq >= first && ref.seq <= last;
 }
-
-/** Oldest first. */
-export function commitsOfRun({ log, first, last }: AutosaveRun): readonly CommitRef[] {
-  return Array.from({ length: last - first + 1 }, (_, at) => ({ log, seq: first + at }));
-}

@@ -7,9 +7,10 @@
 import { changesWorknodes, stampedOps } from '../../core/model/commit.js';
 import { WnError } from '../../core/errors.js';
 import { type CommitId } from '../../core/model/ids.js';
-import { autosaveRunOf, commitsOfRun, isInRun } from './autosaveRuns.js';
+import { autosaveRunOf, isInRun } from './autosaveRuns.js';
 import {
   commitKey,
+  commitsInRange,
   commitsNewestFirst,
   commitsOfChange,
   frontierNow,
@@ -133,7 +134,7 @@ function runTargetOf(replica: Replica, within: CommitRef): Target {
     if (commit.stands !== 'void') continue;
     for (const part of commitsOfChange(history, commit)) undone.add(commitKey(part));
   }
-  const run = commitsOfRun(whole).filter((ref) => !undone.has(commitKey(ref)));
+  const run = commitsInRange(whole).filter((ref) => !undone.has(commitKey(ref)));
   const ref = run.at(-1);
   if (ref === undefined) throw alreadyUndone({ ...within, record });
   return { ref, run };

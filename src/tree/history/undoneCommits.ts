@@ -5,10 +5,15 @@
  */
 import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
-import { commitKey, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
+import {
+  commitKey,
+  commitsInRange,
+  commitsOfChange,
+  type CommitRef,
+} from '../../repo/history/api.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { commitsOfRun, isInRun } from './autosaveRuns.js';
+import { isInRun } from './autosaveRuns.js';
 import { commitsUndoneBy, type CommitRange } from './undoMessage.js';
 
 export interface UndoneCommits {
@@ -38,7 +43,7 @@ export function findUndoneCommits(
     const undone = isCancelled(ref) ? [] : commitsUndoneBy(replica, ref);
     // The undo of older work is new work. And a target's undo of somebody else's work is damage.
     if (!undone.some(({ log, last }) => timeOf({ log, seq: last }) >= start)) continue;
-    if (isTarget(ref) && !undone.flatMap(commitsOfRun).every(isTarget)) continue;
+    if (isTarget(ref) && !undone.flatMap(commitsInRange).every(isTarget)) continue;
     const own = { log: ref.log, first: commitsOfChange(history, ref)[0]!.seq, last: ref.seq };
     for (const range of [own, ...undone]) {
       const ofLog = cancelled.get(range.log) ?? [];

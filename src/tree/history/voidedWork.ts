@@ -7,10 +7,11 @@ import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checke
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import type { LogId } from '../../core/model/ids.js';
+import { commitsInRange } from '../../repo/history/api.js';
 import { nodeOpsInCommits } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy, type Revocations } from '../../repo/rights/api.js';
-import { commitsOfRevokedChange, mayComeBack, type RevokedChange } from '../../repo/upkeep/api.js';
+import { mayComeBack, type RevokedChange } from '../../repo/upkeep/api.js';
 import type { TreeState } from '../snapshot/state.js';
 import { planAdoption } from './adopt.js';
 import { quarantineOf } from './adoptions.js';
@@ -61,7 +62,7 @@ export class VoidedWork {
       return entry === undefined || entry.type === 'folder' ? '' : `${entry.path} ${entry.hash}`;
     };
     const touched = voided.flatMap((change) =>
-      [...nodeOpsInCommits(replica, commitsOfRevokedChange(change))]
+      [...nodeOpsInCommits(replica, commitsInRange(change))]
         .map(({ node, op }) => ({ change, node, op, path: state.pathOf(node) }))
         // A file that wasn't here can't have had the work, unless that was its delete.
         .filter(({ path, op }) => path !== null || op.op === 'delete')
@@ -139,8 +140,6 @@ function changesVoidedBy(
   return quarantineOf(replica).waiting.filter(
     (change) =>
       change.last >= (firstVoid.get(change.log) ?? Infinity) &&
-      [...nodeOpsInCommits(replica, commitsOfRevokedChange(change))].some(({ node }) =>
-        dirty.has(node),
-      ),
+      [...nodeOpsInCommits(replica, commitsInRange(change))].some(({ node }) => dirty.has(node)),
   );
 }
