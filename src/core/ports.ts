@@ -4,6 +4,9 @@
  * `test/conform` run against both.
  */
 
+/** The variables of a process. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
 export interface Clock {
   /** Milliseconds since 1970 by the machine's wall clock, which may jump. */
   wallMs(): number;
@@ -451,6 +454,9 @@ export interface LocalNetwork {
   browse(seen: (sighting: ReceivedAnnouncement) => void): Promise<() => void>;
 }
 
+/** A file to be stored. */
+export type NamedBytes = readonly [name: string, bytes: Uint8Array];
+
 export interface StoredFile {
   readonly name: string;
   readonly size: number;
@@ -491,10 +497,7 @@ export interface FileStorage {
    * With `new`, throws `exists` instead of replacing a file, with its `name` in the details. That file
    * may be this call's own, if an answer was lost. A service that can't check this replaces the file.
    */
-  put(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-    only?: 'new',
-  ): Promise<StoredTags>;
+  put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags>;
   /**
    * Deletes files, and the folders `a/b` that become empty. Missing files are no error. Unless `when`
    * is given, the deletion may wait for the next `put` to the same folder.
@@ -528,9 +531,7 @@ export interface ConditionalWrites {
    * Returns the folder's files afterwards, or null if nothing was created. After null or an error,
    * the first file may be this call's all the same, if an answer was lost. `list` the folder first.
    */
-  create(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-  ): Promise<readonly StoredFile[] | null>;
+  create(files: readonly NamedBytes[]): Promise<readonly StoredFile[] | null>;
   /** The service's clock, rounded down to at most a second. Null if it tells no time. */
   timeMs(): Promise<number | null>;
 }

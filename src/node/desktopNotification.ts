@@ -1,7 +1,7 @@
 /** Shows a notification on the desktop, with the program that each system has for that. */
+import type { Environment } from '../core/ports.js';
 import { spawn } from './system/childProcess.js';
 import { SYSTEM } from './system/current.js';
-import type { ProgramEnvironment } from './system/operatingSystem.js';
 
 const TEXT_CHARS_MAX = 400;
 const TIMEOUT_MS = 15_000;
@@ -10,7 +10,7 @@ const TIMEOUT_MS = 15_000;
 export function showDesktopNotification(
   title: string,
   text: string,
-  env: ProgramEnvironment,
+  env: Environment,
 ): Promise<void> {
   const { words, variables } = SYSTEM.programs.notification(oneLine(title), oneLine(text));
   const [program = '', ...args] = words;

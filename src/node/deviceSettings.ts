@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';
 import { orNull } from '../core/errors.js';
+import type { Environment } from '../core/ports.js';
 import { splitAbsolutePaths } from '../core/text/absolutePaths.js';
 import { machineMark } from './disk/copyIdentity.js';
 import { ensureFolder, replaceFileAtomically } from './disk/durable.js';
@@ -10,8 +11,6 @@ import { toFileError } from './disk/faults.js';
 import { declareOnlyWriter } from './disk/networkDrives.js';
 import { readSettingsFile } from './disk/readFile.js';
 import { deviceHomeFolder } from './home.js';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 const SETTINGS_FILE = 'settings.json';
 

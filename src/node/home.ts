@@ -13,13 +13,11 @@ import { createFileIfAbsent, ensureFolderDurably } from './disk/durable.js';
 import { errnoOf, toFileError, withFileErrors } from './disk/faults.js';
 import { formatOpenSshKey, parseOpenSshKey, keyPairFromSeed } from './opensshKey.js';
 import type { DeviceKeyPair } from './opensshKey.js';
-import type { Rng } from '../core/ports.js';
+import type { Environment, Rng } from '../core/ports.js';
 import { nodeRng } from './rng.js';
 import { canBeHome, openTemporaryHome, temporaryHomePath } from './temporaryHome.js';
 import { userAccount } from './userAccount.js';
 import { checkPrivateMode, refuseDiskWithoutPermissions } from './disk/trustedRoot.js';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface NamedDeviceKey extends DeviceKeyPair {
   /** The device's name from `device.json`. By default it is the host name. */

@@ -4,10 +4,9 @@
  */
 import * as fs from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
+import type { Environment } from '../core/ports.js';
 import { ignoringSystemErrors } from './disk/faults.js';
 import { makeFolder } from './disk/durable.js';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 const OTHERS_WRITE = 0o002;
 

@@ -2,11 +2,10 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { spawn } from '../../node/system/childProcess.js';
 
 const STDERR_CHARS_MAX = 500;
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface RunGitOptions {
   readonly args: readonly string[];

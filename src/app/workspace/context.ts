@@ -3,6 +3,7 @@
  * that it leaves open for the next one. Independent of the terminal, except for `stderr`.
  */
 import type { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import type { WriteWatcher } from '../../node/disk/storage.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
 import type { World } from '../../node/world/world.js';
@@ -74,7 +75,7 @@ export interface ConfirmationQuestion {
 export interface Context extends World {
   /** The absolute path of the current folder, after `-C` was applied. */
   readonly cwd: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
   /**
    * True with `--json`. Standard output then holds a single JSON document, so programs started here
    * must write elsewhere.

@@ -15,6 +15,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { gitFolder, gitWorkTreeRoot, sharedGitFolder } from '../../node/workDir/gitCheckout.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { utf8 } from '../../core/bytes.js';
@@ -50,10 +51,7 @@ export const TASK_FOLDERS = ['backlog', '.backlog', 'tasks'];
  * Throws `no_repository`. If `WN_DIR` is set, it names the tracked folder or the data folder, and
  * there is no search.
  */
-export function findRepository(
-  cwd: string,
-  env: Readonly<Record<string, string | undefined>>,
-): RepositoryLocation {
+export function findRepository(cwd: string, env: Environment): RepositoryLocation {
   const found = findRepositoryOrNull(cwd, env);
   if (found !== null) return found;
   if (env['WN_DIR']) {
@@ -86,10 +84,7 @@ function hintWithoutRepository(cwd: string): string {
  * The repository of the Git work tree around `cwd`, or else the one that its worktrees share. A home
  * folder whose settings are in Git doesn't count, since nearly every folder would be in it.
  */
-export function repositoryOfCheckout(
-  cwd: string,
-  env: Readonly<Record<string, string | undefined>>,
-): RepositoryLocation | null {
+export function repositoryOfCheckout(cwd: string, env: Environment): RepositoryLocation | null {
   const top = gitWorkTreeRoot(cwd);
   const git = top === null || top === env['HOME'] ? null : gitFolder(top);
   if (top === null || git === null) return null;
@@ -134,10 +129,7 @@ export function ownDeviceFolder({ data }: RepositoryLocation): string {
 }
 
 /** The repository that `WN_DIR` names or that `cwd` is in. Null if there is none. */
-export function findRepositoryOrNull(
-  cwd: string,
-  env: Readonly<Record<string, string | undefined>>,
-): RepositoryLocation | null {
+export function findRepositoryOrNull(cwd: string, env: Environment): RepositoryLocation | null {
   if (!env['WN_DIR']) return search(cwd);
   const named = resolve(cwd, env['WN_DIR']);
   return (

@@ -4,6 +4,7 @@
  */
 import type { Context } from '../../app/workspace/context.js';
 import { tryOr } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import type { WebResponse, WebClient } from '../../node/net/webClient.js';
 import { JOB_HTTP_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
 import { resolveSecretHeaders, type SecretHeader } from './secrets.js';
@@ -14,8 +15,6 @@ import {
   expectObject,
   expectText,
 } from './stepArguments.js';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 interface Request {
   readonly method: string;

@@ -9,6 +9,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { errnoOf } from '../../node/disk/faults.js';
 import { checkPrivateMode } from '../../node/disk/trustedRoot.js';
 import { deviceHomeFolder } from '../../node/home.js';
@@ -21,8 +22,6 @@ export interface SecretHeader {
   readonly header: string;
   readonly value: string;
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 const FILE = 'secrets.yaml';
 

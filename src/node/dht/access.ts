@@ -3,10 +3,9 @@
  * can make one. So no code reaches the public DHT unless the device's settings say yes.
  */
 import { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { readDeviceSettings } from '../deviceSettings.js';
 import type { HostPort } from '../net/tcp.js';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 export class DhtAccess {
   readonly #privateNode: HostPort | null;

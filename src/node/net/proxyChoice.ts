@@ -4,9 +4,8 @@
  * name a port, and begin a name with `*`.
  */
 import { BlockList, isIP } from 'node:net';
+import type { Environment } from '../../core/ports.js';
 import type { HostPort } from './tcp.js';
-
-type Env = Readonly<Record<string, string | undefined>>;
 
 /**
  * The proxy as the environment names it; null for a direct connection. A `preferred` proxy replaces
@@ -15,7 +14,7 @@ type Env = Readonly<Record<string, string | undefined>>;
 export function proxyUrlFor(
   place: HostPort,
   encrypted: boolean,
-  env: Env,
+  env: Environment,
   preferred?: string,
 ): string | null {
   const named =
@@ -28,7 +27,7 @@ export function proxyUrlFor(
 }
 
 /** An empty variable counts as unset. */
-function variable(env: Env, name: string): string | null {
+function variable(env: Environment, name: string): string | null {
   return env[name] || env[name.toUpperCase()] || null;
 }
 

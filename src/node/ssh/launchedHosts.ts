@@ -7,18 +7,21 @@ import { dirname, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { crc32c } from '../../core/encoding/crc32c.js';
 import { tryOr } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { deviceHomeFolder } from '../home.js';
 import type { SshTarget } from './systemSsh.js';
 
-type Env = Readonly<Record<string, string | undefined>>;
-
-export function needsLauncher(env: Env, target: SshTarget, words: readonly string[]): boolean {
+export function needsLauncher(
+  env: Environment,
+  target: SshTarget,
+  words: readonly string[],
+): boolean {
   // Throws for a user without a home folder.
   return tryOr(false, () => existsSync(fileOf(env, target, words)));
 }
 
 export function noteNeedsLauncher(
-  env: Env,
+  env: Environment,
   target: SshTarget,
   words: readonly string[],
   isNeeded: boolean,
@@ -33,7 +36,11 @@ export function noteNeedsLauncher(
   }
 }
 
-function fileOf(env: Env, { user, host, port }: SshTarget, words: readonly string[]): string {
+function fileOf(
+  env: Environment,
+  { user, host, port }: SshTarget,
+  words: readonly string[],
+): string {
   const name = crc32c(utf8(JSON.stringify([user, host, port, words]))).toString(16);
   return join(deviceHomeFolder(env), 'ssh-hosts', name);
 }

@@ -9,6 +9,7 @@ import type { Duplex } from 'node:stream';
 import type { AnyAuthMethod, Client, ClientChannel, ServerHostKeyAlgorithm } from 'ssh2';
 import { WnError } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS, SSH_HANDSHAKE_TIMEOUT_MS, SSH_LOGIN_MS } from '../../core/limits.js';
+import type { Environment } from '../../core/ports.js';
 import { FramedChannel } from '../net/framing.js';
 import { userHomeFolder } from '../home.js';
 import { userAccount } from '../userAccount.js';
@@ -47,7 +48,7 @@ export interface SshPrompts {
 }
 
 export interface Ssh2Options {
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
   readonly prompts: SshPrompts | null;
   readonly dialOptions?: DialOptions | undefined;
 }

@@ -5,6 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { isAbsolute, join, parse } from 'node:path';
 import { tryOr } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { readRegularFile } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -15,10 +16,7 @@ const FILE_BYTES_MAX = 16 * 1024 * 1024;
  * Whether the user's or the system's settings, or a file that they include, may set an option that
  * matches the regex `options`. Ignores for which hosts they do.
  */
-export function sshConfigMaySet(
-  options: string,
-  env: Readonly<Record<string, string | undefined>>,
-): boolean {
+export function sshConfigMaySet(options: string, env: Environment): boolean {
   const home = env[SYSTEM.programs.homeVariable];
   const setting = new RegExp(`^\\s*(${options})\\b`, 'im');
   const seen = new Set<string>();

@@ -1,6 +1,7 @@
 /** A process of the system's `ssh`, started when it is needed, or a little before. */
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
 import { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { spawn, spawnSync } from '../system/childProcess.js';
 import { SYSTEM } from '../system/current.js';
 import { userAccount } from '../userAccount.js';
@@ -18,7 +19,7 @@ export interface SshSpawnOptions {
   readonly words: readonly string[];
   /** The working directory; absent: this process's. */
   readonly cwd?: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
   /**
    * True if `ssh` may start an askpass program. `ssh` then gets its own process group, so that
    * `end` also closes an open prompt.

@@ -7,13 +7,12 @@ import { isAbsolute, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { crc32c } from '../../core/encoding/crc32c.js';
 import { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { ensureFolder } from '../disk/durable.js';
 import { keepsPermissions } from '../disk/probes.js';
 import { checkOwner, checkPrivateFolder } from '../disk/trustedRoot.js';
 import { SYSTEM } from '../system/current.js';
 import { sshConfigMaySet } from './sshConfig.js';
-
-type Env = Readonly<Record<string, string | undefined>>;
 
 /** The limit for a socket's path on the strictest system, less the suffix that `ssh` adds. */
 const PATH_CHARS_MAX = 103 - 17;
@@ -33,7 +32,7 @@ const ALIVE_SECONDS = 15;
  */
 export function controlMasterOptions(
   words: readonly string[],
-  env: Env,
+  env: Environment,
   seconds: number,
   alias = '',
 ): readonly string[] {
@@ -55,7 +54,7 @@ export function controlMasterOptions(
 }
 
 /** Whether sharing is set by the given words, or in the user's or the system's configuration. */
-function isSettled(words: readonly string[], env: Env): boolean {
+function isSettled(words: readonly string[], env: Environment): boolean {
   const given = words.join(' ');
   if (/ -[SM]| -F(?! *none\b)/.test(given) || /Control(Path|Master|Persist)/i.test(given))
     return true;
@@ -66,7 +65,7 @@ function isSettled(words: readonly string[], env: Env): boolean {
  * A folder for sockets, on a disk of this machine. Null if there is none that only this user can
  * write to: `ssh` would trust a socket that somebody else put there.
  */
-function ownFolder({ XDG_RUNTIME_DIR: runtime }: Env): string | null {
+function ownFolder({ XDG_RUNTIME_DIR: runtime }: Environment): string | null {
   const isGiven = runtime !== undefined && isAbsolute(runtime);
   const folder = isGiven ? join(runtime, 'wn') : `/tmp/wn-${process.geteuid?.() ?? 0}`;
   try {

@@ -8,6 +8,7 @@ import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_pr
 import type { Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import { ASKPASS_MS } from '../../core/limits.js';
+import type { Environment } from '../../core/ports.js';
 import { sleep } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { FramedChannel } from '../net/framing.js';
@@ -72,7 +73,7 @@ export interface SystemSshSettings {
   readonly keyFile?: string;
   /** True to use no open login, even if the user's configuration shares logins. */
   readonly isFresh?: boolean;
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
 }
 
 /** Which options a program takes (git-config(1), `ssh.variant`). `simple` gets only a port. */

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { userHomeFolder } from '../home.js';
 import { errnoOf, withFileErrors } from '../disk/faults.js';
 import { execFile } from '../system/childProcess.js';
@@ -14,8 +15,6 @@ import { readAwsFile, type AwsSection } from './awsFile.js';
 
 /** Time limit for programs that print AWS credentials. */
 const AWS_CREDENTIAL_MS = 60_000;
-
-type Env = Readonly<Record<string, string | undefined>>;
 
 export interface AwsCredentials {
   readonly accessKeyId: string;
@@ -48,7 +47,7 @@ interface Profile {
   readonly secrets: AwsSection;
 }
 
-export function readAwsConfig(env: Env): AwsConfig {
+export function readAwsConfig(env: Environment): AwsConfig {
   const home = userHomeFolder(env);
   const expand = (path: string): string => path.replace(/^~(?=[/\\])/, () => home);
   const read = (variable: string, name: string): ReadonlyMap<string, AwsSection> =>
@@ -71,7 +70,7 @@ export function readAwsConfig(env: Env): AwsConfig {
   };
 }
 
-function endpointOf(env: Env, set: AwsSection, services: AwsSection = {}): string | null {
+function endpointOf(env: Environment, set: AwsSection, services: AwsSection = {}): string | null {
   const ignore =
     env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] || set['ignore_configured_endpoint_urls'];
   if (ignore?.toLowerCase() === 'true') return null;
@@ -80,7 +79,7 @@ function endpointOf(env: Env, set: AwsSection, services: AwsSection = {}): strin
 }
 
 /** Looks in the same order as the AWS CLI, so that both act as the same user. */
-async function findCredentials(profile: Profile, env: Env): Promise<AwsCredentials> {
+async function findCredentials(profile: Profile, env: Environment): Promise<AwsCredentials> {
   const inEnv = keysIn({
     aws_access_key_id: env['AWS_ACCESS_KEY_ID'],
     aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'],
@@ -106,7 +105,7 @@ async function findCredentials(profile: Profile, env: Env): Promise<AwsCredentia
   return found ?? keysOfAwsCli(name, env);
 }
 
-function keysIn(set: Env): AwsCredentials | null {
+function keysIn(set: Environment): AwsCredentials | null {
   const { aws_access_key_id: id, aws_secret_access_key: secret } = set;
   if (!id || !secret) return null;
   // A line break that came with a pasted secret can't go into a header.
@@ -119,7 +118,7 @@ function keysIn(set: Env): AwsCredentials | null {
 }
 
 /** The CLI gets the profile by `env`. With `--profile`, it would ignore a role that variables name. */
-async function keysOfAwsCli(profile: string, env: Env): Promise<AwsCredentials> {
+async function keysOfAwsCli(profile: string, env: Environment): Promise<AwsCredentials> {
   try {
     return await keysOfProgram(EXPORT_CREDENTIALS, env);
   } catch (cause) {
@@ -139,7 +138,7 @@ async function keysOfAwsCli(profile: string, env: Env): Promise<AwsCredentials> 
 /** Runs a program that prints keys in the format of `credential_process`. */
 async function keysOfProgram(
   [program = '', ...args]: readonly string[],
-  env: Env,
+  env: Environment,
 ): Promise<AwsCredentials> {
   const printed = await new Promise<string>((resolve, reject) => {
     execFile(program, args, { env, timeout: AWS_CREDENTIAL_MS }, (error, stdout, stderr) => {
@@ -151,7 +150,9 @@ async function keysOfProgram(
   });
   let keys: AwsCredentials | null;
   try {
-    const { AccessKeyId, SecretAccessKey, SessionToken } = JSON.parse(printed.trim()) as Env;
+    const { AccessKeyId, SecretAccessKey, SessionToken } = JSON.parse(
+      printed.trim(),
+    ) as Environment;
     keys = keysIn({
       aws_access_key_id: AccessKeyId,
       aws_secret_access_key: SecretAccessKey,

@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
-import type { FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
+import type { FileStorage, NamedBytes, StoredFile, StoredTags } from '../../core/ports.js';
 import {
   ensureFolderDurably,
   fsyncFolder,
@@ -55,10 +55,7 @@ export class FolderStorage implements FileStorage {
     });
   }
 
-  put(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-    only?: 'new',
-  ): Promise<StoredTags> {
+  put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
     return this.#inFolder(async () => {
       for (const [name, bytes] of files) {
         const write = (): Promise<void> => this.#write(name, bytes, only);

@@ -12,6 +12,7 @@ import type {
   CacheFile,
   ConditionalWrites,
   FileStorage,
+  NamedBytes,
   StoredFile,
   StoredTags,
 } from '../../core/ports.js';
@@ -166,10 +167,7 @@ export class GitStorage implements FileStorage {
   }
 
   /** Files of several folders go in one push. */
-  async put(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-    only?: 'new',
-  ): Promise<StoredTags> {
+  async put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
     for (const [name] of files) checkFileName(name);
     const tags = new Map<string, string>();
     for (let from = 0; from < files.length;) {
@@ -210,9 +208,7 @@ export class GitStorage implements FileStorage {
   }
 
   /** One push that names the listed commit as the branch's old one. It is never forced. */
-  async #create(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-  ): Promise<readonly StoredFile[] | null> {
+  async #create(files: readonly NamedBytes[]): Promise<readonly StoredFile[] | null> {
     for (const [name] of files) checkFileName(name);
     const [folder, first] = split(files[0]![0]);
     const old = this.#listed.get(folder);

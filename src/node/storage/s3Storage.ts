@@ -4,7 +4,13 @@ import { STATUS_CODES } from 'node:http';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
-import type { ConditionalWrites, FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
+import type {
+  ConditionalWrites,
+  FileStorage,
+  NamedBytes,
+  StoredFile,
+  StoredTags,
+} from '../../core/ports.js';
 import { WebClient, type WebResponse } from '../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../ssh/remoteCommand.js';
 import type { AwsConfig, AwsCredentials } from './awsConfig.js';
@@ -108,10 +114,7 @@ export class S3Storage implements FileStorage {
     throw this.refused(answer);
   }
 
-  async put(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-    only?: 'new',
-  ): Promise<StoredTags> {
+  async put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
     for (const [name] of files) checkStoredName(name);
     const tags = new Map<string, string>();
     for (const [name, body] of files) {
@@ -133,9 +136,7 @@ export class S3Storage implements FileStorage {
    * "How to prevent object overwrites with conditional writes", Amazon S3 user guide. 412 says that
    * the file exists, and 409 that another request for it came between.
    */
-  private async create(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-  ): Promise<readonly StoredFile[] | null> {
+  private async create(files: readonly NamedBytes[]): Promise<readonly StoredFile[] | null> {
     for (const [name] of files) checkStoredName(name);
     for (const [at, [name, body]] of files.entries()) {
       const answer = await this.send('PUT', name, { body, isConditional: true });

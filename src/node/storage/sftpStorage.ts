@@ -2,7 +2,13 @@
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
-import type { ConditionalWrites, FileStorage, StoredFile, StoredTags } from '../../core/ports.js';
+import type {
+  ConditionalWrites,
+  FileStorage,
+  NamedBytes,
+  StoredFile,
+  StoredTags,
+} from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
 import { byHand, type SystemSshSettings, type SshLocation } from '../ssh/systemSsh.js';
@@ -44,10 +50,7 @@ export class SftpStorage implements FileStorage {
     return (await this.connect()).read(path, STORED_FILE_BYTES_MAX);
   }
 
-  async put(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-    only?: 'new',
-  ): Promise<StoredTags> {
+  async put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
     const paths = files.map(([name]) => this.path(name));
     const sftp = await this.connect();
     for (const [index, [name, bytes]] of files.entries()) {
@@ -62,9 +65,7 @@ export class SftpStorage implements FileStorage {
     return new Map();
   }
 
-  private async create(
-    files: readonly (readonly [name: string, bytes: Uint8Array])[],
-  ): Promise<readonly StoredFile[] | null> {
+  private async create(files: readonly NamedBytes[]): Promise<readonly StoredFile[] | null> {
     const paths = files.map(([name]) => this.path(name));
     const prefix = foldersOf(files.map(([name]) => name))[0]!;
     const [sftp, folder] = [await this.connect(), this.path(prefix)];

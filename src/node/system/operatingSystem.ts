@@ -4,6 +4,7 @@
  * differs between the disks of one system is probed instead (`../disk/probes.ts`).
  */
 import type { Stats } from 'node:fs';
+import type { Environment } from '../../core/ports.js';
 
 export interface OperatingSystem {
   readonly files: FileRules;
@@ -59,12 +60,10 @@ export interface MachineIdentity {
   plugId(folder: string): string | null;
 }
 
-export type ProgramEnvironment = Readonly<Record<string, string | undefined>>;
-
 /** The folder and the variables of a new program. By default it inherits them. */
 export interface ProgramPlace {
   readonly cwd?: string | undefined;
-  readonly env?: ProgramEnvironment | undefined;
+  readonly env?: Environment | undefined;
 }
 
 /** The arguments for `node:child_process`. */

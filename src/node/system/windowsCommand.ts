@@ -11,7 +11,8 @@
 import { lstatSync } from 'node:fs';
 import { win32 } from 'node:path';
 import { tryOr, WnError } from '../../core/errors.js';
-import type { ProgramEnvironment, ProgramLaunch, ProgramPlace } from './operatingSystem.js';
+import type { Environment } from '../../core/ports.js';
+import type { ProgramLaunch, ProgramPlace } from './operatingSystem.js';
 import { readSystemFile } from './posix.js';
 
 const EXTENSIONS = ['.com', '.exe', '.bat', '.cmd'];
@@ -56,7 +57,7 @@ export function launchOnWindows(
 }
 
 /** A copy of the environment keeps the spelling of each name, which is usually `Path`. */
-function pathFolders(env: ProgramEnvironment): string[] {
+function pathFolders(env: Environment): string[] {
   const name = Object.keys(env).findLast((each) => each.toUpperCase() === 'PATH');
   return ((name === undefined ? process.env['PATH'] : env[name]) ?? '')
     .split(';')

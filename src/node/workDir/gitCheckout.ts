@@ -2,10 +2,9 @@
 import { existsSync, statSync, type Stats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { tryOr } from '../../core/errors.js';
+import type { Environment } from '../../core/ports.js';
 import { readText } from '../disk/readFile.js';
 import { execFileSync } from '../system/childProcess.js';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 const ANSWER_BYTES_MAX = 256 * 2 ** 20;
 /** Set by Git for its hooks. These variables would point `git` at another repository or index. */

@@ -6,15 +6,9 @@
 import { lstatSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
-import type { OuterIgnoreFile } from '../../core/ports.js';
+import type { Environment, OuterIgnoreFile } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
-import {
-  gitOutputOrNull,
-  gitFolder,
-  gitWorkTreeRoot,
-  sharedGitFolder,
-  type Environment,
-} from './gitCheckout.js';
+import { gitOutputOrNull, gitFolder, gitWorkTreeRoot, sharedGitFolder } from './gitCheckout.js';
 import { readRegularFile, readText } from '../disk/readFile.js';
 
 /** The weakest rules come first, as in Git. Empty if `root` is in no checkout. */

@@ -5,7 +5,7 @@
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { orNull } from '../../core/errors.js';
 import { STORED_SMALL_SEGMENT_BYTES } from '../../core/limits.js';
-import type { CacheFile } from '../../core/ports.js';
+import type { CacheFile, NamedBytes } from '../../core/ports.js';
 import { bytes, list, record, text } from '../../core/encoding/codec.js';
 
 const SEGMENTS = list(
@@ -23,10 +23,7 @@ export class OwnSegmentCache {
   }
 
   /** Removes `spent` from the cache and adds `added`, except large segments, which never merge. */
-  async replace(
-    spent: readonly string[],
-    added: readonly (readonly [name: string, bytes: Uint8Array])[],
-  ): Promise<void> {
+  async replace(spent: readonly string[], added: readonly NamedBytes[]): Promise<void> {
     const all = await this.all();
     for (const name of spent) all.delete(name);
     for (const [name, bytes] of added) {

@@ -7,6 +7,7 @@ import type {
   Clock,
   Deflate,
   FileStorage,
+  NamedBytes,
   Rng,
   StoredFile,
   StoredTags,
@@ -132,7 +133,7 @@ export class StorageSession {
   }
 
   /** Stores segments under names that a clone of this copy may take first. See `isCollision`. */
-  putNew(files: readonly (readonly [name: string, bytes: Uint8Array])[]): Promise<StoredTags> {
+  putNew(files: readonly NamedBytes[]): Promise<StoredTags> {
     return this.request((storage) =>
       storage.put(files, 'new').catch((cause: unknown) => {
         if (!(cause instanceof WnError) || cause.code !== 'exists') throw cause;

@@ -2,7 +2,7 @@
 import { equalBytes } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
 import { STORAGE_LISTINGS_MAX } from '../../../core/limits.js';
-import type { CacheFile, FileStorage, StoredFile } from '../../../core/ports.js';
+import type { CacheFile, FileStorage, NamedBytes, StoredFile } from '../../../core/ports.js';
 import { nodeDeflate as deflate } from '../../../node/deflate.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import { unsealKeysFile } from '../../../sync/storage/keys.js';
@@ -50,7 +50,7 @@ type ReadSlot = readonly [ListedSegment, Segment];
 export interface SealedSlot {
   readonly part: SegmentRange;
   readonly segment: Segment;
-  readonly files: readonly (readonly [name: string, bytes: Uint8Array])[];
+  readonly files: readonly NamedBytes[];
 }
 
 export class SummarisedStorage {

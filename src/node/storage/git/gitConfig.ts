@@ -4,12 +4,9 @@
  */
 import { join } from 'node:path';
 import { WnError } from '../../../core/errors.js';
+import type { Environment } from '../../../core/ports.js';
 import { spawnSync } from '../../system/childProcess.js';
-import {
-  gitWorkTreeRoot,
-  withoutRepositoryVariables,
-  type Environment,
-} from '../../workDir/gitCheckout.js';
+import { gitWorkTreeRoot, withoutRepositoryVariables } from '../../workDir/gitCheckout.js';
 
 /** Git's exit status for a fatal error. The stub that macOS has in place of Git exits with 1. */
 const FATAL_STATUS = 128;

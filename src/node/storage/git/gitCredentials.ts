@@ -3,11 +3,11 @@
  * helpers, which may ask the user. Without a program `git`, reads the file of its helper `store`.
  */
 import { join } from 'node:path';
+import type { Environment } from '../../../core/ports.js';
 import { unescapeUrlPart } from '../../net/proxy.js';
 import { userHomeFolder, userConfigDir } from '../../home.js';
 import { readSettingsFile } from '../../disk/readFile.js';
 import { execFile } from '../../system/childProcess.js';
-import type { Environment } from '../../workDir/gitCheckout.js';
 import type { GitConfig } from './gitConfig.js';
 
 /** Time limit for Git's credential helpers, which may wait for the user. */

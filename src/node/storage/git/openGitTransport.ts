@@ -2,12 +2,12 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { WnError } from '../../../core/errors.js';
+import type { Environment } from '../../../core/ports.js';
 import { shellQuoteIfNeeded, shellQuoteLiteral } from '../../../core/text/shellQuote.js';
 import { parseSshLocation } from '../../ssh/sshLocation.js';
 import { RemoteProgram } from '../../ssh/sshProgram.js';
 import type { SystemSshSettings } from '../../ssh/systemSsh.js';
 import { SYSTEM } from '../../system/current.js';
-import type { Environment } from '../../workDir/gitCheckout.js';
 import { GitConfig } from './gitConfig.js';
 import { GitHttpsTransport } from './gitHttps.js';
 import { GitProgramTransport } from './gitProgram.js';
