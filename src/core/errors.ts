@@ -96,6 +96,11 @@ export class WnError extends Error {
   }
 }
 
+/** The same failure with other advice. */
+export function withHint(error: WnError, hint: string): WnError {
+  return new WnError(error.code, error.message, { hint, details: error.details, cause: error });
+}
+
 /** Returns the reason if the error concerns a single path. Throws any other error again. */
 export function pathFaultOrThrow(error: unknown): string {
   if (error instanceof WnError && error.ofPath !== undefined) return error.ofPath;

@@ -3,7 +3,7 @@
  * It needs no daemon: each `wn serve --stdio` there decides under the ledger's lock.
  */
 import type { Member } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { withHint, WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -81,9 +81,8 @@ export async function letSshCopyDecide(
   await moveFromHere(group, { device, seat, address: '' }, admin);
   await announceFormat(repository, 'A copy on a server');
   await syncOrThrow(context, repository, remote).catch((error: unknown) => {
-    const { code, message, details } = rethrowIfBug(error);
     const hint = `${remote.name} decides once it has got the move, so run: wn sync`;
-    throw new WnError(code, message, { hint, details, cause: error });
+    throw withHint(rethrowIfBug(error), hint);
   });
   notes.push(...(await tellFormerPlaces(context, repository, former)));
   return { device, remote, notes };

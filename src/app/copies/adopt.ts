@@ -7,7 +7,7 @@ import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { decodeTicket, isInvitation, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, withHint, WnError } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
@@ -552,11 +552,10 @@ async function introduceDevice(
 /** Keeps partly received data, since a large workspace takes long to fetch. */
 function withResumeHint(error: unknown, root: string): unknown {
   if (!(error instanceof WnError)) return error;
-  return new WnError(error.code, error.message, {
-    hint: `what arrived is kept; go on with: wn -C ${shellQuoteIfNeeded(root)} pull`,
-    details: error.details,
-    cause: error,
-  });
+  return withHint(
+    error,
+    `what arrived is kept; go on with: wn -C ${shellQuoteIfNeeded(root)} pull`,
+  );
 }
 
 /**

@@ -3,7 +3,7 @@
  * apply to it as usual. A strong move is a proposal in such a commit, which the group then accepts.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, withHint, WnError } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
 import { register } from '../../crdt/register.js';
 import { pathKey } from '../../crdt/registry.js';
@@ -179,7 +179,7 @@ async function decide(
     if (error.code !== 'unknown_outcome') throw error;
     // Running `wn tag -f NAME NAME@{1}` again could take the rollback back.
     const hint = `the group may have moved the tag or not; to find out: wn tag --show ${name} --strong`;
-    throw new WnError(error.code, error.message, { hint, details: error.details, cause: error });
+    throw withHint(error, hint);
   }
   await group.updateFiles();
 }

@@ -1,6 +1,6 @@
 /** The joiner's side of a pairing: gets its right, fetches the workspace, and keeps the way there. */
 import { resolve } from 'node:path';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, withHint, WnError } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS } from '../../core/limits.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { showDevice, showId } from '../../core/model/ids.js';
@@ -215,12 +215,8 @@ async function keepWays(
 
 /** `wn pull` would need a device that listens, and `wn pair` has stopped. */
 function withPairAgainHint(error: unknown, root: string): WnError {
-  const { code, message, details } = rethrowIfBug(error);
-  return new WnError(code, message, {
-    hint: `what arrived is kept; run wn pair again on the other device, and here: wn join WORDS ${shellQuoteIfNeeded(root)}`,
-    details,
-    cause: error,
-  });
+  const hint = `what arrived is kept; run wn pair again on the other device, and here: wn join WORDS ${shellQuoteIfNeeded(root)}`;
+  return withHint(rethrowIfBug(error), hint);
 }
 
 function sameDeviceError(): WnError {

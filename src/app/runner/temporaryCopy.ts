@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { withHint, WnError } from '../../core/errors.js';
 import { DEVICE_LOGS_MAX } from '../../core/limits.js';
 import type { Commit } from '../../core/model/commit.js';
 import { forEachPiece } from '../../core/progress.js';
@@ -250,7 +250,7 @@ async function joinAsRunner(
     (error: unknown) => {
       if (!(error instanceof WnError) || error.hint?.includes(dir) !== true) throw error;
       const hint = 'nothing was changed; run the command again';
-      throw new WnError(error.code, error.message, { hint, details: error.details, cause: error });
+      throw withHint(error, hint);
     },
   );
   return gaps;

@@ -4,7 +4,7 @@
  */
 import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { withHint, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { fsyncFolder } from '../../node/disk/durable.js';
 import { errnoOf, withFileErrors } from '../../node/disk/faults.js';
@@ -29,9 +29,8 @@ export function withSandboxHint<Thrown>(
     dirname(data) === root
       ? `in a sandbox, allow writes to the workspace, as with codex --add-dir ${folder}`
       : `if a sandbox protects .git, run this once outside of it: wn init ${folder} --sandbox`;
-  const { code, message, hint, details } = error;
-  const both = hint === undefined ? inSandbox : `${inSandbox}; otherwise ${hint}`;
-  return new WnError(code, message, { hint: both, details, cause: error });
+  const { hint } = error;
+  return withHint(error, hint === undefined ? inSandbox : `${inSandbox}; otherwise ${hint}`);
 }
 
 /** Opens the file, because `access` doesn't know the rules of Landlock. */

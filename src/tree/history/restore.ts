@@ -8,7 +8,7 @@
  * A commit moves `@`, so nothing is committed until all content was read, nor is the deletion of a
  * file that comes back. So after damage is repaired, the same command works.
  */
-import { WnError } from '../../core/errors.js';
+import { withHint, WnError } from '../../core/errors.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
@@ -303,9 +303,7 @@ async function commitRestored(
   } catch (error) {
     const next = error instanceof WnError ? NEXT.get(error.code) : undefined;
     if (!(error instanceof WnError) || next === undefined) throw error;
-    const { code, message, details } = error;
-    const hint = `the files are as they were then, but that isn’t committed; ${next}`;
-    throw new WnError(code, message, { hint, details, cause: error });
+    throw withHint(error, `the files are as they were then, but that isn’t committed; ${next}`);
   }
 }
 

@@ -5,7 +5,7 @@
 import { capCovers } from '../../../caps/attenuate.js';
 import type { Cap } from '../../../caps/cap.js';
 import { decodeCapRequest, type CapRequest } from '../../../caps/request.js';
-import { WnError } from '../../../core/errors.js';
+import { withHint, WnError } from '../../../core/errors.js';
 import { showId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
@@ -265,11 +265,6 @@ async function admitToDecidingStorage(
 }
 
 function withResumeHint(error: WnError): WnError {
-  const { code, message, hint, details } = error;
   const resume = 'the copy there isn’t finished: repeat this command to go on';
-  return new WnError(code, message, {
-    hint: hint ? `${hint}; ${resume}` : resume,
-    details,
-    cause: error,
-  });
+  return withHint(error, error.hint ? `${error.hint}; ${resume}` : resume);
 }

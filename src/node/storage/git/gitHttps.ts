@@ -1,5 +1,5 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
-import { WnError } from '../../../core/errors.js';
+import { withHint, WnError } from '../../../core/errors.js';
 import { WebClient, type WebResponse, type WebRequest } from '../../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../../ssh/remoteCommand.js';
 import { isTrue, type GitConfig } from './gitConfig.js';
@@ -290,9 +290,8 @@ class HttpRepository {
   private withUnsupportedSettings(error: WnError): WnError {
     const keys = this.settings.unsupported();
     if (keys.length === 0) return error;
-    const { code, message, hint, details } = error;
     const more = `wn ignores Git’s ${keys.join(' and ')}: if Git gets through that way, ${USE_SSH}`;
-    return new WnError(code, message, { hint: `${hint}; ${more}`, details, cause: error });
+    return withHint(error, `${error.hint}; ${more}`);
   }
 }
 
