@@ -3,7 +3,7 @@
  * bound, and readers of metrics need not know them. Groups are told apart by the beginning of their
  * workspace's id, up to a bound, and other anchors by the beginning of their key.
  */
-import type { Counter, Registry } from 'prom-client';
+import type { Counter, Gauge, Registry } from 'prom-client';
 
 /** Consensus groups with a label of their own in the metrics. */
 const ANCHOR_GROUP_LABELS_MAX = 64;
@@ -118,32 +118,7 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
   gauge('wn_anchor_connections', 'Connections with a proven device.', gauges.connections);
   gauge('wn_anchor_following', 'Sessions that stay connected.', gauges.following);
   gauge('wn_anchor_workspaces_open', 'Workspaces that are open.', gauges.workspaces);
-  const ofGroups = (name: string, help: string, read: (group: GroupGauges) => number): void => {
-    new prometheus.Gauge({
-      ...{ name, help, registers, labelNames: ['workspace'] },
-      collect() {
-        this.reset();
-        for (const group of gauges.groups().slice(0, ANCHOR_GROUP_LABELS_MAX)) {
-          this.set({ workspace: group.workspace }, read(group));
-        }
-      },
-    });
-  };
-  ofGroups('wn_group_term', 'Term of the group, which grows with each election.', (g) => g.term);
-  ofGroups('wn_group_commit_index', 'Last certified entry on this anchor.', (g) => g.commit);
-  ofGroups('wn_group_leads', 'Whether this anchor leads the group.', (g) => Number(g.leads));
-  ofGroups('wn_group_has_leader', 'Whether this anchor knows the group’s leader.', (g) =>
-    Number(g.led),
-  );
-  const updateQueues = createQueueGauges(prometheus, registers);
-  const updateReplication = createReplicationGauges(prometheus, registers);
-  const findings = new prometheus.Gauge({
-    name: 'wn_anchor_findings',
-    help: 'What keeps commits from counting in a workspace, by kind.',
-    registers,
-    labelNames: ['workspace', 'kind'],
-  });
-  const updateDamage = createDamageGauges(prometheus, registers);
+  const setWorkspaceGauges = createWorkspaceGauges(prometheus, registers, gauges);
   const known = new Set<string>();
   const timed = (name: string, help: string): AnchorMetrics['decided'] => {
     const buckets = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
@@ -167,25 +142,36 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
     decided: timed('wn_group_commit_seconds', 'Time from a request to its certified outcome.'),
     synced: timed('wn_group_sync_seconds', 'Time to write a batch of the group to disk.'),
     async text() {
-      updateQueues(await gauges.queues());
-      updateReplication(await gauges.replication());
-      const found = [...(await gauges.findings())].slice(0, ANCHOR_GROUP_LABELS_MAX);
-      findings.reset();
-      for (const [workspace, kinds] of found)
-        for (const kind of kinds) findings.inc({ workspace, kind });
-      updateDamage(gauges.damage());
+      await setWorkspaceGauges();
       return text();
     },
   };
 }
 
-/** Returns the function that sets the gauges. */
-function createReplicationGauges(
-  { Gauge }: Pick<typeof import('prom-client'), 'Gauge'>,
+/** Creates the gauges that have a value for each workspace. Returns the function that sets them. */
+function createWorkspaceGauges(
+  prometheus: Pick<typeof import('prom-client'), 'Gauge'>,
   registers: Registry[],
-): (workspaces: readonly ReplicationGauges[]) => void {
-  const gauge = (name: string, help: string, ...labels: string[]) =>
-    new Gauge({ name, help, registers, labelNames: ['workspace', ...labels] });
+  gauges: AnchorGauges,
+): () => Promise<void> {
+  const all: Gauge[] = [];
+  const gauge = (name: string, help: string, ...labels: string[]): Gauge => {
+    const labelNames = ['workspace', ...labels];
+    const created = new prometheus.Gauge({ name, help, registers, labelNames });
+    all.push(created);
+    return created;
+  };
+  const term = gauge('wn_group_term', 'Term of the group, which grows with each election.');
+  const commit = gauge('wn_group_commit_index', 'Last certified entry on this anchor.');
+  const leads = gauge('wn_group_leads', 'Whether this anchor leads the group.');
+  const led = gauge('wn_group_has_leader', 'Whether this anchor knows the group’s leader.');
+  const due = gauge('wn_jobs_due', 'Jobs that a worker could take now.', 'queue');
+  const oldest = gauge(
+    'wn_jobs_oldest_due_seconds',
+    'Time for which the oldest of them is due.',
+    'queue',
+  );
+  const running = gauge('wn_jobs_running', 'Jobs that a worker holds.', 'queue');
   const chunks = gauge('wn_anchor_missing_chunks', 'Chunks that this anchor lacks.');
   const lag = gauge(
     'wn_anchor_peer_lag_commits',
@@ -193,64 +179,49 @@ function createReplicationGauges(
     'peer',
   );
   const age = gauge('wn_anchor_peer_sync_age_seconds', 'Time since the last sync with it.', 'peer');
-  return (workspaces) => {
-    for (const each of [chunks, lag, age]) each.reset();
-    for (const { workspace, missingChunks, peers } of workspaces.slice(
-      0,
-      ANCHOR_GROUP_LABELS_MAX,
-    )) {
+  const found = gauge(
+    'wn_anchor_findings',
+    'What keeps commits from counting in a workspace, by kind.',
+    'kind',
+  );
+  const damaged = gauge('wn_anchor_damaged', 'Whether stored data is damaged, and not healed yet.');
+  const healed = gauge('wn_anchor_healings', 'How often this anchor’s copy has healed damage.');
+  const read = gauge('wn_anchor_scrub_timestamp_seconds', 'End of the last reading of all data.');
+  const shown = <T>(workspaces: Iterable<T>): T[] =>
+    [...workspaces].slice(0, ANCHOR_GROUP_LABELS_MAX);
+
+  return async () => {
+    const queues = await gauges.queues();
+    const replication = await gauges.replication();
+    const findings = await gauges.findings();
+    const damage = gauges.damage().toSorted((a, b) => Number(b.isDamaged) - Number(a.isDamaged));
+    for (const each of all) each.reset();
+    for (const { workspace, ...group } of shown(gauges.groups())) {
+      term.set({ workspace }, group.term);
+      commit.set({ workspace }, group.commit);
+      leads.set({ workspace }, Number(group.leads));
+      led.set({ workspace }, Number(group.led));
+    }
+    for (const [workspace, ofWorkspace] of shown(queues)) {
+      for (const { queue, ...counts } of ofWorkspace.slice(0, QUEUE_LABELS_MAX)) {
+        due.set({ workspace, queue }, counts.due);
+        oldest.set({ workspace, queue }, counts.oldestDueMs / 1_000);
+        running.set({ workspace, queue }, counts.running);
+      }
+    }
+    for (const { workspace, missingChunks, peers } of shown(replication)) {
       chunks.set({ workspace }, missingChunks);
       for (const { peer, lagCommits, msSinceSync } of peers) {
         lag.set({ workspace, peer }, lagCommits);
         age.set({ workspace, peer }, msSinceSync / 1_000);
       }
     }
-  };
-}
-
-/** Returns the function that sets the gauges. */
-function createDamageGauges(
-  { Gauge }: Pick<typeof import('prom-client'), 'Gauge'>,
-  registers: Registry[],
-): (workspaces: readonly DamageGauges[]) => void {
-  const labelNames = ['workspace'];
-  const gauge = (name: string, help: string) => new Gauge({ name, help, registers, labelNames });
-  const damaged = gauge('wn_anchor_damaged', 'Whether stored data is damaged, and not healed yet.');
-  const healed = gauge('wn_anchor_healings', 'How often this anchor’s copy has healed damage.');
-  const read = gauge('wn_anchor_scrub_timestamp_seconds', 'End of the last reading of all data.');
-  return (workspaces) => {
-    for (const each of [damaged, healed, read]) each.reset();
-    const shown = workspaces.toSorted((a, b) => Number(b.isDamaged) - Number(a.isDamaged));
-    for (const { workspace, isDamaged, healings, readAtMs } of shown.slice(
-      0,
-      ANCHOR_GROUP_LABELS_MAX,
-    )) {
+    for (const [workspace, kinds] of shown(findings))
+      for (const kind of kinds) found.inc({ workspace, kind });
+    for (const { workspace, isDamaged, healings, readAtMs } of shown(damage)) {
       damaged.set({ workspace }, Number(isDamaged));
       healed.set({ workspace }, healings);
       if (readAtMs !== null) read.set({ workspace }, readAtMs / 1_000);
-    }
-  };
-}
-
-/** Returns the function that sets the gauges. */
-function createQueueGauges(
-  { Gauge }: Pick<typeof import('prom-client'), 'Gauge'>,
-  registers: Registry[],
-): (workspaces: ReadonlyMap<string, readonly QueueGauges[]>) => void {
-  const labelNames = ['workspace', 'queue'];
-  const gauge = (name: string, help: string) => new Gauge({ name, help, registers, labelNames });
-  const due = gauge('wn_jobs_due', 'Jobs that a worker could take now.');
-  const age = gauge('wn_jobs_oldest_due_seconds', 'Time for which the oldest of them is due.');
-  const running = gauge('wn_jobs_running', 'Jobs that a worker holds.');
-  return (workspaces) => {
-    for (const each of [due, age, running]) each.reset();
-    for (const [workspace, queues] of [...workspaces].slice(0, ANCHOR_GROUP_LABELS_MAX)) {
-      for (const counts of queues.slice(0, QUEUE_LABELS_MAX)) {
-        const labels = { workspace, queue: counts.queue };
-        due.set(labels, counts.due);
-        age.set(labels, counts.oldestDueMs / 1_000);
-        running.set(labels, counts.running);
-      }
     }
   };
 }
