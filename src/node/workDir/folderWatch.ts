@@ -7,6 +7,7 @@ import { realpathSync, watch, type FSWatcher } from 'node:fs';
 import { join, sep } from 'node:path';
 import type { Path } from '../../core/ports.js';
 import { errnoOf } from '../disk/faults.js';
+import { parentOf } from '../disk/paths.js';
 import { SYSTEM } from '../system/current.js';
 
 export interface FolderWatch {
@@ -54,7 +55,7 @@ export class EachFolderWatch implements FolderWatch {
 
   private hasMoved(folder: Path): boolean {
     if (this.moved.size === 0 || folder === '') return false;
-    return this.moved.has(folder) || this.hasMoved(folderOf(folder));
+    return this.moved.has(folder) || this.hasMoved(parentOf(folder));
   }
 
   private enter(folder: Path): void {
@@ -73,7 +74,7 @@ export class EachFolderWatch implements FolderWatch {
       this.changed(folder);
     } catch (error) {
       // The watch of the parent reports when a folder comes back or becomes readable.
-      const isParentWatched = folder !== '' && this.watchers.has(folderOf(folder));
+      const isParentWatched = folder !== '' && this.watchers.has(parentOf(folder));
       if (!isParentWatched || !UNREADABLE.has(errnoOf(error) ?? '')) this.isWhole = false;
     }
   }
@@ -134,10 +135,6 @@ export class TreeWatch implements FolderWatch {
     const path = name.split(sep).join('/');
     // Windows also reports a folder as changed whenever a file in it is replaced.
     if (event === 'change' && this.folders.has(path)) return;
-    if (this.folders.has(folderOf(path))) this.changed(path);
+    if (this.folders.has(parentOf(path))) this.changed(path);
   }
-}
-
-function folderOf(path: Path): Path {
-  return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }

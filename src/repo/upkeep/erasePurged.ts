@@ -40,7 +40,7 @@ export function isLedgerDue({ purges, strong }: Replica): boolean {
 }
 
 /** Throws `busy`, `damage` and errors of the disk; the work then stays due. */
-export async function finishPurges(replica: Replica, lockTimeoutMs?: number): Promise<void> {
+export async function finishPurges(replica: Replica): Promise<void> {
   if (!hasUnfinishedPurges(replica)) return;
   await replica.transact(async () => {
     const { purges } = replica;
@@ -54,7 +54,7 @@ export async function finishPurges(replica: Replica, lockTimeoutMs?: number): Pr
     await replica.renewInNewFile(() => eraseLogs(replica));
     await removeCopies(replica);
     await purges.noteDone('logs');
-  }, lockTimeoutMs);
+  });
 }
 
 /** Accepts the orders that came with the strong log alone. Ignores those that aren't allowed. */
