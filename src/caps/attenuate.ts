@@ -5,6 +5,7 @@
  * `revocation.ts` handles revocation, which concerns commits and not chains.
  */
 import { fromHex, toHex } from '../core/bytes.js';
+import { setBounded } from '../core/collections.js';
 import { verify, type Signer } from '../core/model/crypto.js';
 import { assert, WnError } from '../core/errors.js';
 import type { CapId, NodeId, WorkspaceId } from '../core/model/ids.js';
@@ -169,8 +170,7 @@ export function isSignedByIssuer(signed: SignedCap): boolean {
   const known = checked.get(key);
   if (known !== undefined) return known;
   const good = verify(cap.iss, fromHex(id), sig);
-  if (checked.size >= CAP_SIGNATURES_CACHED_MAX) checked.delete(checked.keys().next().value ?? '');
-  checked.set(key, good);
+  setBounded(checked, key, good, CAP_SIGNATURES_CACHED_MAX);
   return good;
 }
 

@@ -12,6 +12,12 @@ export function getOrInsert<K, V>(map: Lookup<K, V>, key: NoInfer<K>, make: () =
   return value;
 }
 
+/** Sets an entry. If the map has `max` entries already, its oldest one goes first. */
+export function setBounded<K, V>(map: Map<K, V>, key: K, value: V, max: number): void {
+  if (map.size >= max) map.delete(map.keys().next().value!);
+  map.set(key, value);
+}
+
 /** Appends `item` to the list of `key`. */
 export function pushTo<K, V>(lists: Map<K, V[]>, key: K, item: V): void {
   const list = lists.get(key);

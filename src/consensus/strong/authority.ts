@@ -17,6 +17,7 @@ import { decodeCap, type Cap, type ReceivedCap, type SignedCap } from '../../cap
 import { verifyChainByLinks } from '../../caps/links.js';
 import { whyRightMissing, whyHolderMayNotUse } from '../../caps/verdict.js';
 import { equalBytes } from '../../core/bytes.js';
+import { setBounded } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { nodeId, type CapId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
@@ -98,8 +99,7 @@ function chainLeaf(
   const known = checked.get(id);
   if (known?.group === group && sameCaps(known.caps, caps)) return known.leaf;
   const leaf = checkChain(group, id, caps, verifyChain);
-  if (checked.size >= CHAINS_CACHED_MAX) checked.delete(checked.keys().next().value ?? '');
-  checked.set(id, { group, caps, leaf });
+  setBounded(checked, id, { group, caps, leaf }, CHAINS_CACHED_MAX);
   return leaf;
 }
 

@@ -3,6 +3,7 @@
  * of a Merkle tree of their ids. A request carries its inclusion path. `evaluate.ts` computes
  * outcomes.
  */
+import { setBounded } from '../../core/collections.js';
 import {
   asArray,
   asBytes,
@@ -276,10 +277,7 @@ export function isSignedBy(author: DeviceId, id: Uint8Array, signed: SignedReque
   }
   const root = way[way.length - 1]?.hash ?? id;
   const good = verify(author, hash('wn/requests/1', root), sig);
-  if (checked.size >= SIGNATURES_CACHED_MAX) {
-    checked.delete(checked.keys().next().value ?? 0);
-  }
-  checked.set(key, { author, sig, good, way, siblings });
+  setBounded(checked, key, { author, sig, good, way, siblings }, SIGNATURES_CACHED_MAX);
   return good;
 }
 

@@ -7,6 +7,7 @@
  * it leaves out void ops, and makes checkpoints and continues from them. Both engines only queue an
  * op until they are asked for a text, so the walker can take over at any time.
  */
+import { setBounded } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { MERGE_RULES } from '../../core/model/op.js';
 import { diffToTextRuns } from '../diff/diff.js';
@@ -330,8 +331,7 @@ export class ConcurrentText {
   }
 
   #keep(key: string, text: string): void {
-    if (this.#texts.size >= TEXTS_MAX) this.#texts.delete(this.#texts.keys().next().value!);
-    this.#texts.set(key, text);
+    setBounded(this.#texts, key, text, TEXTS_MAX);
   }
 
   /** Converts runs that were typed on the text shown at some heads. */

@@ -9,7 +9,7 @@
  * gets the same result for every merge in which it has a head. `olderMerges.ts` lists what the older
  * rules lose.
  */
-import { groupBy } from '../../core/collections.js';
+import { groupBy, setBounded } from '../../core/collections.js';
 import { MERGE_RULES } from '../../core/model/op.js';
 import { diffToTextRuns, editsBetween } from '../diff/diff.js';
 import { withFinalNewline } from '../diff/lines.js';
@@ -124,10 +124,7 @@ export class TextVersions {
       version.length === 1
         ? { text: this.history.letters(version), clashes: this.clashes[version[0]!]! }
         : this.mergedOnce(version);
-    if (this.states.size >= STATES_MAX) {
-      this.states.delete(this.states.keys().next().value!);
-    }
-    this.states.set(key, state);
+    setBounded(this.states, key, state, STATES_MAX);
     return state;
   }
 

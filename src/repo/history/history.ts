@@ -1,5 +1,5 @@
 /** The commits stored here, by id and by position. `causality.ts` has the past of each. */
-import { getOrInsert, pushTo, RecentCache } from '../../core/collections.js';
+import { getOrInsert, pushTo, RecentCache, setBounded } from '../../core/collections.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
@@ -296,10 +296,7 @@ export class History {
     const known = this.cached.get(name);
     if (known !== undefined) return known;
     const commit = this.commitOnce(at);
-    if (this.cached.size >= COMMITS_CACHED_MAX) {
-      this.cached.delete(this.cached.keys().next().value ?? '');
-    }
-    this.cached.set(name, commit);
+    setBounded(this.cached, name, commit, COMMITS_CACHED_MAX);
     return commit;
   }
 

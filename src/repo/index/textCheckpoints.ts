@@ -3,7 +3,7 @@
  * checkpoints (`crdt/text/checkpoint.ts`), and the earlier texts that commits keep asking for.
  */
 import { utf8 } from '../../core/bytes.js';
-import { getOrInsert } from '../../core/collections.js';
+import { getOrInsert, setBounded } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
 import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
 import { hashHex } from '../../core/model/crypto.js';
@@ -149,6 +149,5 @@ export class TextCheckpointTable {
 /** Sets an entry as the newest, and drops the oldest one beyond `max`. */
 function setRecent<Value>(map: Map<string, Value>, at: string, value: Value, max: number): void {
   map.delete(at);
-  map.set(at, value);
-  if (map.size > max) map.delete(map.keys().next().value!);
+  setBounded(map, at, value, max);
 }
