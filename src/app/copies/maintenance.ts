@@ -26,12 +26,16 @@ import {
   type Repository,
 } from '../workspace/repository.js';
 import { openLedger } from '../workspace/ledger.js';
-import { checkLedger } from '../workspace/ledgerCheck.js';
+import { checkLedger, watchLedger } from '../workspace/ledgerCheck.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import { hasDamagedOrders, removeOrders } from '../../repo/history/api.js';
 import { removeBootId } from '../../repo/bootId.js';
 import { withWriterLock } from '../../repo/lock.js';
-import { damageOfCopy, damageOfStorages, damageText, dataLosses } from '../results/damage.js';
+import { damageText, dataLosses } from '../results/damage.js';
+import { lossFindings } from '../findings/historyFindings.js';
+import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
+import { SharedReplica } from '../../sync/shared.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 import {
   acceptLossInStorages,
   anchorOf,
@@ -41,7 +45,6 @@ import {
   type FailedSource,
 } from './repair.js';
 import { openReplica, reindexReplica } from '../../repo/openReplica.js';
-import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 
 interface RepairResult {
   /** Repaired files in the repository's data. */
@@ -208,10 +211,10 @@ async function check(
     ];
     const frontier = result.frontier.map(showId);
     const missing = replica.wanted.list(Infinity).length;
-    const losses = [
-      ...[...damageOfCopy(replica), ...damageOfStorages(replica)].map(damageText),
-      ...(isForked(replica) ? [`${FORKED_TEXT}; ${FORKED_REPAIR}`] : []),
-    ];
+    const losses = lossFindings(replica).map(damageText);
+    // Records the ledger's damage as `wn doctor` does, so that `wn status` finds it, too.
+    if (result.ok && problems.some(({ file }) => file === LEDGER_LOG_PATH))
+      await watchLedger(new SharedReplica(replica, context.clock)).catch(rethrowIfBug);
     return {
       ...result,
       ...(losses.length > 0 && { losses }),

@@ -17,7 +17,7 @@ import type { Repository } from '../workspace/repository.js';
 import { checkBeforeSync } from '../sync/healStep.js';
 import { checkControl } from './controlCheck.js';
 import { checkDamage } from './damageCheck.js';
-import { ok, problem, type Finding } from './finding.js';
+import { fromList, ok, problem, type Finding } from './finding.js';
 import { checkFormat } from './formatCheck.js';
 import { checkDisk, checkService } from './machineChecks.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
@@ -85,13 +85,7 @@ function combine(probed: readonly Finding[], listed: readonly CopyFinding[]): re
   const added = listed.filter(({ subject }) => !failed.has(subject));
   const isOverruled = ({ level, subject }: Finding): boolean =>
     level === 'ok' && added.some((each) => subject === undefined || each.subject === subject);
-  return [
-    ...probed.filter((each) => !isOverruled(each)),
-    ...added.map(({ level, message, repair, kind, subject }) => ({
-      ...{ level, message, repair, kind },
-      ...(subject !== '' && { subject }),
-    })),
-  ];
+  return [...probed.filter((each) => !isOverruled(each)), ...added.map(fromList)];
 }
 
 async function probeRemotes(

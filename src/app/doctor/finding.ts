@@ -1,5 +1,5 @@
 /** The result of a check of `wn doctor`. */
-import type { FindingKind } from '../findings/finding.js';
+import type { CopyFinding, FindingKind } from '../findings/finding.js';
 
 export type Finding =
   | { readonly level: 'ok'; readonly message: string; readonly subject?: string }
@@ -28,4 +28,8 @@ export function problem(message: string, repair: string, subject?: string): Find
 
 export function orOk(findings: readonly Finding[], message: string): readonly Finding[] {
   return findings.length > 0 ? findings : [ok(message)];
+}
+
+export function fromList({ level, message, repair, kind, subject }: CopyFinding): Finding {
+  return { level, message, repair, kind, ...(subject !== '' && { subject }) };
 }

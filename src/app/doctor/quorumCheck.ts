@@ -15,29 +15,21 @@ import { anchorLagText } from '../anchors/holdings.js';
 import { decideAgainHint } from '../group/sshVoter.js';
 import { ConsensusClient } from '../group/client.js';
 import { LOST_VOTE_TEXT } from '../group/membership.js';
-import { FORKED_SUBJECT } from '../findings/historyFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
+import { isForked } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
-import { ok, orOk, problem, warning, type Finding } from './finding.js';
+import { forkFinding } from '../findings/historyFindings.js';
+import { fromList, ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
 const STOPPED = 'strong commits and claims don’t work';
 const COMPARE = 'stop the pipelines that draw numbers; a sync repairs this, or names the repair';
 /** A voter begins an election after at most two time-outs. The third is for the election itself. */
 const ELECTION_MS = 3 * RAFT_ELECTION_TICKS * STRONG_TICK_MS;
-
-const FORKED_FINDING = {
-  level: 'problem',
-  kind: 'forked_decisions',
-  subject: FORKED_SUBJECT,
-  message: FORKED_TEXT,
-  repair: FORKED_REPAIR,
-} as const;
 
 export async function checkQuorum(
   context: Context,
@@ -78,7 +70,7 @@ async function checkVoters(
   const { members, leader, commit, leaderCommit, needsRecovery, forked } =
     await statusAfterElection(context, here, timeoutMs);
   // The status may only just have found the fork, after the list of findings was made.
-  if (forked) return [FORKED_FINDING];
+  if (forked) return [fromList(forkFinding())];
   if (needsRecovery)
     return [problem('most voters have lost their right to vote', 'wn anchors recover')];
   const away = members.find(({ ssh, state }) => ssh === true && state === 'unreachable');

@@ -29,7 +29,7 @@ import { finding, findingFromText, type CopyFinding } from './finding.js';
 
 /** The subject of findings about this device's own right. */
 export const THIS_DEVICE = 'this device';
-export const FORKED_SUBJECT = 'the decisions';
+
 export const CORRECT_CLOCK =
   'correct the wrong clock (on Linux: timedatectl set-ntp true), then run in each copy on that machine: wn commit && wn sync';
 const RIGHT_WARNING_MS = 2 * 86_400_000;
@@ -94,12 +94,7 @@ export function historyFindings(
   showTimeAs: (iso: string) => string = shortTime,
 ): readonly CopyFinding[] {
   const { incompleteCommits, group, unsettled } = status;
-  const found = [...rightFindings(replica, status, showTimeAs)];
-  found.push(
-    ...damageOfCopy(replica).map(({ message, repair }) => finding('damaged', { message, repair })),
-    // This copy is whole, and its syncs go on.
-    ...damageOfStorages(replica).map((each) => ({ ...finding('damaged', each), holdsWork: false })),
-  );
+  const found = [...rightFindings(replica, status, showTimeAs), ...lossFindings(replica)];
   // `wn fsck` and readers only name suspects. The next sync records which of them are lost.
   if (
     replica.knownDamage.hasSuspects &&
@@ -114,10 +109,7 @@ export function historyFindings(
   }
   const lacking = incompleteCommitsText(incompleteCommits);
   if (lacking !== null) found.push(findingFromText('incomplete_commits', lacking, 'wn sync'));
-  if (isForked(replica)) {
-    const wording = { subject: FORKED_SUBJECT, message: FORKED_TEXT, repair: FORKED_REPAIR };
-    found.push(finding('forked_decisions', wording));
-  }
+
   for (const subject of group?.rightless ?? []) {
     const message = `${subject} is still a voter on strong commits, though its right has ended`;
     const repair = `wn anchors remove ${subject}`;
@@ -138,6 +130,21 @@ export function historyFindings(
     found.push(findingFromText('contested_tag', text, 'wn tag', tag.name));
   }
   return found;
+}
+
+/** The known losses of this copy and its storages. `wn fsck` lists exactly these. */
+export function lossFindings(replica: Replica): readonly CopyFinding[] {
+  return [
+    ...damageOfCopy(replica).map(({ message, repair }) => finding('damaged', { message, repair })),
+    // This copy is whole, and its syncs go on.
+    ...damageOfStorages(replica).map((each) => ({ ...finding('damaged', each), holdsWork: false })),
+    ...(isForked(replica) ? [forkFinding()] : []),
+  ];
+}
+
+export function forkFinding(): CopyFinding {
+  const wording = { subject: 'the decisions', message: FORKED_TEXT, repair: FORKED_REPAIR };
+  return finding('forked_decisions', wording);
 }
 
 function quarantineFindings(replica: Replica): readonly CopyFinding[] {

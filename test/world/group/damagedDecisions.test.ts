@@ -47,6 +47,24 @@ describe('damaged decisions', function () {
       }
     }));
 
+  it('show in status and doctor, once fsck has found them', () =>
+    inWorld(async (world) => {
+      const ann = world.machine('ann');
+      await (
+        await countOn(ann)
+      )(3);
+      FAULTS['flipped']!(strongFile(ann, 'log'), Buffer.alloc(0));
+      assert.equal((await ann.run('fsck')).exit, 16);
+      for (const line of [['status', '--check'], ['doctor'], ['fsck']]) {
+        const { exit, result } = await ann.run(...line);
+        assert.notEqual(exit, 0, line[0]);
+        assert.match(
+          JSON.stringify(result),
+          /(decisions after entry \d+ of the|this copy’s) strong log/,
+        );
+      }
+    }));
+
   it('come back before a commit, if the index was rebuilt without them', () =>
     inWorld(async (world) => {
       const ann = world.machine('ann');
