@@ -28,7 +28,7 @@
  * The file's path gives the command's name: `src/commands/remote/add.ts` is `wn remote add`. Two
  * levels are the limit. `npm run gen` adds the command to the table, the manual and the completion.
  *
- * - Throw `WnError` for a failure. Return a `ResultWithExitCode` for a partial success.
+ * - Throw `WnError` for a failure. Return `partlyIf(…)` for a partial success.
  * - A stream calls `print` for each item and returns nothing. A server is a `ServerCommand`.
  * - Write only through `render`, `print` and `notice`. Never call `process.exit`.
  */
@@ -48,7 +48,7 @@ import {
   endingOf,
   endingOfError,
   type CommandEnding,
-  type ResultWithExitCode,
+  type Outcome,
 } from '../app/workspace/outcome.js';
 import { styleFor, TextOutput } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
@@ -64,7 +64,7 @@ import { isRemoteIndexDamage } from '../sync/session/refusal.js';
 import { notice } from '../app/workspace/context.js';
 
 export { Args, Flags } from './flags.js';
-export { ResultWithExitCode } from '../app/workspace/outcome.js';
+export { partlyIf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 export { EXIT, WnError } from '../core/errors.js';
 export type { TextOutput } from './output.js';
 
@@ -120,7 +120,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   }
 
   /** Does the work. Throws `WnError`. Returns nothing if it has already printed everything. */
-  protected abstract execute(): Promise<Result | ResultWithExitCode<Result> | void>;
+  protected abstract execute(): Promise<Outcome<Result> | void>;
 
   /** Shows a result of `execute` or `print` to people. */
   protected abstract render(result: Result, out: TextOutput): void;

@@ -1,6 +1,6 @@
 /** Writes everything in this copy to one file. */
 import { backUp, type BackupResult } from '../app/copies/backups.js';
-import { Args, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderOldVersionsLeftOut } from '../cli/render/oldVersions.js';
 
@@ -25,7 +25,7 @@ export default class Backup extends WnCommand<typeof Backup, BackupResult> {
   static override readonly reports = true;
   static override readonly result = '{file, bytes, commits, missing, oldVersionsLeftOut?}';
 
-  protected async execute(): Promise<BackupResult | ResultWithExitCode<BackupResult>> {
+  protected async execute(): Promise<Outcome<BackupResult>> {
     return backUp(this.context, this.args.file);
   }
 

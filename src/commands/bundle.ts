@@ -1,11 +1,5 @@
 /** Writes a bundle: one file with commits for another copy. */
-import {
-  Args,
-  Flags,
-  WnCommand,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { writeBundleFile, type BundleFileResult } from '../app/copies/bundles.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderOldVersionsLeftOut } from '../cli/render/oldVersions.js';
@@ -30,7 +24,7 @@ export default class Bundle extends WnCommand<typeof Bundle, BundleFileResult> {
   static override readonly reports = true;
   static override readonly result = '{file, bytes, oldVersionsLeftOut?}';
 
-  protected async execute(): Promise<BundleFileResult | ResultWithExitCode<BundleFileResult>> {
+  protected async execute(): Promise<Outcome<BundleFileResult>> {
     return writeBundleFile(this.context, this.args.file, this.flags.for ?? null);
   }
 

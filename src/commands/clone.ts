@@ -1,12 +1,5 @@
 /** Makes another copy of a workspace, here or on a host that SSH reaches. */
-import {
-  Args,
-  Flags,
-  WnCommand,
-  WnError,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { cloneAndGetRight, type CloneResult } from '../app/copies/ssh/getRight.js';
@@ -99,7 +92,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     '{workspace, path, commits, expires?, endsEarly?: {asked, why}, remote?: {name, url}, installed?: {path, version}, granted?: {cap, device, deviceName, act, path, expires, endsEarly?}, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
-  protected async execute(): Promise<Cloned | ResultWithExitCode<Cloned>> {
+  protected async execute(): Promise<Outcome<Cloned>> {
     const { context } = this;
     // An open batch could hold the lock of the workspace to copy.
     await closeRepositorySession(context);
@@ -147,10 +140,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     );
   }
 
-  private async finish(
-    copy: Cloned,
-    config: GivenSettings,
-  ): Promise<Cloned | ResultWithExitCode<Cloned>> {
+  private async finish(copy: Cloned, config: GivenSettings): Promise<Outcome<Cloned>> {
     for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
       await this.notice(text);
     return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));

@@ -1,12 +1,5 @@
 /** Finishes a task. */
-import {
-  Args,
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { skippedPathsMessage } from '../app/results/committed.js';
@@ -42,7 +35,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
   static override readonly reports = true;
   static override readonly result = '{path, status, unsent?, refused?: [{path, why}]}';
 
-  protected async execute(): Promise<TaskClosed | ResultWithExitCode<TaskClosed>> {
+  protected async execute(): Promise<Outcome<TaskClosed>> {
     const { context, flags } = this;
     const group = new ConsensusClient(context, await this.repository());
     const token = tokenFromFlagOrEnv(context, group.repository, flags.token);
@@ -52,8 +45,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
       status: flags.status,
     });
     if (closed.unsent === true) await this.notice(UNSENT_TEXT);
-    const partly = skippedPathsMessage(closed.refused ?? [], []);
-    return partly === null ? closed : new ResultWithExitCode(closed, EXIT.partly, partly);
+    return partlyIf(closed, skippedPathsMessage(closed.refused ?? [], []));
   }
 
   protected render({ path, status, refused = [] }: TaskClosed, out: TextOutput): void {

@@ -2,13 +2,14 @@
 import {
   Args,
   Flags,
-  ResultWithExitCode,
+  partlyIf,
   WnCommand,
   WnError,
+  type Outcome,
   type TextOutput,
 } from '../cli/command.js';
 import { parseRelayLocation } from '../app/remotes/connect/address.js';
-import { EXIT, orNull } from '../core/errors.js';
+import { orNull } from '../core/errors.js';
 import { readDeviceSettings, writeDeviceSetting } from '../node/deviceSettings.js';
 import {
   checkSettingName,
@@ -78,7 +79,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly result =
     '{key, value, default, set, allowed, description}; without KEY {items: […], total, next}';
 
-  protected async execute(): Promise<ConfigResult | ResultWithExitCode<ConfigResult>> {
+  protected async execute(): Promise<Outcome<ConfigResult>> {
     const { key, value } = this.args;
     const { unset } = this.flags;
     if (key === undefined) {
@@ -104,8 +105,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     }
     const undone = unset || value !== undefined ? await this.deliver(name) : null;
     const result = await this.read(name);
-    if (undone === null) return result;
-    return new ResultWithExitCode(result, EXIT.partly, `the setting has changed, but ${undone}`);
+    return partlyIf(result, undone === null ? null : `the setting has changed, but ${undone}`);
   }
 
   /** Returns what is left undone. */

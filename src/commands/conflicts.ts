@@ -5,15 +5,19 @@ import {
   Args,
   EXIT,
   Flags,
+  partlyIf,
   ResultWithExitCode,
   WnCommand,
   WnError,
+  type Outcome,
   type TextOutput,
 } from '../cli/command.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import {
-  commitCommandResult,
+  commitResult,
   notUndonePartResult,
+  partlyIfSkipped,
+  skippedPathsMessage,
   type CommitCommandResult,
   type NotUndonePartResult,
 } from '../app/results/committed.js';
@@ -45,6 +49,7 @@ import { renderCommitted, renderNotUndone } from '../cli/render/committed.js';
 import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { relativeWithSlashes } from '../node/disk/nativePaths.js';
+import { NOTHING_COMMITTED } from '../app/strong/strongCommit.js';
 
 interface ResolvedResult extends CommitCommandResult {
   readonly resolved: number;
@@ -63,7 +68,6 @@ interface ConflictList extends Page<ConflictResult> {
 type ConflictsResult = ConflictList | ResolvedResult;
 
 const NOT_WITH_TOOL = ['resolve', 'field', 'line', 'late'];
-const NO_COMMIT = { commit: null, ops: 0, refused: [], materialised: null };
 
 export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResult> {
   static override readonly summary = 'Show and resolve conflicts';
@@ -133,7 +137,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   /** Turns a path of the workspace into an argument for a command in the current folder. */
   private argumentOf = pathAsShellArgument;
 
-  protected async execute(): Promise<ConflictsResult | ResultWithExitCode<ConflictsResult>> {
+  protected async execute(): Promise<Outcome<ConflictsResult>> {
     const repository = await this.repository();
     if (this.flags.resolve !== undefined) return this.resolve(repository, this.flags.resolve);
     if (this.flags.mergetool || this.flags.tool !== undefined) return this.openTool(repository);
@@ -161,10 +165,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     return line === undefined || (conflict.kind === 'text' && conflict.place.line === line);
   }
 
-  private async resolve(
-    repository: Repository,
-    answer: string,
-  ): Promise<ResolvedResult | ResultWithExitCode<ResolvedResult>> {
+  private async resolve(repository: Repository, answer: string): Promise<Outcome<ResolvedResult>> {
     if (this.args.path === undefined) {
       throw new WnError('usage', '--resolve needs a path', {
         hint: 'nothing was changed; for everything here, write .',
@@ -184,21 +185,19 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       : committer;
     const resolved = await resolveConflicts(repository.work, request, committer, ordinary);
     await refreshConflictsFile(repository);
-    const answered = commitCommandResult(resolved);
+
     const notUndone = resolved.notUndone.map(notUndonePartResult);
-    const counts = {
+    const result = {
+      ...commitResult(resolved),
       resolved: resolved.resolved,
       remaining: resolved.remaining,
       ...(notUndone.length > 0 && { notUndone }),
     };
-    return answered instanceof ResultWithExitCode
-      ? new ResultWithExitCode({ ...answered.result, ...counts }, EXIT.partly)
-      : { ...answered, ...counts };
+    const isWhole = skippedPathsMessage(result.refused, result.unwritten ?? []) === null;
+    return isWhole ? result : new ResultWithExitCode(result, EXIT.partly);
   }
 
-  private async openTool(
-    repository: Repository,
-  ): Promise<ResolvedResult | ResultWithExitCode<ResolvedResult>> {
+  private async openTool(repository: Repository): Promise<Outcome<ResolvedResult>> {
     const { context, args, flags } = this;
     const path = args.path === undefined ? '' : repository.path(args.path);
     const committer = await committerOf(context, repository, flags);
@@ -209,20 +208,18 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       { path, toolName: flags.tool },
     );
     await refreshConflictsFile(repository);
-    const answered = commitCommandResult(committed ?? NO_COMMIT);
-    const isPartly = answered instanceof ResultWithExitCode;
+
     const result = {
-      ...(isPartly ? answered.result : answered),
+      ...commitResult(committed ?? NOTHING_COMMITTED),
       resolved,
       remaining: countConflicts(repository.replica),
       ...(unresolved.length > 0 && { unresolved }),
     };
-    if (unresolved.length === 0)
-      return isPartly ? new ResultWithExitCode(result, EXIT.partly, answered.message) : result;
+    if (unresolved.length === 0) return partlyIfSkipped(result);
     const message = `the conflicts of ${countWithNoun(unresolved.length, 'file')} stay`;
     return resolved === 0
       ? new ResultWithExitCode(result, EXIT.failed, message, 'failed')
-      : new ResultWithExitCode(result, EXIT.partly, message);
+      : partlyIf(result, message);
   }
 
   protected render(result: ConflictsResult, out: TextOutput): void {

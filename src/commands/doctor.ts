@@ -1,5 +1,12 @@
 /** Looks for what keeps this copy from syncing and deciding, and names the repairs. */
-import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
+import {
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type Outcome,
+  type TextOutput,
+} from '../cli/command.js';
 import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
 import { hasSeriousWarning } from '../app/doctor/strictness.js';
 import { countWithNoun } from '../app/results/counted.js';
@@ -37,7 +44,7 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   static override readonly result =
     '{findings: [{check, level: ok|warning|problem, message, repair?, kind?, subject?}], problems, warnings}';
 
-  protected async execute(): Promise<DoctorResult | ResultWithExitCode<DoctorResult>> {
+  protected async execute(): Promise<Outcome<DoctorResult>> {
     const repository = await openRepositoryToHeal(this.context);
     const result = await runChecks(this.context, repository, this.flags.timeout);
     const { findings, problems, warnings } = result;

@@ -1,5 +1,12 @@
 /** Checks the repository, and repairs it from a remote. */
-import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
+import {
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type Outcome,
+  type TextOutput,
+} from '../cli/command.js';
 import { checkRepository, type RepositoryCheckResult } from '../app/copies/maintenance.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
@@ -30,9 +37,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
   static override readonly result =
     '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, mended, lost?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
 
-  protected async execute(): Promise<
-    RepositoryCheckResult | ResultWithExitCode<RepositoryCheckResult>
-  > {
+  protected async execute(): Promise<Outcome<RepositoryCheckResult>> {
     const { full, repair, 'accept-loss': acceptsLoss } = this.flags;
     const checked = await checkRepository(this.context, { full, repair, acceptsLoss });
     return checked.ok ? checked : new ResultWithExitCode(checked, EXIT.damage);

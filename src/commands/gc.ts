@@ -1,5 +1,5 @@
 /** Compacts the repository's files to save disk space. */
-import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
+import { Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { packRepository } from '../app/copies/maintenance.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { CompactionResult } from '../repo/upkeep/api.js';
@@ -32,7 +32,7 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
   static override readonly result =
     '{sealed, bytesBefore, bytesAfter, oldVersions?: {freed, unconfirmed, failed: [{name, message}]}}';
 
-  protected async execute(): Promise<GcResult | ResultWithExitCode<GcResult>> {
+  protected async execute(): Promise<Outcome<GcResult>> {
     const packed = await packRepository(this.context);
     const ageMs = this.flags['old-versions'];
     if (ageMs === undefined) return packed;
@@ -42,7 +42,7 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
     const message =
       `${sizeText(oldVersions.unconfirmed)} of old versions stay, because no anchor or storage has ` +
       'confirmed them; add one with wn remote add if there is none, run wn sync, then repeat the command';
-    return new ResultWithExitCode(result, EXIT.partly, message);
+    return partlyIf(result, message);
   }
 
   protected render(

@@ -1,12 +1,5 @@
 /** Joins a workspace with four words or a ticket. */
-import {
-  Args,
-  Flags,
-  WnCommand,
-  WnError,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { joinWorkspace } from '../app/copies/adopt.js';
@@ -115,7 +108,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     '{workspace, path, commits, expires, member?: as in wn member list, files?, inviter?: {device, name}, way?, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
-  protected async execute(): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
+  protected async execute(): Promise<Outcome<JoinResult>> {
     // An open batch could hold the workspace's lock.
     await closeRepositorySession(this.context);
     const { ticket, dir: second, third, fourth, fifth } = this.args;
@@ -150,10 +143,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     );
   }
 
-  private async finish(
-    copy: JoinResult,
-    config: GivenSettings,
-  ): Promise<JoinResult | ResultWithExitCode<JoinResult>> {
+  private async finish(copy: JoinResult, config: GivenSettings): Promise<Outcome<JoinResult>> {
     for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
       await this.notice(text);
     return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));

@@ -1,5 +1,5 @@
 /** Leaves a workspace: revokes this device's rights, and tells the others. */
-import { Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { endingFlags } from '../cli/options/revokeCommand.js';
 import { endingLines } from '../app/rights/endingText.js';
 import { leaveWorkspace, type LeaveResult } from '../app/rights/leaving.js';
@@ -29,7 +29,7 @@ export default class Leave extends WnCommand<typeof Leave, LeaveResult> {
   static override readonly result =
     '{remotes: [{name, ok, sent, error?}], …} as of wn push, with ending?: {as of wn device retire}, dryRun?';
 
-  protected async execute(): Promise<LeaveResult | ResultWithExitCode<LeaveResult>> {
+  protected async execute(): Promise<Outcome<LeaveResult>> {
     const { force, 'dry-run': dryRun } = this.flags;
     if (!force) checkOwnerKeepsDevice((await this.repository()).replica);
     return leaveWorkspace(this.context, { force, dryRun }, takeDownAfterLeaving);

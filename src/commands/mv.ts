@@ -1,5 +1,5 @@
 /** Moves or renames a file or folder. */
-import { Args, Flags, type ResultWithExitCode } from '../cli/command.js';
+import { Args, Flags, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
@@ -22,9 +22,7 @@ export default class Mv extends CommitCommand<typeof Mv> {
   };
   static override readonly examples = ['wn mv notes.md archive/'];
 
-  protected async execute(): Promise<
-    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
-  > {
+  protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
     const { from, to } = this.args;
     return commitCommandResult(

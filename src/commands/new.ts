@@ -1,6 +1,13 @@
 /** Creates a file with fields and a body. */
 import { isUtf8 } from 'node:buffer';
-import { Args, Flags, ResultWithExitCode, WnError, type TextOutput } from '../cli/command.js';
+import {
+  Args,
+  Flags,
+  ResultWithExitCode,
+  WnError,
+  type Outcome,
+  type TextOutput,
+} from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readStdin } from '../app/workspace/input.js';
@@ -54,7 +61,7 @@ export default class New extends CommitCommand<typeof New> {
   ];
   static override readonly result = '{commit, hlc, ops, level, path?}';
 
-  protected async execute(): Promise<Created | ResultWithExitCode<Created>> {
+  protected async execute(): Promise<Outcome<Created>> {
     if (this.flags.ticket !== undefined) return this.createWithoutCopy();
     const repository = await this.repository();
     const { path: word } = this.args;
@@ -93,7 +100,7 @@ export default class New extends CommitCommand<typeof New> {
     return task && !(result instanceof ResultWithExitCode) ? { ...result, path } : result;
   }
 
-  private async createWithoutCopy(): Promise<Created | ResultWithExitCode<Created>> {
+  private async createWithoutCopy(): Promise<Outcome<Created>> {
     const { path: word } = this.args;
     const { task, type = null, set = [], message = null, strong, timeout, ticket } = this.flags;
     if (ticket === '-' && this.flags.body === '-') {

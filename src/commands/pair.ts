@@ -1,6 +1,13 @@
 /** Shows four words with which one other device can join, and waits for it. */
 import { resolve } from 'node:path';
-import { EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../cli/command.js';
+import {
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type Outcome,
+  type TextOutput,
+} from '../cli/command.js';
 import { ownPersonName } from '../app/members/pairedDevice.js';
 import { chooseMeetingWays, isRelayLocation, trackWaysOfUp } from '../app/pairing/chooseWays.js';
 import { startPairing, type OpenPairing, type PairedDevice } from '../app/pairing/invite.js';
@@ -69,7 +76,7 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
   static override readonly endless = true;
   static override readonly result = `{ready, words, command, ways, expires}, once it waits; then {device, deviceName, cap, act, expires, ${ENDS_EARLY_SHAPE}, fetched, member?}`;
 
-  protected async execute(): Promise<PairedDevice | ResultWithExitCode<PairedDevice>> {
+  protected async execute(): Promise<Outcome<PairedDevice>> {
     const repository = await this.repository();
     const { act, path, expires = 0, via = [], name, relay } = this.flags;
     const { location, replica } = repository;

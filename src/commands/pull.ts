@@ -1,5 +1,5 @@
 /** Fetches commits from remotes. */
-import { Flags, type ResultWithExitCode } from '../cli/command.js';
+import { Flags, type Outcome } from '../cli/command.js';
 import { keepAllVersions } from '../app/remotes/oldVersions.js';
 import type { SyncResult } from '../app/sync/types.js';
 import { ExchangeCommand, exchangeFlags } from '../cli/options/exchangeCommand.js';
@@ -21,7 +21,7 @@ export default class Pull extends ExchangeCommand {
 
   protected readonly mode = 'pull';
 
-  protected override async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+  protected override async execute(): Promise<Outcome<SyncResult>> {
     if ('old-versions' in this.flags && this.flags['old-versions'] === true)
       await keepAllVersions(await this.repository());
     return super.execute();

@@ -2,11 +2,11 @@
 import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
 import { countWithNoun } from '../app/results/counted.js';
-import { ResultWithExitCode } from '../app/workspace/outcome.js';
-import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
+import type { ResultWithExitCode } from '../app/workspace/outcome.js';
+import { Args, Flags, partlyIf, WnCommand, type TextOutput } from '../cli/command.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { confirm } from '../cli/prompt.js';
-import { EXIT, WnError } from '../core/errors.js';
+import { WnError } from '../core/errors.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 import { filesBesideJobs, stopJobs } from '../jobs/client/purgeJobs.js';
 
@@ -73,7 +73,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       result.left.length > 0
         ? 'the purge is decided, but this copy still has some purged content; see: wn purge --status'
         : 'erased here, but not at every remote; run wn sync later';
-    return new ResultWithExitCode(result, EXIT.partly, partly);
+    return partlyIf(result, partly);
   }
 
   private async ask(preview: PurgePreview): Promise<boolean> {

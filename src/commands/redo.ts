@@ -1,5 +1,5 @@
 /** Reverts an undo. */
-import { WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { undoCommandResult, type UndoCommandResult } from '../app/results/committed.js';
 import { tokenFlag } from '../cli/options/groupFlags.js';
 import { workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
@@ -19,7 +19,7 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   static override readonly result =
     '{commit, hlc, ops, level, undone, notUndone: [{path, field?, why}]}';
 
-  protected async execute(): Promise<UndoCommandResult | ResultWithExitCode<UndoCommandResult>> {
+  protected async execute(): Promise<Outcome<UndoCommandResult>> {
     const repository = await this.repository();
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const redone = await redo(work);

@@ -1,7 +1,7 @@
 /** Restores a workspace from a backup. */
 import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { restoreBackup, type RestoreBackupResult } from '../app/copies/backups.js';
-import { Args, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
@@ -27,9 +27,7 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
     REFUSED_COMMITS_SHAPE +
     '}';
 
-  protected async execute(): Promise<
-    RestoreBackupResult | ResultWithExitCode<RestoreBackupResult>
-  > {
+  protected async execute(): Promise<Outcome<RestoreBackupResult>> {
     checkIsFolder(this.args.dir);
     return partlyIfRefused(
       await restoreBackup(this.context, this.args.file, this.args.dir ?? null),

@@ -1,7 +1,7 @@
 /** Restores an earlier version of a path. */
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Args, Flags, WnError, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { Args, Flags, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { losersBeyondDiscard } from '../app/strong/loserChoices.js';
@@ -80,9 +80,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
   ];
   static override readonly result = '{commit, hlc, ops, level, refused}';
 
-  protected async execute(): Promise<
-    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
-  > {
+  protected async execute(): Promise<Outcome<CommitCommandResult>> {
     return commitCommandResult(await this.restore(await this.repository()));
   }
 

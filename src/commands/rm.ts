@@ -1,5 +1,5 @@
 /** Deletes a file or folder. Its history stays. */
-import { Args, Flags, type ResultWithExitCode } from '../cli/command.js';
+import { Args, Flags, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { removeWorknode } from '../tree/commit/edit.js';
@@ -21,9 +21,7 @@ export default class Rm extends CommitCommand<typeof Rm> {
   };
   static override readonly examples = ['wn rm old.md', 'wn rm drafts/'];
 
-  protected async execute(): Promise<
-    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
-  > {
+  protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
     const path = repository.path(this.args.path);
     const { force, message } = this.flags;

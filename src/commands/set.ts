@@ -1,5 +1,5 @@
 /** Changes fields of a file. */
-import { Args, type ResultWithExitCode } from '../cli/command.js';
+import { Args, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../core/text/shellQuote.js';
@@ -59,9 +59,7 @@ export default class Set extends CommitCommand<typeof Set> {
   ];
   static override readonly result = '{commit, hlc, ops, level, values?: {FIELD: VALUE}}';
 
-  protected async execute(): Promise<
-    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
-  > {
+  protected async execute(): Promise<Outcome<CommitCommandResult>> {
     if (this.flags.ticket !== undefined) return this.setWithoutCopy();
     const repository = await this.repository();
     const path = repository.printedPath(this.args.path);
@@ -78,7 +76,7 @@ export default class Set extends CommitCommand<typeof Set> {
     return commitCommandResult(committed);
   }
 
-  private setWithoutCopy(): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>> {
+  private setWithoutCopy(): Promise<Outcome<CommitCommandResult>> {
     const { message = null, strong, expect = [], timeout: timeoutMs } = this.flags;
     const { path, assignment: assignments } = this.args;
     const change = { path: pathFromTop(path), assignments, message, strong, expect, timeoutMs };

@@ -5,6 +5,7 @@ import {
   Flags,
   ResultWithExitCode,
   WnCommand,
+  type Outcome,
   type TextOutput,
 } from '../cli/command.js';
 import { readFilesStatus, type FilesStatus } from '../app/findings/fileFindings.js';
@@ -81,7 +82,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   static override readonly result =
     '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, nearby?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
-  protected async execute(): Promise<StatusResult | ResultWithExitCode<StatusResult>> {
+  protected async execute(): Promise<Outcome<StatusResult>> {
     const repository = await this.repository();
     const { replica } = repository;
     const under = repository.existing(this.args.path === undefined ? [] : [this.args.path]);

@@ -1,5 +1,5 @@
 /** Exchanges commits with remotes, once or continuously. */
-import { Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import {
   exchangeArgs,
   exchangeFlags,
@@ -57,7 +57,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
     `healed?: {commits, chunks, others}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ` +
     'with --follow a line each time: {remote, error, sent, received, applied, conflicts, files?, unwritten?, unsynced?, overridden?, takenOut?}';
 
-  protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult> | void> {
+  protected async execute(): Promise<Outcome<SyncResult> | void> {
     const options = syncOptionsFromFlags(this.context, 'sync', this.args.remote, this.flags);
     if (this.flags.follow) return stayInSync(this.context, options, (what) => this.print(what));
     return synchronise(this.context, options);

@@ -1,5 +1,5 @@
 /** Reads a bundle from another copy. */
-import { Args, WnCommand, type ResultWithExitCode, type TextOutput } from '../cli/command.js';
+import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { importBundleFile, type UnbundleResult } from '../app/copies/bundles.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { quarantineText } from '../app/results/quarantined.js';
@@ -21,7 +21,7 @@ export default class Unbundle extends WnCommand<typeof Unbundle, UnbundleResult>
     REFUSED_COMMITS_SHAPE +
     '}';
 
-  protected async execute(): Promise<UnbundleResult | ResultWithExitCode<UnbundleResult>> {
+  protected async execute(): Promise<Outcome<UnbundleResult>> {
     return partlyIfRefused(await importBundleFile(this.context, this.args.file));
   }
 

@@ -1,12 +1,5 @@
 /** Undoes a commit, or an author's commits of a period. */
-import {
-  Args,
-  Flags,
-  WnCommand,
-  WnError,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { withSshKeyAsId } from '../app/workspace/deviceArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveRevision } from '../app/results/revision.js';
@@ -74,7 +67,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   static override readonly result =
     '{commit, hlc, ops, level, undone, notUndone: [{path, field?, why}]}; with --author, in place of undone: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
 
-  protected async execute(): Promise<UndoResult | ResultWithExitCode<UndoResult>> {
+  protected async execute(): Promise<Outcome<UndoResult>> {
     const { author, since, until, 'dry-run': dryRun } = this.flags;
     if ((author ?? since ?? until) !== undefined || dryRun) return this.undoPeriod();
     const repository = await this.repository();
@@ -89,7 +82,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     return undoCommandResult(undone);
   }
 
-  private async undoPeriod(): Promise<UndoAuthorResult | ResultWithExitCode<UndoAuthorResult>> {
+  private async undoPeriod(): Promise<Outcome<UndoAuthorResult>> {
     const { context, flags } = this;
     const { since, until, 'dry-run': dryRun = false } = flags;
     const author = flags.author && withSshKeyAsId(context, flags.author);

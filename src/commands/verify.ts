@@ -5,6 +5,7 @@ import {
   Flags,
   ResultWithExitCode,
   WnCommand,
+  type Outcome,
   type TextOutput,
 } from '../cli/command.js';
 import { checkReceipt, readReceipt, type ReceiptCheckResult } from '../app/strong/verifyReceipt.js';
@@ -42,7 +43,7 @@ export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult>
   static override readonly result =
     '{valid, why?, workspace, index, term, time, outcome, effects: [{effect, id, …}], latest: {id, nonce, signers} or null, signers: [device], storage?}';
 
-  protected async execute(): Promise<ReceiptCheckResult | ResultWithExitCode<ReceiptCheckResult>> {
+  protected async execute(): Promise<Outcome<ReceiptCheckResult>> {
     const receipt = await readReceipt(this.context, this.args.receipt);
     const verified = checkReceipt(this.context, receipt, this.flags);
     if (verified.valid) return verified;

@@ -9,7 +9,6 @@ import { realWorld } from '../node/world/world.js';
 import { applyOnlyWriterSetting } from '../node/deviceSettings.js';
 import { splitQueryWords, withPlainWordsQuoted } from '../app/results/findFiles.js';
 import { listItemResult } from '../app/results/listing.js';
-import { commitCommandResult } from '../app/results/committed.js';
 import { schemaOrEmpty, worknodeResult } from '../app/results/worknode.js';
 import { checkLeaseMs, renewClaim, type ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
@@ -34,7 +33,6 @@ import { parseAssignment } from '../tree/fields/assignments.js';
 import { synchronise } from '../app/sync/synchronise.js';
 import { watchWorkspace, type WatchEvent } from '../app/live/watch.js';
 import { closeRepositorySession, type Context } from '../app/workspace/context.js';
-import { ResultWithExitCode } from '../app/workspace/outcome.js';
 import { withSkippedJobs } from '../jobs/client/skippedJobs.js';
 import {
   openCurrentRepository,
@@ -49,6 +47,8 @@ import { commitFiles } from '../app/sync/commitFiles.js';
 import { taskPath } from '../app/tasks/findTasks.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
 import { findRepository } from '../app/workspace/location.js';
+import { commitResult } from '../app/results/committed.js';
+import { resultOf } from '../app/workspace/outcome.js';
 import type * as api from './api.js';
 
 export const openWorkspace: api.OpenWorkspace = async (folder, options = {}) => {
@@ -158,7 +158,7 @@ class OpenedWorkspace implements api.Workspace {
       };
       const flags = { strong, token, expect: expectFromRoot(repository, expect) };
       const committed = await assignFields(this.#context, repository, request, flags);
-      return resultOf(commitCommandResult(committed));
+      return commitResult(committed);
     });
   }
 
@@ -380,13 +380,6 @@ function fromRoot(repository: Repository, path: string): string {
   if (inside === null) return path;
   const isThere = replica.view.entry(inside) !== null || existsSync(absolute);
   return isThere || orNull(() => repository.path(path)) === null ? absolute : path;
-}
-
-/**
- * Drops the exit code of a partial failure, because the result itself lists the parts that failed.
- */
-function resultOf<Result>(answer: Result | ResultWithExitCode<Result>): Result {
-  return answer instanceof ResultWithExitCode ? answer.result : answer;
 }
 
 export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Context {

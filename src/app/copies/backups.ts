@@ -20,6 +20,7 @@ import {
 } from '../../sync/backup.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
+import type { Outcome } from '../workspace/outcome.js';
 import { safeFolderName } from './adopt.js';
 import { checkEmpty, prepareLocation } from './create.js';
 import { writeStreamAtomically } from './bundles.js';
@@ -37,7 +38,6 @@ import {
   withRefusedCommits,
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
-import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { writeWholeHistory } from './wholeHistory.js';
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
@@ -60,10 +60,7 @@ export interface BackupResult extends WithOldVersionsLeftOut {
  * Writes a backup to the file `name`. Throws `usage` for a file inside the workspace, and
  * `disk_full` or another error if it can't write the file.
  */
-export async function backUp(
-  context: Context,
-  name: string,
-): Promise<BackupResult | ResultWithExitCode<BackupResult>> {
+export async function backUp(context: Context, name: string): Promise<Outcome<BackupResult>> {
   const repository = await openCurrentRepository(context);
   const { replica, location } = repository;
   const file = resolve(context.cwd, name);

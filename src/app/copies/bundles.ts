@@ -23,9 +23,9 @@ import {
   withRefusedCommits,
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
-import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { lacksChunks } from '../../tree/write/upToDate.js';
 import { TWO_HISTORIES_TEXT } from '../remotes/advice.js';
+import type { Outcome } from '../workspace/outcome.js';
 import { partlyIfDamaged, writeWholeHistory } from './wholeHistory.js';
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import { checkBeforeSync } from '../sync/healStep.js';
@@ -43,7 +43,7 @@ export async function writeBundleFile(
   context: Context,
   name: string,
   remote: string | null,
-): Promise<BundleFileResult | ResultWithExitCode<BundleFileResult>> {
+): Promise<Outcome<BundleFileResult>> {
   const repository = await openCurrentRepository(context);
   const { replica } = repository;
   const file = resolve(context.cwd, name);

@@ -2,7 +2,7 @@
 import { gapsText, exitCodeOfGaps } from '../remotes/gaps.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import { undeliveredText, type Delivery } from './deliverySettings.js';
 import type { JoinResult } from './renewal.js';
 
@@ -12,7 +12,7 @@ type CopyResult = Pick<JoinResult, 'refusedCommits' | 'gaps' | 'unwritten'>;
 export function endingOfCopy<Result extends CopyResult>(
   copy: Result,
   delivery: Delivery | null = null,
-): Result | ResultWithExitCode<Result> {
+): Outcome<Result> {
   const { refusedCommits, gaps, unwritten = [] } = copy;
   const text =
     refusedCommitsText(refusedCommits) ??

@@ -8,7 +8,7 @@ import {
 } from '../results/oldVersions.js';
 import { partlyIfIncomplete } from '../results/refusedCommits.js';
 import type { Context } from '../workspace/context.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { Repository } from '../workspace/repository.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { dataLosses } from '../results/damage.js';
@@ -19,7 +19,7 @@ export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   context: Context,
   repository: Repository,
   write: () => Promise<Result>,
-): Promise<Result | ResultWithExitCode<Result>> {
+): Promise<Outcome<Result>> {
   const { replica } = repository;
   await examine(repository);
   const failed = await fetchAllChunks(context, repository);

@@ -1,7 +1,7 @@
 /** `wn undo --author`: takes back an author's work of a period, and says what changes and what stays. */
 import { whyOpDenied } from '../../caps/verdict.js';
 import { groupBy } from '../../core/collections.js';
-import { EXIT, WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type Op } from '../../core/model/op.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
@@ -16,14 +16,14 @@ import { fetchRevivedBlobs } from '../remotes/oldVersions.js';
 import { devicesOfAuthor } from '../results/authorNames.js';
 import { deviceIdAndName, type DeviceIdAndName } from '../results/authorship.js';
 import {
-  commitCommandResult,
+  commitResult,
   notUndonePartResult,
   type CommitCommandResult,
   type NotUndonePartResult,
 } from '../results/committed.js';
 import type { Context } from '../workspace/context.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { Repository } from '../workspace/repository.js';
+import { partlyIf, type Outcome } from '../workspace/outcome.js';
 
 export interface UndoAuthorOptions {
   readonly author: string;
@@ -57,7 +57,7 @@ export async function undoAuthor(
   repository: Repository,
   work: WorkCopy,
   { author, since, until, dryRun }: UndoAuthorOptions,
-): Promise<UndoAuthorResult | ResultWithExitCode<UndoAuthorResult>> {
+): Promise<Outcome<UndoAuthorResult>> {
   const { replica } = repository;
   const period = { author, devices: devicesOfAuthor(replica, author), since, until };
   const describe = (ops: readonly Op[]) => describeOps(replica, ops);
@@ -72,9 +72,9 @@ export async function undoAuthor(
     });
   }
   if (undone.commit !== null) await fetchRevivedBlobs(context, repository);
-  const answered = commitCommandResult(undone);
+
   const result: UndoAuthorResult = {
-    ...(answered instanceof ResultWithExitCode ? answered.result : answered),
+    ...commitResult(undone),
     dryRun,
     commits: undone.changes.map(showId),
     devices: undone.devices.map((device) => deviceIdAndName(replica, device)),
@@ -88,10 +88,10 @@ export async function undoAuthor(
     const message = dryRun
       ? 'the parts marked with ! would stay as they are'
       : 'the parts marked with ! stay as they are; the rest is taken back';
-    return new ResultWithExitCode(result, EXIT.partly, message);
+    return partlyIf(result, message);
   }
   if (result.unwritten === undefined) return result;
-  return new ResultWithExitCode(result, EXIT.partly, 'some files can’t be written out here yet');
+  return partlyIf(result, 'some files can’t be written out here yet');
 }
 
 /** A device without any right to change files gets the usual error instead. */

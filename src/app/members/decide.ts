@@ -14,7 +14,7 @@ import type { Signer } from '../../core/model/crypto.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 import type { Repository } from '../workspace/repository.js';
 import { voteResult, type OpenVote } from './list.js';
@@ -133,9 +133,7 @@ export function voteOf(replica: Replica, outcome: RosterOutcome | RosterPreview)
 }
 
 /** Exit 0 means that the change has happened, so a mere vote gets another code. */
-export function endingOfVote<Result extends WithVote>(
-  result: Result,
-): Result | ResultWithExitCode<Result> {
+export function endingOfVote<Result extends WithVote>(result: Result): Outcome<Result> {
   const { vote, dryRun } = result;
   if (vote === undefined || dryRun === true) return result;
   const missing = countWithNoun(vote.needed - vote.votes, 'more owner');

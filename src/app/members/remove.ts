@@ -3,7 +3,7 @@ import type { SignedCap } from '../../caps/cap.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import type { RosterKey, RosterMember } from '../../caps/roster/records.js';
 import type { MemberTerms } from '../../caps/roster/terms.js';
-import { EXIT, orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -11,8 +11,8 @@ import type { RevokeResult } from '../rights/endRights.js';
 import { CapHolderLookup, holderText, type CapHolder } from '../rights/holders.js';
 import { allCapsOfDevice } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { Repository } from '../workspace/repository.js';
+import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { additionsBy, mayRemoveAtOnce, removalOfAddition, type Addition } from './additions.js';
 import { endingOfVote } from './decide.js';
 import {
@@ -35,7 +35,7 @@ export interface RemovalResult extends RosterEndingResult {
   readonly knownSecrets?: readonly string[];
 }
 
-type Removed = RemovalResult | ResultWithExitCode<RemovalResult>;
+type Removed = Outcome<RemovalResult>;
 
 export async function removeMember(
   context: Context,
@@ -189,7 +189,7 @@ function endingOf(result: RemovalResult): Removed {
   if (result.stillListed !== true) return endingOfVote(result);
   const message =
     'the rights have ended, but the list of members is unchanged; run the command again when the group can decide';
-  return new ResultWithExitCode(result, EXIT.partly, message);
+  return partlyIf(result, message);
 }
 
 function secretsMadeBy(

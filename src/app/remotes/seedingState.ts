@@ -6,7 +6,7 @@ import { EXIT } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 
 export interface SeedingState {
   /** Why the last attempt left the remote incomplete. */
@@ -67,7 +67,7 @@ export async function partlyIfUnseeded<Result>(
   replica: Replica,
   name: string,
   result: Result,
-): Promise<Result | ResultWithExitCode<Result>> {
+): Promise<Outcome<Result>> {
   const problem = await takeSeedingProblem(replica, [name]);
   return problem === null ? result : new ResultWithExitCode(result, EXIT.partly, problem);
 }

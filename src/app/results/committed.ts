@@ -1,13 +1,12 @@
 /** The result of every command that commits, including undo and redo. */
-import { EXIT } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import type { BoundFile } from '../../tree/commit/boundFiles.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy.js';
+import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { countWithNoun } from './counted.js';
 import { type OverriddenChangeResult } from './overridden.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
@@ -66,27 +65,28 @@ type CommitNotices = Pick<
   'clashing' | 'overridden' | 'ignored' | 'secrets' | 'keptBack'
 >;
 
-/**
- * Builds the result of a command that commits. The exit code is 3 if paths were left out or can't
- * be written yet.
- */
+/** The exit code is 3 if paths were left out or can't be written yet. */
 export function commitCommandResult(
   committed: CommitOutcome,
+  notices?: CommitNotices,
+): Outcome<CommitCommandResult> {
+  return partlyIfSkipped(commitResult(committed, notices));
+}
+
+export function partlyIfSkipped<Result extends CommitCommandResult>(
+  result: Result,
+): Outcome<Result> {
+  return partlyIf(result, skippedPathsMessage(result.refused, result.unwritten ?? []));
+}
+
+export function commitResult(
+  committed: CommitOutcome,
   notices: CommitNotices = {},
-): CommitCommandResult | ResultWithExitCode<CommitCommandResult> {
-  const {
-    commit,
-    ops,
-    refused,
-    late = [],
-    invalid = [],
-    remade = 0,
-    strong,
-    materialised,
-  } = committed;
-  const { unwritten = [], unsynced = [] } = materialised ?? {};
+): CommitCommandResult {
+  const { commit, ops, refused, late = [], invalid = [], remade = 0, strong } = committed;
+  const { unwritten = [], unsynced = [] } = committed.materialised ?? {};
   const claimed = claimedFilesOf(committed);
-  const result: CommitCommandResult = {
+  return {
     ...idAndTimeOf(committed),
     ops,
     level: commit === null && strong !== undefined ? 'strong' : 'local',
@@ -100,8 +100,6 @@ export function commitCommandResult(
     ...Object.fromEntries(Object.entries(notices).filter(([, list]) => list.length > 0)),
     ...(strong && strongPartResult(strong)),
   };
-  const partly = skippedPathsMessage(refused, unwritten);
-  return partly === null ? result : new ResultWithExitCode(result, EXIT.partly, partly);
 }
 
 /** Those of the ordinary commit, or else of the strong one. */
@@ -167,24 +165,16 @@ export interface UndoCommandResult extends CommitCommandResult {
 export type NotUndonePartResult = Omit<NotUndonePart, 'field'> & { readonly field?: string };
 
 /** Exit code 3 if some changes couldn't be undone. */
-export function undoCommandResult(
-  undone: UndoOutcome,
-): UndoCommandResult | ResultWithExitCode<UndoCommandResult> {
-  const answered = commitCommandResult(undone);
-  const committed = answered instanceof ResultWithExitCode ? answered.result : answered;
+export function undoCommandResult(undone: UndoOutcome): Outcome<UndoCommandResult> {
   const result: UndoCommandResult = {
-    ...committed,
+    ...commitResult(undone),
     undone: showId(undone.undone),
     notUndone: undone.notUndone.map(notUndonePartResult),
   };
   if (result.notUndone.length === 0) return result;
   const message = 'some of it has changed since that commit, and stays as it is';
   const next = 'to take back an older commit, name it: wn undo COMMIT; see wn log';
-  return new ResultWithExitCode(
-    result,
-    EXIT.partly,
-    result.commit === null ? `${message}; ${next}` : message,
-  );
+  return partlyIf(result, result.commit === null ? `${message}; ${next}` : message);
 }
 
 export function notUndonePartResult({ path, field, why }: NotUndonePart): NotUndonePartResult {

@@ -3,7 +3,7 @@
  * in reports through this file: exchanges, bundles, backups, mail and the servers' logs.
  */
 import { groupBy } from '../../core/collections.js';
-import { EXIT, WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
 import {
   FORK_REFUSAL,
@@ -12,7 +12,7 @@ import {
   type RejectedRun,
 } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun } from './counted.js';
 
@@ -132,9 +132,8 @@ function commitName({ commit, device, deviceName, seq }: RefusedCommits): string
 /** Gives a result the exit code 3 if it has refused commits. */
 export function partlyIfRefused<Result extends WithRefusedCommits>(
   result: Result,
-): Result | ResultWithExitCode<Result> {
-  const text = refusedCommitsText(result.refusedCommits);
-  return text === null ? result : new ResultWithExitCode(result, EXIT.partly, text);
+): Outcome<Result> {
+  return partlyIf(result, refusedCommitsText(result.refusedCommits));
 }
 
 /** Throws `damage` if refusals left a new copy without the workspace's first commit. */
@@ -175,11 +174,7 @@ export function missingContentNotes(
 }
 
 /** Gives a bundle or backup the exit code 3 if incomplete commits kept a part of the history out. */
-export function partlyIfIncomplete<Result>(
-  replica: Replica,
-  result: Result,
-): Result | ResultWithExitCode<Result> {
+export function partlyIfIncomplete<Result>(replica: Replica, result: Result): Outcome<Result> {
   const text = incompleteCommitsText(incompleteCommitIds(replica));
-  if (text === null) return result;
-  return new ResultWithExitCode(result, EXIT.partly, `${text}, then write the file again`);
+  return partlyIf(result, text && `${text}, then write the file again`);
 }

@@ -5,7 +5,7 @@
 import { WnError } from '../../core/errors.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult } from '../sync/types.js';
@@ -24,7 +24,7 @@ export async function leaveWorkspace(
   options: EndingOptions & { readonly force: boolean },
   /** Returns a note on what `wn up` has done, if the workspace was up. */
   endBackgroundSync: (context: Context, repository: Repository) => Promise<string | null>,
-): Promise<LeaveResult | ResultWithExitCode<LeaveResult>> {
+): Promise<Outcome<LeaveResult>> {
   const repository = await openCurrentRepository(context);
   const hasRight = (): boolean => repository.replica.author.held.length > 0;
   const retiring = hasRight() ? retireOwnDevice(context, repository, options) : undefined;
@@ -49,7 +49,7 @@ async function tellRemotes(
   context: Context,
   repository: Repository,
   upNote: string | null,
-): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+): Promise<Outcome<SyncResult>> {
   const { replica } = repository;
   const nothingSent = (note: string): SyncResult => ({ ...nothingExchanged(repository), note });
   const remotes = await remoteStatuses(replica);
@@ -74,7 +74,7 @@ async function tellRemotes(
   if (hasSpread && refusing.length > 0 && refusing.length === unconfirmed.length) {
     const note = `this device is already shut out at ${refusing.map(({ name }) => name).join(', ')}`;
     if (ending instanceof WnError) return nothingSent(note);
-    const result = ending instanceof ResultWithExitCode ? ending.result : ending;
+    const result = resultOf(ending);
     return { ...result, remotes: result.remotes.filter(({ ok }) => ok), note };
   }
   if (ending instanceof WnError) throw ending;

@@ -2,22 +2,22 @@
  * Lists and adopts work in quarantine: commits that arrived after their author's right had been
  * revoked.
  */
-import { EXIT, WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { hlcToHex } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { commitsInRange, type CommitRef } from '../../repo/history/api.js';
 import { nodeOpsInCommits, stateWithVerdicts } from '../../repo/past/api.js';
 import { type RevokedChange } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { adoptRevokedChanges, type AdoptionOutcome } from '../../tree/history/adopt.js';
+import { adoptRevokedChanges } from '../../tree/history/adopt.js';
 import { quarantineOf, type Quarantine } from '../../tree/history/adoptions.js';
 import { compareViews } from '../../tree/history/changes.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
 import {
-  commitCommandResult,
+  commitResult,
   notUndonePartResult,
+  partlyIfSkipped,
   type CommitCommandResult,
   type NotUndonePartResult,
 } from '../results/committed.js';
@@ -30,6 +30,7 @@ import {
   type PageOptions,
   type SortKey,
 } from '../results/paging.js';
+import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { auditEventBaseOf, type AuditEventBase } from './audit.js';
 
 export interface QuarantineItem extends AuditEventBase {
@@ -104,10 +105,17 @@ export interface AdoptCommandResult extends CommitCommandResult {
 export async function adoptSelected(
   work: WorkCopy,
   wanted: AdoptSelection,
-): Promise<AdoptCommandResult | ResultWithExitCode<AdoptCommandResult>> {
+): Promise<Outcome<AdoptCommandResult>> {
   const { replica } = work;
   const done = await adoptRevokedChanges(work, (quarantine) => chosen(replica, quarantine, wanted));
-  return adoptedResult(done);
+  const result = {
+    ...commitResult(done),
+    adopted: done.adopted.map(({ id }) => showId(id)),
+    notAdopted: done.notAdopted.map(notUndonePartResult),
+    left: done.left.map(({ change, why }) => ({ commit: showId(change.id), why })),
+  };
+  if (result.notAdopted.length + result.left.length === 0) return partlyIfSkipped(result);
+  return partlyIf(result, 'some changes were not adopted; the rest were');
 }
 
 function chosen(
@@ -144,27 +152,4 @@ function changeOf(
   throw new WnError('invalid', `${name} can’t be adopted: ${why}`, {
     hint: 'nothing was changed; see wn quarantine list, and for what else is void: wn audit',
   });
-}
-
-function adoptedResult(
-  done: AdoptionOutcome,
-): AdoptCommandResult | ResultWithExitCode<AdoptCommandResult> {
-  const answered = commitCommandResult(done);
-  const [committed, partly] =
-    answered instanceof ResultWithExitCode
-      ? [answered.result, answered.message]
-      : [answered, undefined];
-  const result = {
-    ...committed,
-    adopted: done.adopted.map(({ id }) => showId(id)),
-    notAdopted: done.notAdopted.map(notUndonePartResult),
-    left: done.left.map(({ change, why }) => ({ commit: showId(change.id), why })),
-  };
-  const isAll = result.notAdopted.length + result.left.length === 0;
-  if (isAll && partly === undefined) return result;
-  return new ResultWithExitCode(
-    result,
-    EXIT.partly,
-    isAll ? partly : 'some changes were not adopted; the rest were',
-  );
 }

@@ -4,7 +4,7 @@ import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';
 import type { CommitCommandResult } from '../results/committed.js';
 import type { WorknodeResult } from '../results/worknode.js';
-import type { ResultWithExitCode } from '../workspace/outcome.js';
+import type { Outcome } from '../workspace/outcome.js';
 
 export interface RunnerRead {
   readonly path: string;
@@ -46,11 +46,9 @@ export interface RunnerAccess {
   show(read: RunnerRead): Promise<WorknodeResult>;
   /** Passes a file's bytes to `write`, piece by piece. */
   readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void>;
-  setFields(
-    change: RunnerChange,
-  ): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>>;
+  setFields(change: RunnerChange): Promise<Outcome<CommitCommandResult>>;
   /** The result has the path if the file is a task. */
-  create(file: RunnerNewFile): Promise<RunnerCommitResult | ResultWithExitCode<RunnerCommitResult>>;
+  create(file: RunnerNewFile): Promise<Outcome<RunnerCommitResult>>;
   /** `sinceMs` is the monotonic time from which the lease counts. */
   claim(
     path: string,

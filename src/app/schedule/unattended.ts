@@ -10,7 +10,7 @@ import { randomBelow, sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
@@ -103,7 +103,7 @@ async function syncAndShowTrouble(
   const earlier = await showConflicts(context, repository);
   const ending = await synchronise(context, options).catch(rethrowIfBug);
   const newConflicts = earlier + (await showConflicts(context, repository));
-  const result = ending instanceof ResultWithExitCode ? ending.result : ending;
+  const result = resultOf(ending);
   const found = await showProblemsOfRun(context, repository, result).catch(rethrowIfBug);
   const problems = found instanceof WnError ? null : found;
   const hasNewConflicts = newConflicts > 0;

@@ -13,8 +13,8 @@ import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
-import type { ResultWithExitCode } from '../workspace/outcome.js';
 import type { Repository } from '../workspace/repository.js';
+import type { Outcome } from '../workspace/outcome.js';
 
 export interface CommitFilesRequest extends CommitLevelFlags {
   /** As the user wrote them. Empty for all changes. */
@@ -30,7 +30,7 @@ export async function commitFiles(
   context: Context,
   repository: Repository,
   request: CommitFilesRequest,
-): Promise<CommitCommandResult | ResultWithExitCode<CommitCommandResult>> {
+): Promise<Outcome<CommitCommandResult>> {
   const { message = null, force = false, allowsMassChange = false, trustsClock = false } = request;
   repository.existing(request.paths.filter((path) => !isSavedAndGone(repository, path)));
   const under = repository.under(request.paths);

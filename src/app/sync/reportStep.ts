@@ -11,7 +11,7 @@ import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import type { Context } from '../workspace/context.js';
 import { countWithNoun } from '../results/counted.js';
 import { takeSeedingProblem } from '../remotes/seedingState.js';
-import { ResultWithExitCode } from '../workspace/outcome.js';
+import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import {
   exitCodeOfGaps,
@@ -38,7 +38,7 @@ export async function reportSync(
   repository: Repository,
   options: SynchroniseOptions,
   exchange: SyncExchange,
-): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+): Promise<Outcome<SyncResult>> {
   const { remotes, lan, exchanged, committed, received } = exchange;
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const { refused, late, waits } = committed;
@@ -94,10 +94,7 @@ async function areGapsTolerated(
 }
 
 /** The error of a sync whose commit was held back. It carries the outcome of the exchange. */
-export function heldBackError(
-  heldBack: WnError,
-  ending: SyncResult | ResultWithExitCode<SyncResult> | WnError,
-): WnError {
+export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | WnError): WnError {
   if (ending instanceof WnError) return withNotes(heldBack, [`the sync failed: ${ending.message}`]);
   const { code, message, details, hint } = heldBack;
   const result = ending instanceof ResultWithExitCode ? ending.result : ending;
@@ -112,7 +109,7 @@ async function judgeResult(
   { remotes, committed: { waits }, exchanged: { ends }, arrivalFailure }: SyncExchange,
   notes: readonly string[],
   gaps: readonly Gap[],
-): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+): Promise<Outcome<SyncResult>> {
   const { remotes: results, refused, overridden = [], claimed = [] } = result;
   const failed = failuresAmong(repository, results);
   const sentTo = options.mode === 'pull' ? [] : ends.map(({ name }) => name);
@@ -188,7 +185,7 @@ function withExitCode(
   result: SyncResult,
   partly: string | null,
   { failOnConflict }: SynchroniseOptions,
-): SyncResult | ResultWithExitCode<SyncResult> {
+): Outcome<SyncResult> {
   if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
   if (!failOnConflict || result.conflicts === 0) return result;
   const open = `${countWithNoun(result.conflicts, 'conflict')} open: see wn conflicts`;

@@ -2,8 +2,8 @@
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import type { ResultWithExitCode } from '../workspace/outcome.js';
 import { openRepositoryToHeal } from '../workspace/repository.js';
+import type { Outcome } from '../workspace/outcome.js';
 import { chooseRemotes } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import { exchangeInRounds } from './exchangeStep.js';
@@ -18,7 +18,7 @@ import { checkBeforeSync, explainDamage } from './healStep.js';
 export async function synchronise(
   context: Context,
   options: SynchroniseOptions,
-): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+): Promise<Outcome<SyncResult>> {
   const repository = await openRepositoryToHeal(context);
   await checkBeforeSync(context, repository);
   const committed = await commitBeforeExchange(context, repository, options);

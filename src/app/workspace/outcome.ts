@@ -25,6 +25,18 @@ export class ResultWithExitCode<Result> {
   ) {}
 }
 
+/** What an action returns if it can partly fail. */
+export type Outcome<Result> = Result | ResultWithExitCode<Result>;
+
+export function resultOf<Result>(outcome: Outcome<Result>): Result {
+  return outcome instanceof ResultWithExitCode ? outcome.result : outcome;
+}
+
+/** Gives a result the exit code 3 if there is a message on what is left undone. */
+export function partlyIf<Result>(result: Result, message: string | null): Outcome<Result> {
+  return message === null ? result : new ResultWithExitCode(result, EXIT.partly, message);
+}
+
 /** The end of a command. `result` is undefined if the command has already printed everything. */
 export interface CommandEnding<Result = unknown> {
   readonly result?: Result;
@@ -43,9 +55,7 @@ function codeOf(exit: ExitCode): ErrorCode {
   return (entry?.[0] ?? 'failed') as ErrorCode;
 }
 
-export function endingOf<Result>(
-  returned: Result | ResultWithExitCode<Result>,
-): CommandEnding<Result> {
+export function endingOf<Result>(returned: Outcome<Result>): CommandEnding<Result> {
   if (!(returned instanceof ResultWithExitCode)) return { result: returned, exit: EXIT.done };
   const { result, exit, code } = returned;
   if (result === undefined) return { exit };

@@ -1,7 +1,7 @@
 /** The arguments and flags of push, pull and sync. `synchronise` does the work. */
 import type { InferredFlags } from '@oclif/core/interfaces';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { Args, Flags, WnCommand, type ResultWithExitCode, type TextOutput } from '../command.js';
+import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { tokenFlag } from './groupFlags.js';
 import { synchronise } from '../../app/sync/synchronise.js';
@@ -83,7 +83,7 @@ export abstract class ExchangeCommand extends WnCommand<
 
   protected abstract readonly mode: SyncMode;
 
-  protected async execute(): Promise<SyncResult | ResultWithExitCode<SyncResult>> {
+  protected async execute(): Promise<Outcome<SyncResult>> {
     return synchronise(
       this.context,
       syncOptionsFromFlags(this.context, this.mode, this.args.remote, this.flags),

@@ -3,7 +3,7 @@ import { countWithNoun } from '../../app/results/counted.js';
 import type { TaskSource } from '../../app/tasks/import/exported.js';
 import { importTasks, type TaskImportResult } from '../../app/tasks/import/importTasks.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { Args, EXIT, Flags, ResultWithExitCode, WnCommand, type TextOutput } from '../command.js';
+import { Args, Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../command.js';
 
 export const IMPORT_TASKS_HELP =
   'wn adds a type to wn.yaml, and commits. It names each record that it can’t read, imports the ' +
@@ -37,7 +37,7 @@ export abstract class ImportTasksCommand extends WnCommand<
 
   protected abstract readonly source: TaskSource;
 
-  protected async execute(): Promise<TaskImportResult | ResultWithExitCode<TaskImportResult>> {
+  protected async execute(): Promise<Outcome<TaskImportResult>> {
     const repository = await this.repository();
     const { into } = this.flags;
     const folder = into === undefined ? this.source.name : repository.path(into);
@@ -45,7 +45,7 @@ export abstract class ImportTasksCommand extends WnCommand<
     const result = await importTasks(this.context, repository, this.source, options);
     if (result.refused.length === 0) return result;
     const why = `${countWithNoun(result.refused.length, 'record')} left out`;
-    return new ResultWithExitCode(result, EXIT.partly, why);
+    return partlyIf(result, why);
   }
 
   protected render(result: TaskImportResult, out: TextOutput): void {

@@ -1,16 +1,9 @@
 /** The base of the commands that print an invitation. */
 import { endingOfVote } from '../../app/members/decide.js';
 import type { InvitationResult } from '../../app/members/invitations.js';
-import {
-  WnCommand,
-  type DeclaredArgsAndFlags,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../command.js';
+import { WnCommand, type DeclaredArgsAndFlags, type Outcome, type TextOutput } from '../command.js';
 import { invitationLines, renderNotDone } from '../render/members.js';
 import { INVITATION_SHAPE } from './memberFlags.js';
-
-export type InvitationEnding = InvitationResult | ResultWithExitCode<InvitationResult>;
 
 export abstract class InvitationCommand<Class extends DeclaredArgsAndFlags> extends WnCommand<
   Class,
@@ -18,7 +11,7 @@ export abstract class InvitationCommand<Class extends DeclaredArgsAndFlags> exte
 > {
   static override readonly result = INVITATION_SHAPE;
 
-  protected async finish(result: InvitationResult): Promise<InvitationEnding> {
+  protected async finish(result: InvitationResult): Promise<Outcome<InvitationResult>> {
     // Standard output then has only the invitation, so that a pipe can take it.
     const isPrinted = result.invitation !== null && !this.context.json;
     for (const line of [...result.warnings, ...(isPrinted ? invitationLines(result) : [])])

@@ -1,12 +1,6 @@
 /** Lets a storage or a server's copy decide claims and strong commits, or makes an anchor a voter on them. */
 import { partlyIfUnseeded } from '../../app/remotes/seedingState.js';
-import {
-  Args,
-  Flags,
-  WnCommand,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
@@ -67,7 +61,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   static override readonly result =
     '{device, address, remote, voters, founderLeft, expires?, endsEarly?: {asked, why}, storage?, ssh?, here?, notes?}';
 
-  protected async execute(): Promise<AddAnchorResult | ResultWithExitCode<AddAnchorResult>> {
+  protected async execute(): Promise<Outcome<AddAnchorResult>> {
     const group = new ConsensusClient(this.context, await this.repository());
     const { timeout, also, 'keep-founder': keepFounder } = this.flags;
     const result = await addAnchor(this.context, group, {

@@ -1,5 +1,12 @@
 /** Checks a capability, and shows where its chain breaks. */
-import { Args, EXIT, ResultWithExitCode, WnCommand, type TextOutput } from '../../cli/command.js';
+import {
+  Args,
+  EXIT,
+  ResultWithExitCode,
+  WnCommand,
+  type Outcome,
+  type TextOutput,
+} from '../../cli/command.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { explainCap, type CapWithChain } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
@@ -22,7 +29,7 @@ export default class CapVerify extends WnCommand<typeof CapVerify, CapWithChain>
   static override readonly result =
     '{valid, why?, cap, device, deviceName, kind, act, path, expires, chain: [{valid, why?, cap, …}]}';
 
-  protected async execute(): Promise<CapWithChain | ResultWithExitCode<CapWithChain>> {
+  protected async execute(): Promise<Outcome<CapWithChain>> {
     const { replica } = await this.repository();
     const explained = explainCap(replica, this.args.id ?? null);
     if (explained.valid) return explained;

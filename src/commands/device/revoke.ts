@@ -1,6 +1,6 @@
 /** Revokes the rights of a device. */
 import { removeOrRevokeDevice, type RemovalResult } from '../../app/members/remove.js';
-import { Args, type ResultWithExitCode, type TextOutput } from '../../cli/command.js';
+import { Args, type Outcome, type TextOutput } from '../../cli/command.js';
 import {
   decisionFlags,
   decisionOptionsOf,
@@ -46,7 +46,7 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
     'wn device revoke laptop --since "tuesday 12:00" --with-invited',
   ];
 
-  protected async execute(): Promise<RevokeResult | ResultWithExitCode<RevokeResult>> {
+  protected async execute(): Promise<Outcome<RevokeResult>> {
     const repository = await this.repository();
     const { replica } = repository;
     const what = withSshKeyAsId(this.context, this.args.device);

@@ -2,7 +2,7 @@
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { exportGit, type GitExportResult } from '../../app/git/exportGit.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { Args, EXIT, ResultWithExitCode, WnCommand, type TextOutput } from '../../cli/command.js';
+import { Args, partlyIf, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
 import { renderOldVersionsLeftOut } from '../../cli/render/oldVersions.js';
 import { omittedContentsText } from '../../app/results/oldVersions.js';
 
@@ -21,26 +21,12 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   static override readonly reports = true;
   static override readonly result = '{folder, commits, tags?, tagsLeftOut?, oldVersionsLeftOut?}';
 
-  protected async execute(): Promise<GitExportResult | ResultWithExitCode<GitExportResult>> {
+  protected async execute(): Promise<Outcome<GitExportResult>> {
     checkIsFolder(this.args.folder);
     const repository = await this.repository();
     await repository.flush();
     const result = await exportGit(this.context, repository, this.args.folder);
-    const omitted = await omittedContentsText(repository.replica);
-    if (omitted !== null) {
-      const message = `the export lacks ${omitted}; for a whole one, export from a copy that has all folders`;
-      return new ResultWithExitCode(result, EXIT.partly, message);
-    }
-    if (result.tagsLeftOut !== undefined) {
-      const message = `the export lacks the tags ${result.tagsLeftOut.join(', ')}; Git can’t have both a and a/b, and for other reasons see: wn tag --show NAME`;
-      return new ResultWithExitCode(result, EXIT.partly, message);
-    }
-    if (result.oldVersionsLeftOut === undefined) return result;
-    return new ResultWithExitCode(
-      result,
-      EXIT.partly,
-      'no remote has the old versions that the export lacks; add one that does, then export again',
-    );
+    return partlyIf(result, whatIsMissing(result, await omittedContentsText(repository.replica)));
   }
 
   protected render(result: GitExportResult, out: TextOutput): void {
@@ -48,4 +34,13 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
     out.line`${result.folder}: ${countWithNoun(result.commits, 'commit')}${tags}`;
     renderOldVersionsLeftOut(result, out);
   }
+}
+
+function whatIsMissing(result: GitExportResult, omitted: string | null): string | null {
+  if (omitted !== null)
+    return `the export lacks ${omitted}; for a whole one, export from a copy that has all folders`;
+  if (result.tagsLeftOut !== undefined)
+    return `the export lacks the tags ${result.tagsLeftOut.join(', ')}; Git can’t have both a and a/b, and for other reasons see: wn tag --show NAME`;
+  if (result.oldVersionsLeftOut === undefined) return null;
+  return 'no remote has the old versions that the export lacks; add one that does, then export again';
 }

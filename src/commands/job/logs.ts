@@ -5,6 +5,7 @@ import {
   Flags,
   ResultWithExitCode,
   WnCommand,
+  type Outcome,
   type TextOutput,
 } from '../../cli/command.js';
 import { isOutputIncomplete, afterCommonPrefix, readOutput } from '../../jobs/client/logs.js';
@@ -44,7 +45,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
   static override readonly result =
     '{job, attempt, text}; with -f a line each time, of what is new';
 
-  protected async execute(): Promise<LogsResult | ResultWithExitCode<LogsResult> | void> {
+  protected async execute(): Promise<Outcome<LogsResult> | void> {
     const repository = await this.repository();
     const { replica } = repository;
     const { job } = findJobOrThrow(replica, this.args.job);

@@ -5,6 +5,7 @@ import {
   ResultWithExitCode,
   WnCommand,
   WnError,
+  type Outcome,
   type TextOutput,
 } from '../../cli/command.js';
 import { findObstacle } from '../../jobs/client/explainWaits.js';
@@ -122,7 +123,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
   static override readonly result =
     '{job, path, state, waits?, attempt, command, queue, priority, created, cleared?}';
 
-  protected async execute(): Promise<SubmitResult | ResultWithExitCode<SubmitResult>> {
+  protected async execute(): Promise<Outcome<SubmitResult>> {
     const [script, ...words] = this.args.program ?? [];
     const command = script === undefined ? this.trailing : [script];
     this.checkLine(command);
@@ -175,7 +176,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     job: string,
     command: readonly string[],
     { state, attempt, exit }: ClearedKey,
-  ): SubmitResult | ResultWithExitCode<SubmitResult> {
+  ): Outcome<SubmitResult> {
     const { queue = DEFAULT_QUEUE, priority = 0, wait } = this.flags;
     const result = {
       job,

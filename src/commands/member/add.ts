@@ -1,7 +1,7 @@
 /** Adds a person or a CI system to the members. */
-import { addMember } from '../../app/members/invitations.js';
-import { Args, Flags } from '../../cli/command.js';
-import { InvitationCommand, type InvitationEnding } from '../../cli/options/invitationCommand.js';
+import { addMember, type InvitationResult } from '../../app/members/invitations.js';
+import { Args, Flags, type Outcome } from '../../cli/command.js';
+import { InvitationCommand } from '../../cli/options/invitationCommand.js';
 import {
   decisionFlags,
   decisionOptionsOf,
@@ -38,7 +38,7 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
     'wn member add ci --ci --out ../ci.ticket',
   ];
 
-  protected async execute(): Promise<InvitationEnding> {
+  protected async execute(): Promise<Outcome<InvitationResult>> {
     const { context, flags } = this;
     const repository = await this.repository();
     const options = {

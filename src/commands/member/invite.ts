@@ -1,7 +1,7 @@
 /** Invites another device of a member, or makes a new secret for a CI system. */
-import { inviteDevice } from '../../app/members/invitations.js';
-import { Args } from '../../cli/command.js';
-import { InvitationCommand, type InvitationEnding } from '../../cli/options/invitationCommand.js';
+import { inviteDevice, type InvitationResult } from '../../app/members/invitations.js';
+import { Args, type Outcome } from '../../cli/command.js';
+import { InvitationCommand } from '../../cli/options/invitationCommand.js';
 import {
   decisionFlags,
   decisionOptionsOf,
@@ -28,7 +28,7 @@ export default class MemberInvite extends InvitationCommand<typeof MemberInvite>
     'wn member invite ci --out ../ci.ticket',
   ];
 
-  protected async execute(): Promise<InvitationEnding> {
+  protected async execute(): Promise<Outcome<InvitationResult>> {
     const { context, flags } = this;
     const options = { ...invitationOptionsOf(context, flags), ...decisionOptionsOf(flags) };
     return this.finish(

@@ -7,13 +7,7 @@ import {
   makeRecoveryKey,
   type RecoveryKeyResult,
 } from '../../app/members/recoveryKey.js';
-import {
-  Flags,
-  WnCommand,
-  WnError,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../../cli/command.js';
 import { VOTE_SHAPE, decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { renderNotDone } from '../../cli/render/members.js';
 
@@ -45,7 +39,7 @@ export default class MemberRecoveryKey extends WnCommand<
   static override readonly reports = true;
   static override readonly result = `{key, file, vote?: ${VOTE_SHAPE}, rivals?: [as vote]}`;
 
-  protected async execute(): Promise<RecoveryKeyResult | ResultWithExitCode<RecoveryKeyResult>> {
+  protected async execute(): Promise<Outcome<RecoveryKeyResult>> {
     const { context, flags } = this;
     const [repository, options] = [await this.repository(), decisionOptionsOf(flags)];
     if (flags.key !== undefined)

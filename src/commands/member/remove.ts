@@ -1,6 +1,6 @@
 /** Removes a member with all devices. */
 import { removeMember, type RemovalResult } from '../../app/members/remove.js';
-import { WnCommand, type ResultWithExitCode, type TextOutput } from '../../cli/command.js';
+import { WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
 import {
   VOTE_SHAPE,
   decisionFlags,
@@ -31,7 +31,7 @@ export default class MemberRemove extends WnCommand<typeof MemberRemove, Removal
   static override readonly reports = true;
   static override readonly result = `{member, vote?: ${VOTE_SHAPE}, knownSecrets?, endsRecoveryKey?, stillListed?, revoked, …} as of wn device revoke`;
 
-  protected async execute(): Promise<RemovalResult | ResultWithExitCode<RemovalResult>> {
+  protected async execute(): Promise<Outcome<RemovalResult>> {
     const { since, force, offline } = this.flags;
     const options = { since, force, offline, ...decisionOptionsOf(this.flags) };
     return removeMember(this.context, await this.repository(), this.args.member, options);

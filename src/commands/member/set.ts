@@ -2,13 +2,7 @@
 import { changeMember, type MemberChangeResult } from '../../app/members/change.js';
 import { endingOfVote } from '../../app/members/decide.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import {
-  Flags,
-  WnCommand,
-  WnError,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../../cli/command.js';
 import {
   VOTE_SHAPE,
   decisionFlags,
@@ -51,7 +45,7 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
   static override readonly reports = true;
   static override readonly result = `{member, before: as in wn member list, changed, vote?: ${VOTE_SHAPE}, endsRecoveryKey?, revoked, …} as of wn device revoke`;
 
-  protected async execute(): Promise<MemberChangeResult | ResultWithExitCode<MemberChangeResult>> {
+  protected async execute(): Promise<Outcome<MemberChangeResult>> {
     const { context, flags } = this;
     const { name, 'end-old-secrets': endOldSecrets } = flags;
     const repository = await this.repository();

@@ -4,7 +4,7 @@ import {
   Flags,
   WnCommand,
   WnError,
-  type ResultWithExitCode,
+  type Outcome,
   type TextOutput,
 } from '../../cli/command.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -51,7 +51,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
   static override readonly result =
     '{commit, hlc, ops, level, adopted: [commit], notAdopted: [{path, field?, why}], left: [{commit, why}]}';
 
-  protected async execute(): Promise<AdoptCommandResult | ResultWithExitCode<AdoptCommandResult>> {
+  protected async execute(): Promise<Outcome<AdoptCommandResult>> {
     const repository = await this.repository();
     await repository.flush();
     const wanted = await this.wanted(repository);

@@ -4,6 +4,7 @@ import {
   ResultWithExitCode,
   WnCommand,
   WnError,
+  type Outcome,
   type TextOutput,
 } from '../../cli/command.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
@@ -52,7 +53,7 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     return this.#isSilent ? { exit: ending.exit } : ending;
   }
 
-  protected async execute(): Promise<RunResult | ResultWithExitCode<RunResult> | undefined> {
+  protected async execute(): Promise<Outcome<RunResult> | undefined> {
     const { jitter: jitterMs, commit, tolerate: tolerateMs, variables } = this.flags;
     const options = { jitterMs, commit, tolerateMs, variablesFile: variables ?? null };
     const run = await runScheduledSync(this.context, options);

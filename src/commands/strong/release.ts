@@ -1,5 +1,5 @@
 /** Releases a field that only strong commits may change, so that ordinary commits can again. */
-import { Args, type ResultWithExitCode } from '../../cli/command.js';
+import { Args, type Outcome } from '../../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../../app/results/committed.js';
 import { releaseFields } from '../../app/strong/strongCommit.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
@@ -28,9 +28,7 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   ];
   static override readonly result = '{commit, hlc, ops, level, index, term, outcome, receipt}';
 
-  protected async execute(): Promise<
-    CommitCommandResult | ResultWithExitCode<CommitCommandResult>
-  > {
+  protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
     const { path, field } = this.args;
     const group = new ConsensusClient(this.context, repository);

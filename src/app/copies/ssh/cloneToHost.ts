@@ -26,8 +26,8 @@ import { grantToDevice, signGrant, type DeviceGrant } from '../../rights/grant.j
 import type { Context } from '../../workspace/context.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../../workspace/location.js';
-import type { ResultWithExitCode } from '../../workspace/outcome.js';
 import { withRepositoryAt, type Repository } from '../../workspace/repository.js';
+import type { Outcome } from '../../workspace/outcome.js';
 import type { CloneResult, RightLimits } from './getRight.js';
 import {
   confirmUpload,
@@ -60,7 +60,7 @@ export async function cloneToHost(
   source: string,
   target: string,
   { limits, serveCommand, install }: HostCloneOptions,
-): Promise<HostCloneResult | ResultWithExitCode<HostCloneResult>> {
+): Promise<Outcome<HostCloneResult>> {
   const address = targetAddress(context, target);
   const location = sourceLocation(context, source, target);
   return withRepositoryAt({ ...context, cwd: location.root }, location, async (repository) => {
@@ -209,7 +209,7 @@ async function fillCopy(
   login: SshLogin,
   member: Pick<HostCloneResult, 'device' | 'granted' | 'installed'>,
   hostNotes: readonly string[],
-): Promise<HostCloneResult | ResultWithExitCode<HostCloneResult>> {
+): Promise<Outcome<HostCloneResult>> {
   const { replica, work } = repository;
   const { remote } = login;
   const sync = async (): Promise<ExchangeResult> => {
