@@ -39,6 +39,7 @@ import type { Interfaces } from '@oclif/core';
 import { EXIT } from '../core/errors.js';
 import { withSkippedJobs } from '../jobs/client/skippedJobs.js';
 import { openCurrentRepository, type Repository } from '../app/workspace/repository.js';
+import { ConsensusClient } from '../app/group/client.js';
 import { withGlobalFlags, type CommandContext } from './context.js';
 import { toWnError } from '../app/workspace/failure.js';
 import { globalFlags, type GlobalFlags } from './flags.js';
@@ -182,6 +183,17 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     return opened instanceof Promise ? opened.then((one) => withSkippedJobs(context, one)) : opened;
   }
 
+  /** The repository with all commits made here in its index, as a question about the past needs. */
+  protected async flushedRepository(): Promise<Repository> {
+    const repository = await this.repository();
+    await repository.flush();
+    return repository;
+  }
+
+  protected async group(): Promise<ConsensusClient> {
+    return new ConsensusClient(this.context, await this.repository());
+  }
+
   /** The text for people. Empty if there is no result. */
   text(ending: CommandEnding<Result>): TextOutput {
     if (this.#keyPath !== undefined) return this.#valueText(ending.result, this.#keyPath);
@@ -222,8 +234,10 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   }
 
   /** Prints a remark on stderr. `--quiet` suppresses it. */
-  protected notice(text: string): Promise<void> {
-    return notice(this.context, text);
+  protected readonly notice = (text: string): Promise<void> => notice(this.context, text);
+
+  protected async notices(texts: Iterable<string>): Promise<void> {
+    for (const text of texts) await this.notice(text);
   }
 
   #parse(): ParsedCommandLine | Promise<ParsedCommandLine> {

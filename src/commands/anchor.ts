@@ -108,7 +108,6 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
     const { 'tls-cert': cert, 'tls-key': key } = this.flags;
     const read = (): TlsCertAndKey | null => readTlsFiles(this.context.cwd, cert, key);
     const options = { ...parseListenAddress(place), tls: read(), readTls: read };
-    return (context, anchor) =>
-      serveAnchorBoard(context, anchor, options, (text) => this.notice(text));
+    return (context, anchor) => serveAnchorBoard(context, anchor, options, this.notice);
   }
 }

@@ -43,8 +43,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
   protected async execute(): Promise<BlameResult> {
     const { at } = this.flags;
     const [first, last] = parseLineRange(this.flags.lines ?? '1');
-    const repository = await this.repository();
-    await repository.flush();
+    const repository = await this.flushedRepository();
     const { replica, work } = repository;
     const path = repository.path(this.args.file);
     const moment = await revisionArgument(this.context, replica, at ?? '@');

@@ -92,9 +92,9 @@ export default class Board extends ServerCommand<typeof Board> {
       return undefined;
     }
     const wish = { port, phone: phone ? this.phone() : null };
-    const note = (text: string): Promise<void> => this.notice(text);
+
     const context = await withoutForeignToken(this.context);
-    await serveBoard(context, wish, (said) => this.printAddress(said), note);
+    await serveBoard(context, wish, (said) => this.printAddress(said), this.notice);
   }
 
   private rights(): DelegationOptions {

@@ -11,7 +11,6 @@ import {
 import type { ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/client.js';
 import { runUnderClaim } from '../app/strong/runUnderClaim.js';
 import { taskDetails, taskPath, type TaskDetails } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
@@ -105,19 +104,14 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       });
     }
     if (this.flags.ticket !== undefined) return this.claimWithoutCopy(words[0] ?? '');
-    const repository = await this.repository();
-    const group = new ConsensusClient(this.context, repository);
+    const group = await this.group();
+    const { repository } = group;
     const terms = { leaseMs, timeoutMs };
     const task =
       next === undefined
         ? { path: taskPath(repository, words[0] ?? '') }
         : { query: [next, ...words] };
-    const options = {
-      ...terms,
-      waitMs,
-      byPath: this.flags['by-path'],
-      warn: (text: string) => this.notice(text),
-    };
+    const options = { ...terms, waitMs, byPath: this.flags['by-path'], warn: this.notice };
     const { claimed, sinceMs } = await claimTask(this.context, group, task, options);
     if (this.trailing.length === 0) {
       const shown = this.flags.show ? repository.replica.view.entry(claimed.path) : null;
@@ -136,7 +130,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
   private claimWithoutCopy(word: string): Promise<ShownClaim | ResultWithExitCode<ClaimResult>> {
     const { context, flags, trailing } = this;
     const { for: leaseMs, timeout: timeoutMs, wait: waitMs = 0 } = flags;
-    const options = { leaseMs, timeoutMs, waitMs, warn: (text: string) => this.notice(text) };
+    const options = { leaseMs, timeoutMs, waitMs, warn: this.notice };
     return withTicket(context, flags, ['next', 'commit', 'show'], async ({ runner, access }) => {
       const { claimed, sinceMs } = await access.claim(pathFromTop(word), options);
       if (trailing.length === 0) return claimed;

@@ -20,7 +20,7 @@ import {
   settingsFromStart,
   type GivenSettings,
 } from '../app/copies/newCopySettings.js';
-import { newCopyFlags } from '../cli/options/newCopyFlags.js';
+import { newCopyFlags, serveCommandFlag } from '../cli/options/newCopyCommand.js';
 
 type Cloned = CloneResult | HostCloneResult;
 
@@ -75,10 +75,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       description: 'How long the rights of that device are valid; 0 means for ever.',
     }),
     ...newCopyFlags,
-    'serve-command': Flags.string({
-      helpValue: 'PATH',
-      description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
-    }),
+    'serve-command': serveCommandFlag,
   };
   static override readonly examples = [
     'wn clone ~/notes /media/stick/notes',
@@ -141,8 +138,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   }
 
   private async finish(copy: Cloned, config: GivenSettings): Promise<Outcome<Cloned>> {
-    for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
-      await this.notice(text);
+    await this.notices(await omitInCopy(this.context, copy.path, this.flags.without));
     return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));
   }
 

@@ -1,7 +1,6 @@
 /** Finishes a task. */
 import { Args, Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { tokenFromFlagOrEnv } from '../app/claims/token.js';
-import { ConsensusClient } from '../app/group/client.js';
 import { skippedPathsMessage } from '../app/results/committed.js';
 import { closeTask, UNSENT_TEXT, type TaskClosed } from '../app/tasks/changeTasks.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
@@ -37,7 +36,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
 
   protected async execute(): Promise<Outcome<TaskClosed>> {
     const { context, flags } = this;
-    const group = new ConsensusClient(context, await this.repository());
+    const group = await this.group();
     const token = tokenFromFlagOrEnv(context, group.repository, flags.token);
     const choice = { name: this.args.task, token, timeoutMs: flags.timeout };
     const closed = await closeTask(context, group, choice, {

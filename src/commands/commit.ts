@@ -8,7 +8,6 @@ import {
 } from '../cli/command.js';
 import type { CommitCommandResult } from '../app/results/committed.js';
 import type { ClaimResult } from '../app/claims/claims.js';
-import { ConsensusClient } from '../app/group/client.js';
 import { resumePendingRequests, type ResumeResult } from '../app/strong/resume.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
@@ -80,14 +79,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
-    const repository = await this.repository();
-    if (this.flags.resume) {
-      return resumePendingRequests(
-        new ConsensusClient(this.context, repository),
-        this.flags.timeout,
-      );
-    }
-    return commitFiles(this.context, repository, {
+    if (this.flags.resume) return resumePendingRequests(await this.group(), this.flags.timeout);
+    return commitFiles(this.context, await this.repository(), {
       ...this.flags,
       paths: this.args.path ?? [],
       allowsMassChange: this.flags['allow-mass-change'],

@@ -155,8 +155,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
         : value,
     });
     if (name === 'hooks.arrived' && value === null) await repository.arrivals.forget();
-    if (name === 'receive.without')
-      for (const text of await updateOmittedFiles(repository)) await this.notice(text);
+    if (name === 'receive.without') await this.notices(await updateOmittedFiles(repository));
   }
 }
 

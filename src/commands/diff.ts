@@ -49,8 +49,7 @@ export default class Diff extends WnCommand<typeof Diff, DiffResult> {
   static override readonly paged = true;
 
   protected async execute(): Promise<DiffResult> {
-    const repository = await this.repository();
-    await repository.flush();
+    const repository = await this.flushedRepository();
     const paths = this.args.path ?? [];
     // A path of another revision may not exist now, so this doesn't check it.
     const isPast = this.flags.from !== undefined || this.flags.to !== undefined;

@@ -86,7 +86,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
       ? await declareTicketAddresses(this.context, repository, issued.addresses)
       : [];
     const warnings = [...issued.warnings, ...unreached, ...undeclared];
-    for (const warning of warnings) await this.notice(warning);
+    await this.notices(warnings);
     // Scripts read the ticket from standard output.
     if (file === null) await this.notice(grantEndText(TICKET, issued));
     return {

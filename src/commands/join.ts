@@ -27,7 +27,7 @@ import {
   settingsFromStart,
   type GivenSettings,
 } from '../app/copies/newCopySettings.js';
-import { newCopyFlags } from '../cli/options/newCopyFlags.js';
+import { newCopyFlags, serveCommandFlag } from '../cli/options/newCopyCommand.js';
 
 /** `up` is present if the new copy syncs in the background. */
 type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
@@ -83,10 +83,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
         'Join with a ticket as a runner of this name, such as a CI job. A runner sends nothing before ' +
         'its first commit, and wn device list shows one line for all runners of a ticket.',
     }),
-    'serve-command': Flags.string({
-      helpValue: 'PATH',
-      description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
-    }),
+    'serve-command': serveCommandFlag,
     fresh: Flags.boolean({
       description:
         'With a ticket: move this copy’s history to .wn-former, and fetch the workspace again. Your files ' +
@@ -144,8 +141,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   }
 
   private async finish(copy: JoinResult, config: GivenSettings): Promise<Outcome<JoinResult>> {
-    for (const text of await omitInCopy(this.context, copy.path, this.flags.without))
-      await this.notice(text);
+    await this.notices(await omitInCopy(this.context, copy.path, this.flags.without));
     return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));
   }
 

@@ -84,9 +84,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
     const names = fields?.split(',').map((name) => name.trim());
     if (this.flags.deleted || this.flags.at !== undefined) return this.listPast(repository, names);
     const words = withPlainWordsQuoted(repository, this.args.query ?? []);
-    const found = await findUpToDateItems(this.context, repository, words, (text) =>
-      this.notice(text),
-    );
+    const found = await findUpToDateItems(this.context, repository, words, this.notice);
     const keyed = found.map((item) => ({ item, key: keyOf(item, sort) }));
     const compare = (a: Key, b: Key): number => compareKeys(a, b, reverse ? -1 : 1);
     keyed.sort((a, b) => compare(a.key, b.key));

@@ -1,9 +1,9 @@
 /** Serves the tasks to a coding agent by the Model Context Protocol. */
-import { WnCommand, WnError } from '../cli/command.js';
+import { ServerCommand, WnError } from '../cli/command.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { serveMcp } from '../mcp/server.js';
 
-export default class Mcp extends WnCommand<typeof Mcp, undefined> {
+export default class Mcp extends ServerCommand<typeof Mcp> {
   static override readonly summary = 'Serve the tasks to a coding agent';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -14,10 +14,9 @@ export default class Mcp extends WnCommand<typeof Mcp, undefined> {
     'first answers the requests that it has read.';
   static override readonly flags = { for: leaseFlag, timeout: timeoutFlag };
   static override readonly examples = ['claude mcp add wn -- wn mcp', 'wn -C ~/tasks mcp --for 2m'];
-  static override readonly endless = true;
   static override readonly result = 'messages of the Model Context Protocol';
 
-  protected async execute(): Promise<undefined> {
+  protected async execute(): Promise<void> {
     if (this.context.inBatch) {
       throw new WnError('usage', 'a batch can’t serve an agent', {
         hint: 'let the agent start wn mcp',
@@ -25,10 +24,5 @@ export default class Mcp extends WnCommand<typeof Mcp, undefined> {
     }
     const { for: leaseMs, timeout: timeoutMs } = this.flags;
     await serveMcp(this.context, { leaseMs, timeoutMs, version: this.config.version });
-    return undefined;
-  }
-
-  protected render(): void {
-    // The protocol's messages are the only output.
   }
 }

@@ -24,17 +24,9 @@ export default class Mv extends CommitCommand<typeof Mv> {
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
-    const { from, to } = this.args;
-    return commitCommandResult(
-      await moveWorknode(
-        repository.work,
-        {
-          from: repository.path(from),
-          to: repository.path(to),
-          message: this.flags.message ?? null,
-        },
-        await committerOf(this.context, repository, this.flags),
-      ),
-    );
+    const [from, to] = [repository.path(this.args.from), repository.path(this.args.to)];
+    const move = { from, to, message: this.flags.message ?? null };
+    const by = await committerOf(this.context, repository, this.flags);
+    return commitCommandResult(await moveWorknode(repository.work, move, by));
   }
 }

@@ -1,7 +1,6 @@
 /** Adds a note to a task. */
 import { Args, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { tokenFromFlagOrEnv } from '../app/claims/token.js';
-import { ConsensusClient } from '../app/group/client.js';
 import { noteTask, UNSENT_TEXT, type TaskChanged } from '../app/tasks/changeTasks.js';
 import { taskNamedOrNull } from '../app/tasks/findTasks.js';
 import { readStdin } from '../app/workspace/input.js';
@@ -33,7 +32,8 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
 
   protected async execute(): Promise<TaskChanged> {
     const { context, flags } = this;
-    const repository = await this.repository();
+    const group = await this.group();
+    const { repository } = group;
     const [first = '', ...rest] = this.args.words;
     if (rest.length === 0 && !/\s/.test(first) && taskNamedOrNull(repository, first) !== null) {
       throw new WnError('usage', `the note for ${first} is missing`, {
@@ -47,7 +47,7 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
       token: tokenFromFlagOrEnv(context, repository, flags.token),
       timeoutMs: flags.timeout,
     };
-    const noted = await noteTask(context, new ConsensusClient(context, repository), choice, note);
+    const noted = await noteTask(context, group, choice, note);
     if (noted.unsent === true) await this.notice(UNSENT_TEXT);
     return noted;
   }

@@ -31,7 +31,7 @@ export default class Ready extends WnCommand<typeof Ready, ReadyResult> {
     const { folder } = this.args;
     const words = [...(folder === undefined ? [] : [folder.replace(/\/?$/, '/')]), 'ready'];
     const options = { words, limit: this.flags.limit };
-    return listTasks(this.context, await this.repository(), options, (text) => this.notice(text));
+    return listTasks(this.context, await this.repository(), options, this.notice);
   }
 
   protected render({ tasks, total }: ReadyResult, out: TextOutput): void {

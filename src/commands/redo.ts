@@ -23,7 +23,7 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
     const repository = await this.repository();
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const redone = await redo(work);
-    for (const note of await fetchRevivedBlobs(this.context, repository)) await this.notice(note);
+    await this.notices(await fetchRevivedBlobs(this.context, repository));
     return undoCommandResult(redone);
   }
 

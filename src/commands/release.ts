@@ -3,7 +3,7 @@ import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { tokenFromArguments } from '../app/claims/claims.js';
 import { pushAndReleaseClaim, uncommittedWork, uncommittedWorkText } from '../app/claims/handIn.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/client.js';
+import type { ConsensusClient } from '../app/group/client.js';
 import { acceptedEarlierRelease } from '../app/claims/repeatRelease.js';
 import { requireToken, ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 
@@ -46,14 +46,12 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
         session.access.release(requireToken(session, this.args.path), this.flags.timeout),
       );
     }
-    const repository = await this.repository();
-    const { path, token, isSent } = await this.release(
-      new ConsensusClient(this.context, repository),
-    );
+    const group = await this.group();
+    const { path, token, isSent } = await this.release(group);
     if (!isSent) {
       await this.notice(`no remote has your last changes to ${path} yet; to send them: wn sync`);
     }
-    const uncommitted = await uncommittedWork(repository, path);
+    const uncommitted = await uncommittedWork(group.repository, path);
     if (uncommitted.length === 0) return { path, token };
     await this.notice(uncommittedWorkText(uncommitted));
     return { path, token, uncommitted };

@@ -2,7 +2,6 @@
 import { Args, WnCommand, type TextOutput } from '../cli/command.js';
 import { renewClaim, tokenFromArguments, type ClaimResult } from '../app/claims/claims.js';
 import { leaseFlag, timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/client.js';
 import { requireToken, ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 
 export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
@@ -31,19 +30,16 @@ export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
   static override readonly result = '{path, owner, token, until}';
 
   protected async execute(): Promise<ClaimResult> {
-    const { timeout: timeoutMs, for: leaseMs } = this.flags;
-    if (this.flags.ticket !== undefined) {
-      return withTicket(this.context, this.flags, [], (session) =>
-        session.access.renew(requireToken(session, this.args.path), { leaseMs, timeoutMs }),
+    const { context, args, flags } = this;
+    const terms = { leaseMs: flags.for, timeoutMs: flags.timeout };
+    if (flags.ticket !== undefined) {
+      return withTicket(context, flags, [], (session) =>
+        session.access.renew(requireToken(session, args.path), terms),
       );
     }
-    const repository = await this.repository();
-    const token = tokenFromArguments(this.context, repository, this.args.path, this.flags.token);
-    return renewClaim(new ConsensusClient(this.context, repository), token, {
-      leaseMs,
-      timeoutMs,
-      handsIn: true,
-    });
+    const group = await this.group();
+    const token = tokenFromArguments(context, group.repository, args.path, flags.token);
+    return renewClaim(group, token, { ...terms, handsIn: true });
   }
 
   protected render({ path, token, until }: ClaimResult, out: TextOutput): void {

@@ -24,13 +24,9 @@ export default class Rm extends CommitCommand<typeof Rm> {
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
     const path = repository.path(this.args.path);
-    const { force, message } = this.flags;
-    return commitCommandResult(
-      await removeWorknode(
-        await workCopyAfterClaimCheck(this.context, repository, this.flags),
-        { path, force, message: message ?? null },
-        await committerOf(this.context, repository, this.flags),
-      ),
-    );
+    const { force, message = null } = this.flags;
+    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+    const by = await committerOf(this.context, repository, this.flags);
+    return commitCommandResult(await removeWorknode(work, { path, force, message }, by));
   }
 }

@@ -99,7 +99,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       `warning: ${message}`,
       `repair: ${repair}`,
     ]);
-    if (!this.context.json) for (const line of [...result.notes, ...lines]) await this.notice(line);
+    if (!this.context.json) await this.notices([...result.notes, ...lines]);
     return { ...result, warnings };
   }
 

@@ -47,8 +47,7 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
     '{commits, pending, held, ops: {local, eventual, strong}, levels: {alone, merged, decided, mergedInOneFile, shares}, logs, devices, worknodes: {files, folders, symlinks, hidden}, conflicts, bytes: {logs, blobs, index, tree}, largeFiles: {current, oldVersions, olderThan30Days, versionsNotHere, files: [{path, deleted, current, oldVersions}]}, advice?: {fields, unclear, uncontested, schema, conversions}, findings?}';
 
   protected async execute(): Promise<StatsResult> {
-    const repository = await this.repository();
-    await repository.flush();
+    const repository = await this.flushedRepository();
     const { replica } = repository;
     const largeFiles = await measureSpace(replica, this.context.clock.wallMs());
     const counts = { ...(await collectStats(replica)), largeFiles };

@@ -80,9 +80,8 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       throw new WnError('usage', 'the tag’s name is missing', { hint: 'to list the tags: wn tag' });
     if (rev !== undefined && (list || show || isDelete))
       throw new WnError('usage', `one word too many: ${rev}`, { hint: 'name one tag at a time' });
-    const repository = await this.repository();
+    const repository = await this.flushedRepository();
     const { replica } = repository;
-    await repository.flush();
     if (name !== undefined && !list && !show) return this.move(repository, name);
     if (strong) {
       const group = new ConsensusClient(this.context, repository);

@@ -78,7 +78,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     }
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const undone = await (this.flags.run ? undoRun : undo)(work, chosen);
-    for (const note of await fetchRevivedBlobs(this.context, repository)) await this.notice(note);
+    await this.notices(await fetchRevivedBlobs(this.context, repository));
     return undoCommandResult(undone);
   }
 
@@ -91,8 +91,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
         hint: 'nothing was changed; for example: wn undo --author NAME --since "2h ago" --dry-run',
       });
     }
-    const repository = await this.repository();
-    await repository.flush();
+    const repository = await this.flushedRepository();
     const revision = (text: string) => revisionArgument(context, repository.replica, text);
     const period = {
       since: await revision(since),

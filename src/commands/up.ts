@@ -49,7 +49,7 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
     const { context } = this;
     const { foreground, service, listen } = this.flags;
     const find = (): ReturnType<typeof findOrOfferWorkspace> =>
-      findOrOfferWorkspace(context, (text) => this.notice(text));
+      findOrOfferWorkspace(context, this.notice);
     if (service && !context.inBatch) await runUpService(context);
     else if (!foreground) return bringUp(context, await find(), listen);
     else {

@@ -56,9 +56,10 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
       since: from?.frontier,
       timeoutMs: timeout,
       needsFiles: exec !== undefined,
+      warn: this.notice,
     };
-    const warn = (text: string): Promise<void> => this.notice(text);
-    await watchWorkspace(this.context, repository, { ...options, warn }, async (seen) => {
+
+    await watchWorkspace(this.context, repository, options, async (seen) => {
       await this.print(seen);
       const failure = exec === undefined ? null : await this.runFor(exec, seen);
       if (failure !== null && once) throw failure;

@@ -118,7 +118,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
       repository,
       wish,
       (what) => this.print(what),
-      (text) => this.notice(text),
+      this.notice,
       confine,
     );
     if (http !== undefined) {

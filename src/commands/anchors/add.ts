@@ -4,7 +4,6 @@ import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../../cli
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
-import { ConsensusClient } from '../../app/group/client.js';
 
 export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorResult> {
   static override readonly summary = 'Let a server or a storage decide claims';
@@ -62,7 +61,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     '{device, address, remote, voters, founderLeft, expires?, endsEarly?: {asked, why}, storage?, ssh?, here?, notes?}';
 
   protected async execute(): Promise<Outcome<AddAnchorResult>> {
-    const group = new ConsensusClient(this.context, await this.repository());
+    const group = await this.group();
     const { timeout, also, 'keep-founder': keepFounder } = this.flags;
     const result = await addAnchor(this.context, group, {
       // In the line that an anchor prints, a comma follows its address.

@@ -1,7 +1,6 @@
 /** Continues the consensus group after a majority of its voters was lost for good. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { ConsensusClient } from '../../app/group/client.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { followStorage } from '../../app/anchors/followStorage.js';
 import { recoverLostGroup, type GroupRecoveryResult } from '../../app/anchors/recover.js';
@@ -45,7 +44,7 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     '{group, predecessor, upTo, without, dropped: [{place, why}], voided?, raised?: [{path, field, value}], dryRun?}';
 
   protected async execute(): Promise<GroupRecoveryResult> {
-    const group = new ConsensusClient(this.context, await this.repository());
+    const group = await this.group();
     const { key, timeout: timeoutMs, 'dry-run': dryRun } = this.flags;
     if (this.flags['follow-storage']) return followStorage(this.context, group, timeoutMs);
     return recoverLostGroup(this.context, group, { key, timeoutMs, dryRun });

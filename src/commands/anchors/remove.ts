@@ -1,7 +1,6 @@
 /** Removes a member from the consensus group. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { ConsensusClient } from '../../app/group/client.js';
 import {
   previewAnchorRemoval,
   removeAnchor,
@@ -49,8 +48,8 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   protected async execute(): Promise<Removal> {
     const { context } = this;
     const { timeout, 'dry-run': dryRun } = this.flags;
-    const repository = await this.repository();
-    const group = new ConsensusClient(context, repository);
+    const group = await this.group();
+    const { repository } = group;
     const who = withSshKeyAsId(context, this.args.device);
     // The removal itself fetches from the anchor. It voids no work, because no right ends.
     if (dryRun) await fetchBeforeEnding(context, repository);

@@ -60,7 +60,7 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
     });
     const unreached = await pushCommitsForTicket(this.context, repository, granted.addresses);
     const warnings = [...granted.warnings, ...unreached];
-    for (const warning of warnings) await this.notice(warning);
+    await this.notices(warnings);
     return { ...granted, warnings };
   }
 

@@ -23,8 +23,7 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
 
   protected async execute(): Promise<Outcome<GitExportResult>> {
     checkIsFolder(this.args.folder);
-    const repository = await this.repository();
-    await repository.flush();
+    const repository = await this.flushedRepository();
     const result = await exportGit(this.context, repository, this.args.folder);
     return partlyIf(result, whatIsMissing(result, await omittedContentsText(repository.replica)));
   }

@@ -40,8 +40,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
   protected async execute(): Promise<GitImportResult> {
     const { repository: from, dir } = this.args;
     checkIsFolder(dir);
-    const options = { from, folder: dir };
-    return importGit(this.context, options);
+    return importGit(this.context, { from, folder: dir });
   }
 
   protected render(result: GitImportResult, out: TextOutput): void {

@@ -52,16 +52,16 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
     const { attempt: asked, follow } = this.flags;
     const { name } = job;
     const attempt = asked ?? job.attempt;
-    const note = (text: string): Promise<void> => this.notice(text);
+
     if (!follow) {
-      const isWhole = await waitForOutput(this.context, repository, name, attempt, note);
+      const isWhole = await waitForOutput(this.context, repository, name, attempt, this.notice);
       const logged = { job: name, attempt, text: readOutput(replica, name, attempt) };
       if (isWhole) return logged;
       const missing = 'not all of its output is here; its worker has yet to send the rest';
       return new ResultWithExitCode(logged, EXIT.unreachable, missing);
     }
     let [shown, told] = [attempt, ''];
-    await watchJob(this.context, repository, name, note, async (found) => {
+    await watchJob(this.context, repository, name, this.notice, async (found) => {
       for (; ; [shown, told] = [shown + 1, '']) {
         const text = readOutput(replica, name, shown);
         if (text !== told) {

@@ -1,7 +1,6 @@
 /** Replays a job's script with the recorded results of its steps, without carrying out any step. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { childProcessEngine } from '../../jobs/engineServer/chooseEngine.js';
-import { ConsensusClient } from '../../app/group/client.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import { packProgram } from '../../jobs/client/program.js';
 import { replayJob, type ReplayResult } from '../../jobs/client/replay.js';
@@ -24,8 +23,8 @@ export default class JobReplay extends WnCommand<typeof JobReplay, ReplayResult>
     '{job, attempt, steps: [{step, call, args, started, ms?, result?, error?}], turn: {state, steps?, result?, error?}}';
 
   protected async execute(): Promise<ReplayResult> {
-    const repository = await this.repository();
-    const group = new ConsensusClient(this.context, repository);
+    const group = await this.group();
+    const { repository } = group;
     const { job, script } = this.args;
     const found = findJobOrThrow(repository.replica, job);
     const edited =

@@ -1,7 +1,6 @@
 /** Shows a job's command and progress. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
-import { ConsensusClient } from '../../app/group/client.js';
 import { renderJobSteps } from '../../cli/render/steps.js';
 
 export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
@@ -24,8 +23,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     'steps?: [{step, call, args, started, ms?, result?, error?}], outputs: [{attempt, path}]}';
 
   protected async execute(): Promise<JobDetails> {
-    const group = new ConsensusClient(this.context, await this.repository());
-    return jobDetails(group, this.args.job, this.context.clock.wallMs());
+    return jobDetails(await this.group(), this.args.job, this.context.clock.wallMs());
   }
 
   protected render(

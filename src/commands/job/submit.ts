@@ -166,9 +166,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       return shown();
     }
     await this.notice(shown().path);
-    const { exit, message } = await waitForJob(this.context, repository, name, (text) =>
-      this.notice(text),
-    );
+    const { exit, message } = await waitForJob(this.context, repository, name, this.notice);
     return new ResultWithExitCode(shown(), exit, message, 'failed');
   }
 

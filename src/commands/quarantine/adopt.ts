@@ -52,8 +52,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
     '{commit, hlc, ops, level, adopted: [commit], notAdopted: [{path, field?, why}], left: [{commit, why}]}';
 
   protected async execute(): Promise<Outcome<AdoptCommandResult>> {
-    const repository = await this.repository();
-    await repository.flush();
+    const repository = await this.flushedRepository();
     const wanted = await this.wanted(repository);
     return adoptSelected(
       await workCopyAfterClaimCheck(this.context, repository, this.flags),

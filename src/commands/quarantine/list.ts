@@ -19,8 +19,7 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
   static override readonly paged = true;
 
   protected async execute(): Promise<Page<QuarantineItem>> {
-    const repository = await this.repository();
-    await repository.flush();
+    const repository = await this.flushedRepository();
     return listQuarantine(repository.replica, this.flags);
   }
 

@@ -1,10 +1,11 @@
 /** Adds a remote. */
-import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
+import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
 import { prepareRemote } from '../../app/remotes/newRemote.js';
 import { completeAddress } from '../../app/remotes/changeAddress.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
+import { serveCommandFlag } from '../../cli/options/newCopyCommand.js';
 
 interface RemoteAddResult {
   readonly name: string;
@@ -38,10 +39,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     url: Args.string({ required: true, description: 'The address.' }),
   };
   static override readonly flags = {
-    'serve-command': Flags.string({
-      helpValue: 'PATH',
-      description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
-    }),
+    'serve-command': serveCommandFlag,
   };
   static override readonly examples = [
     'wn remote add usb /media/stick/notes',

@@ -4,7 +4,6 @@ import { commitCommandResult, type CommitCommandResult } from '../../app/results
 import { releaseFields } from '../../app/strong/strongCommit.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
-import { ConsensusClient } from '../../app/group/client.js';
 
 export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly summary = 'Let ordinary commits write a strong field again';
@@ -29,11 +28,10 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly result = '{commit, hlc, ops, level, index, term, outcome, receipt}';
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
-    const repository = await this.repository();
-    const { path, field } = this.args;
-    const group = new ConsensusClient(this.context, repository);
+    const group = await this.group();
+    const path = group.repository.path(this.args.path);
     return commitCommandResult(
-      await releaseFields(group, repository.path(path), field, this.flags.timeout),
+      await releaseFields(group, path, this.args.field, this.flags.timeout),
     );
   }
 }

@@ -1,4 +1,4 @@
-/** The flags with which `wn join` and `wn clone` set the new copy up. */
+/** What `wn join` and `wn clone` have in common: the flags that set the new copy up. */
 import { Flags } from '../command.js';
 
 export const newCopyFlags = {
@@ -14,3 +14,8 @@ export const newCopyFlags = {
     description: 'Give the copy this setting of wn config before it gets any file.',
   }),
 };
+
+export const serveCommandFlag = Flags.string({
+  helpValue: 'PATH',
+  description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
+});
