@@ -8,7 +8,7 @@ import { holderText } from '../app/rights/holders.js';
 import { authorText } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { type Page } from '../app/results/paging.js';
-import { LIST_LIMIT_DEFAULT, pageFlags, renderNextPageHint } from '../cli/render/pages.js';
+import { LIST_LIMIT_DEFAULT, pageFlagsWith, renderNextPageHint } from '../cli/render/pages.js';
 import { devicesOfAuthor } from '../app/results/authorNames.js';
 import { listPathWriters, type PathWriters } from '../app/rights/pathWriters.js';
 import { auditPeriod } from '../cli/options/auditPeriod.js';
@@ -46,13 +46,7 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
       helpValue: 'NAME',
       description: 'Only this author, named as in wn log.',
     }),
-    ...pageFlags,
-    limit: Flags.integer({
-      char: 'n',
-      min: 0,
-      helpValue: 'N',
-      description: `Show at most N (${LIST_LIMIT_DEFAULT}, with a path ${WRITERS_LIMIT}); 0 shows all.`,
-    }),
+    ...pageFlagsWith(`${LIST_LIMIT_DEFAULT}, with a path ${WRITERS_LIMIT}`),
   };
   static override readonly examples = [
     'wn audit --limit 10',

@@ -9,18 +9,10 @@ import { rightText } from '../app/results/capabilities.js';
 import { cloneForAgent } from '../app/copies/agent.js';
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
-import { endingOfCopy } from '../app/copies/copyEnding.js';
 import { grantEndText } from '../app/results/grantEnd.js';
 import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
-import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
-import {
-  applyGivenSettings,
-  parseGivenSettings,
-  settingsFromStart,
-  type GivenSettings,
-} from '../app/copies/newCopySettings.js';
-import { newCopyFlags, serveCommandFlag } from '../cli/options/newCopyCommand.js';
+import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/newCopy.js';
 
 type Cloned = CloneResult | HostCloneResult;
 
@@ -96,8 +88,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     const { as, grant, install, act, path, for: forMs, 'serve-command': serveCommand } = this.flags;
     const { address, dir } = this.args;
     const limits = { act, path, forMs };
-    const config = parseGivenSettings(context, this.flags.config);
-    const settings = { ...settingsFromStart(config), ...settingsWithout(this.flags.without) };
+    const { settings, finish } = newCopySetup(context, this.flags);
     if (as !== undefined) {
       checkIsFolder(dir);
       const joined = await cloneForAgent(context, address, {
@@ -110,7 +101,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       await this.notice(
         `these limits don’t hold for programs that can read your own keys: ${as} has its own in ${joined.path}`,
       );
-      return this.finish(joined, config);
+      return finish(joined);
     }
     if (dir !== undefined && looksLikeAddress(dir)) {
       for (const flag of ['without', 'config'] as const) {
@@ -131,15 +122,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
         hint: 'nothing was changed; add --as NAME or --grant, or leave them out',
       });
     }
-    return this.finish(
-      await cloneAndGetRight(context, address, { dir, serveCommand, grant, limits, settings }),
-      config,
-    );
-  }
-
-  private async finish(copy: Cloned, config: GivenSettings): Promise<Outcome<Cloned>> {
-    await this.notices(await omitInCopy(this.context, copy.path, this.flags.without));
-    return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));
+    const options = { dir, serveCommand, grant, limits, settings };
+    return finish(await cloneAndGetRight(context, address, options));
   }
 
   protected render(result: Cloned, out: TextOutput): void {

@@ -16,18 +16,12 @@ import type { JoinResult, MembershipRenewalResult, RightSummary } from '../app/c
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { termsText } from '../cli/render/members.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
-import { endingOfCopy } from '../app/copies/copyEnding.js';
 import { grantEndText } from '../app/results/grantEnd.js';
 import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
-import { omitInCopy, settingsWithout } from '../app/copies/omitFolders.js';
-import {
-  applyGivenSettings,
-  parseGivenSettings,
-  settingsFromStart,
-  type GivenSettings,
-} from '../app/copies/newCopySettings.js';
-import { newCopyFlags, serveCommandFlag } from '../cli/options/newCopyCommand.js';
+import type { GivenSettings } from '../app/copies/newCopySettings.js';
+import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/newCopy.js';
+import { LITERAL_TICKET_WARNING } from '../app/rights/tickets.js';
 
 /** `up` is present if the new copy syncs in the background. */
 type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
@@ -110,39 +104,19 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     await closeRepositorySession(this.context);
     const { ticket, dir: second, third, fourth, fifth } = this.args;
     const words = [ticket, second, third, fourth, fifth].filter((word) => word !== undefined);
-    const config = parseGivenSettings(this.context, this.flags.config);
-    const settings = { ...settingsFromStart(config), ...settingsWithout(this.flags.without) };
+    const { settings, finish } = newCopySetup(this.context, this.flags);
     const given = await readJoinArgument(this.context, words);
-    if ('words' in given)
-      return this.finish(await this.pair(given.words, given.dir, settings), config);
+    if ('words' in given) return finish(await this.pair(given.words, given.dir, settings));
     if (this.flags.relay !== undefined) {
       throw new WnError('usage', '--relay is for the four words of wn pair, not for a ticket', {
         hint: 'nothing was changed; to fetch from another address than the ticket’s, give --via',
       });
     }
     const { text, literal } = given.ticket;
-    if (literal)
-      await this.notice(
-        'the ticket is a secret, and is now in your shell’s history; next time, use a file',
-      );
+    if (literal) await this.notice(LITERAL_TICKET_WARNING);
     const { via, as: runnerName, fresh: isFresh, 'serve-command': serveCommand } = this.flags;
-    const { dir } = given;
-    return this.finish(
-      await joinWorkspace(this.context, text, {
-        dir,
-        serveCommand,
-        via,
-        runnerName,
-        settings,
-        isFresh,
-      }),
-      config,
-    );
-  }
-
-  private async finish(copy: JoinResult, config: GivenSettings): Promise<Outcome<JoinResult>> {
-    await this.notices(await omitInCopy(this.context, copy.path, this.flags.without));
-    return endingOfCopy(copy, await applyGivenSettings(this.context, copy.path, config));
+    const options = { dir: given.dir, serveCommand, via, runnerName, settings, isFresh };
+    return finish(await joinWorkspace(this.context, text, options));
   }
 
   private async pair(

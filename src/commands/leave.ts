@@ -1,6 +1,6 @@
 /** Leaves a workspace: revokes this device's rights, and tells the others. */
-import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
-import { endingFlags } from '../cli/options/revokeCommand.js';
+import { WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
+import { endingFlags, forceLeavingFlag } from '../cli/options/revokeCommand.js';
 import { endingLines } from '../app/rights/endingText.js';
 import { leaveWorkspace, type LeaveResult } from '../app/rights/leaving.js';
 import { checkOwnerKeepsDevice } from '../app/members/remove.js';
@@ -17,13 +17,7 @@ export default class Leave extends WnCommand<typeof Leave, LeaveResult> {
     'also ends wn up for this workspace.\n\n' +
     'Your files stay, and their history stays in .wn. Delete .wn to have a plain folder. To come ' +
     'back, you need a new ticket.';
-  static override readonly flags = {
-    force: Flags.boolean({
-      description:
-        'Continue with uncommitted changes, or if nobody is left to administer or decide.',
-    }),
-    'dry-run': endingFlags['dry-run'],
-  };
+  static override readonly flags = { force: forceLeavingFlag, 'dry-run': endingFlags['dry-run'] };
   static override readonly examples = ['wn leave'];
   static override readonly reports = true;
   static override readonly result =

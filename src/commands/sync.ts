@@ -1,6 +1,7 @@
 /** Exchanges commits with remotes, once or continuously. */
 import { Flags, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import {
+  EXCHANGE_SHAPE,
   exchangeArgs,
   exchangeFlags,
   syncOptionsFromFlags,
@@ -52,8 +53,7 @@ export default class Sync extends WnCommand<typeof Sync, SyncResult | FollowRepo
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, files?: {unwritten: [{path, why}], total, failure}}], applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], ' +
-    'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}], ' +
+    `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, files?: {unwritten: [{path, why}], total, failure}}], ${EXCHANGE_SHAPE}, ` +
     `healed?: {commits, chunks, others}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ` +
     'with --follow a line each time: {remote, error, sent, received, applied, conflicts, files?, unwritten?, unsynced?, overridden?, takenOut?}';
 

@@ -168,3 +168,6 @@ async function revokeLost(
   }
   return new WnError(failure.code, failure.message, { hint, cause: failure });
 }
+
+export const LITERAL_TICKET_WARNING =
+  'the ticket is a secret, and is now in your shell’s history; next time, use a file';

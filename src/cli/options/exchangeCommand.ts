@@ -69,6 +69,10 @@ export function syncOptionsFromFlags(
   };
 }
 
+export const EXCHANGE_SHAPE =
+  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], ' +
+  'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}]';
+
 export abstract class ExchangeCommand extends WnCommand<
   { args: typeof exchangeArgs; flags: typeof exchangeFlags },
   SyncResult
@@ -76,18 +80,13 @@ export abstract class ExchangeCommand extends WnCommand<
   static override readonly args = exchangeArgs;
   static override readonly flags = exchangeFlags;
   static override readonly reports = true;
-  static override readonly result =
-    '{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?}], applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], ' +
-    'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}], ' +
-    `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
+  static override readonly result = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?}], ${EXCHANGE_SHAPE}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected abstract readonly mode: SyncMode;
 
   protected async execute(): Promise<Outcome<SyncResult>> {
-    return synchronise(
-      this.context,
-      syncOptionsFromFlags(this.context, this.mode, this.args.remote, this.flags),
-    );
+    const { context, mode, args, flags } = this;
+    return synchronise(context, syncOptionsFromFlags(context, mode, args.remote, flags));
   }
 
   protected render(result: SyncResult, out: TextOutput): void {

@@ -5,7 +5,7 @@ import { ConsensusClient } from '../../app/group/client.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { jobStatusByName, stateText, type JobStatus } from '../../jobs/client/control.js';
 
-const steerArgs = {
+export const jobArgs = {
   job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
 };
 const steerFlags = { timeout: timeoutFlag };
@@ -16,10 +16,10 @@ interface JobControlResult extends JobStatus {
 }
 
 export abstract class JobControlCommand extends WnCommand<
-  { args: typeof steerArgs; flags: typeof steerFlags },
+  { args: typeof jobArgs; flags: typeof steerFlags },
   JobControlResult
 > {
-  static override readonly args = steerArgs;
+  static override readonly args = jobArgs;
   static override readonly flags = steerFlags;
   static override readonly reports = true;
   static override readonly result: string =

@@ -16,6 +16,10 @@ export const endingFlags = {
   }),
 };
 
+export const forceLeavingFlag = Flags.boolean({
+  description: 'Continue with uncommitted changes, or if nobody is left to administer or decide.',
+});
+
 export const revokeFlags = {
   since: Flags.string({
     helpValue: 'REV',

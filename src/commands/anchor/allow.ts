@@ -2,7 +2,7 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { allowWorkspace, type AllowResult } from '../../app/servers/allow.js';
 import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../../app/remotes/connect/address.js';
-import { readTicketArgument } from '../../app/rights/tickets.js';
+import { LITERAL_TICKET_WARNING, readTicketArgument } from '../../app/rights/tickets.js';
 
 export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResult> {
   static override readonly summary = 'Let an anchor host a workspace';
@@ -36,10 +36,7 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResu
 
   protected async execute(): Promise<AllowResult> {
     const { text, literal } = await readTicketArgument(this.context, this.args.ticket);
-    if (literal)
-      await this.notice(
-        'the ticket is a secret, and is now in your shell’s history; next time, use a file',
-      );
+    if (literal) await this.notice(LITERAL_TICKET_WARNING);
     return allowWorkspace(this.context, this.flags.root, text);
   }
 

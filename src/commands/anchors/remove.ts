@@ -1,5 +1,5 @@
 /** Removes a member from the consensus group. */
-import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
+import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import {
   previewAnchorRemoval,
@@ -9,6 +9,7 @@ import {
 import { fetchBeforeEnding } from '../../app/rights/endingExchange.js';
 import { withSshKeyAsId } from '../../app/workspace/deviceArgument.js';
 import { parseDevice } from '../../core/model/ids.js';
+import { endingFlags } from '../../cli/options/revokeCommand.js';
 
 interface Removal extends RemoveAnchorResult {
   /** Present if the anchor still has a right, and so gets all new commits. */
@@ -34,12 +35,7 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
       description: 'The anchor’s device (id or name), its address, or the name of its remote.',
     }),
   };
-  static override readonly flags = {
-    timeout: timeoutFlag,
-    'dry-run': Flags.boolean({
-      description: 'Fetch, and show what would end and what would stay.',
-    }),
-  };
+  static override readonly flags = { timeout: timeoutFlag, 'dry-run': endingFlags['dry-run'] };
   static override readonly examples = ['wn anchors remove anchor-2'];
   static override readonly reports = true;
   static override readonly result =

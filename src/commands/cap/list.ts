@@ -1,6 +1,5 @@
 /** Lists the capabilities in a workspace. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { styleFor } from '../../cli/output.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { listCaps, type CapResult } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
@@ -32,8 +31,7 @@ export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> 
 
   protected async execute(): Promise<Page<CapResult>> {
     const { replica } = await this.repository();
-    const isForTerminal = !this.context.json && styleFor(this.context).isTerminal;
-    return listCaps(replica, screenPage(this.flags, isForTerminal), this.args.text);
+    return listCaps(replica, screenPage(this.flags, this.context), this.args.text);
   }
 
   protected render(page: Page<CapResult>, out: TextOutput): void {

@@ -1,6 +1,6 @@
 /** Lists the devices of a workspace. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { styleFor, type Style } from '../../cli/output.js';
+import type { Style } from '../../cli/output.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { listDevices, listDevicesByTicket, type DeviceResult } from '../../app/rights/devices.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
@@ -39,9 +39,9 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   protected async execute(): Promise<Page<DeviceResult>> {
     const { replica } = await this.repository();
     const { text } = this.args;
-    const { json } = this.context;
-    const page = screenPage(this.flags, !json && styleFor(this.context).isTerminal);
-    const isEach = this.flags.all || json || text !== undefined;
+
+    const page = screenPage(this.flags, this.context);
+    const isEach = this.flags.all || this.context.json || text !== undefined;
     return isEach ? listDevices(replica, page, text) : listDevicesByTicket(replica, page);
   }
 

@@ -1,6 +1,5 @@
 /** Revokes this device's own rights. */
-import { Flags } from '../../cli/command.js';
-import { endingFlags, RevokeCommand } from '../../cli/options/revokeCommand.js';
+import { endingFlags, forceLeavingFlag, RevokeCommand } from '../../cli/options/revokeCommand.js';
 import { checkOwnerKeepsDevice } from '../../app/members/remove.js';
 import { retireOwnDevice, type RevokeResult } from '../../app/rights/endRights.js';
 
@@ -13,13 +12,7 @@ export default class DeviceRetire extends RevokeCommand<typeof DeviceRetire> {
     'devices that it invited. The command first fetches from the remotes, to learn of those.\n\n' +
     'Run wn push afterwards, so that the others hear of it and refuse this device. The files and ' +
     'their history stay on the disk. Delete the folder if nobody should read them.';
-  static override readonly flags = {
-    force: Flags.boolean({
-      description:
-        'Continue with uncommitted changes, or if nobody is left to administer or decide.',
-    }),
-    ...endingFlags,
-  };
+  static override readonly flags = { force: forceLeavingFlag, ...endingFlags };
   static override readonly examples = ['wn device retire && wn push'];
 
   protected override readonly isOwn = true;

@@ -1,6 +1,5 @@
 /** Shows the output of a job. */
 import {
-  Args,
   EXIT,
   Flags,
   ResultWithExitCode,
@@ -12,6 +11,7 @@ import { isOutputIncomplete, afterCommonPrefix, readOutput } from '../../jobs/cl
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
 import { isFinished } from '../../jobs/model/job.js';
+import { jobArgs } from '../../cli/options/jobControlCommand.js';
 
 interface LogsResult {
   readonly job: string;
@@ -29,9 +29,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
     'If the job has ended, wn waits up to 10 s for missing output. If some is still missing, wn ' +
     'exits with 15. Of very long output, the first and the last 128 Ki characters are kept. The ' +
     'output of attempt N is in the file jobs/NAME.N.txt.';
-  static override readonly args = {
-    job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
-  };
+  static override readonly args = jobArgs;
   static override readonly flags = {
     attempt: Flags.integer({
       min: 1,

@@ -1,7 +1,8 @@
 /** Shows a job's command and progress. */
-import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
+import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
 import { renderJobSteps } from '../../cli/render/steps.js';
+import { jobArgs } from '../../cli/options/jobControlCommand.js';
 
 export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly summary = 'Show a job’s state and result';
@@ -13,9 +14,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     'It names all that the job waits for. If the job can’t go on, for example because a job in its ' +
     '--after has failed, it says why.\n\n' +
     'For a script, it also shows each step of the last attempt with its result, and how long it took.';
-  static override readonly args = {
-    job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
-  };
+  static override readonly args = jobArgs;
   static override readonly examples = ['wn job show nightly --json'];
   static override readonly result =
     '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, env, after, parent?, timeout?, retries, by, byName, ' +

@@ -4,7 +4,6 @@ import { countWithNoun } from '../../app/results/counted.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { MEMBER_SHAPE, VOTE_SHAPE } from '../../cli/options/memberFlags.js';
 import { memberCells, renderOpenVote } from '../../cli/render/members.js';
-import { styleFor } from '../../cli/output.js';
 import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
 
 export default class MemberList extends WnCommand<typeof MemberList, Members> {
@@ -33,7 +32,7 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
 
   protected async execute(): Promise<Members> {
     const { replica } = await this.repository();
-    const page = screenPage(this.flags, !this.context.json && styleFor(this.context).isTerminal);
+    const page = screenPage(this.flags, this.context);
     return listMembers(replica, { ...page, text: this.args.text, withRemoved: this.flags.removed });
   }
 

@@ -5,7 +5,7 @@ import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
 import { prepareRemote } from '../../app/remotes/newRemote.js';
 import { completeAddress } from '../../app/remotes/changeAddress.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
-import { serveCommandFlag } from '../../cli/options/newCopyCommand.js';
+import { serveCommandFlag } from '../../cli/options/newCopy.js';
 
 interface RemoteAddResult {
   readonly name: string;

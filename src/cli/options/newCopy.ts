@@ -1,0 +1,42 @@
+/** The flags with which `wn join` and `wn clone` set the new copy up, and what they do. */
+import type { InferredFlags } from '@oclif/core/interfaces';
+import { Flags, type Outcome } from '../command.js';
+import { notice, type Context } from '../../app/workspace/context.js';
+import {
+  applyGivenSettings,
+  parseGivenSettings,
+  settingsFromStart,
+} from '../../app/copies/newCopySettings.js';
+import { omitInCopy, settingsWithout } from '../../app/copies/omitFolders.js';
+import { endingOfCopy } from '../../app/copies/copyEnding.js';
+
+export const newCopyFlags = {
+  without: Flags.string({
+    helpValue: 'FOLDER',
+    multiple: true,
+    description:
+      'Leave this folder out of the copy, to save space. wn config receive.without --unset brings it back.',
+  }),
+  config: Flags.string({
+    helpValue: 'KEY=VALUE',
+    multiple: true,
+    description: 'Give the copy this setting of wn config before it gets any file.',
+  }),
+};
+
+export const serveCommandFlag = Flags.string({
+  helpValue: 'PATH',
+  description: 'Path of wn on the other machine, if ssh doesn’t find it there.',
+});
+
+/** `settings` are for the copy's start. `finish` applies the rest, once the copy exists. */
+export function newCopySetup(context: Context, flags: InferredFlags<typeof newCopyFlags>) {
+  const config = parseGivenSettings(context, flags.config);
+  const settings = { ...settingsFromStart(config), ...settingsWithout(flags.without) };
+  const finish = async <Copy extends CopyResult>(copy: Copy): Promise<Outcome<Copy>> => {
+    for (const text of await omitInCopy(context, copy.path, flags.without))
+      await notice(context, text);
+    return endingOfCopy(copy, await applyGivenSettings(context, copy.path, config));
+  };
+  return { settings, finish };
+}
