@@ -13,6 +13,7 @@ import { devicesOfAuthor } from '../app/results/authorNames.js';
 import { listPathWriters, type PathWriters } from '../app/rights/pathWriters.js';
 import { auditPeriod } from '../cli/options/auditPeriod.js';
 import { renderPathWriters } from '../cli/render/pathWriters.js';
+import { commitCells } from '../cli/render/logLine.js';
 
 type AuditResult = Page<AuditItem> | PathWriters;
 
@@ -86,9 +87,7 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
     const { style } = out;
     out.table(
       page.items.map((item) => [
-        style.yellow(item.commit.slice(0, 10)),
-        style.dim(style.time(item.time)),
-        style.cyan(authorText({ device: item.by, deviceName: item.byName, member: item.byMember })),
+        ...commitCells(item, authorOf(item), style),
         whatText(item, style),
       ]),
     );
@@ -96,14 +95,18 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
   }
 }
 
+function authorOf({ by, byName, byMember }: AuditItem): string {
+  return authorText({ device: by, deviceName: byName, member: byMember });
+}
+
 function whatText(item: AuditItem, { red, time }: Style): string | StyledText {
   const message = item.msg?.split('\n', 1)[0];
-  if (item.what === 'ended')
-    return `ended ${holderText(item.right)}: ${rightText(item.right, time)}`;
-  if (item.what !== 'given') {
+
+  if ('why' in item) {
     return red(`${item.what}: ${message ?? countWithNoun(item.ops, 'operation')}: ${item.why}`);
   }
-  const { right } = item;
+  const { what, right } = item;
+  if (what === 'ended') return `ended ${holderText(right)}: ${rightText(right, time)}`;
   if (right.by === null && right.device === item.by) return 'made the workspace';
   // A device without commits has no name yet, so this shows the one in the grant's message.
   const known = right.deviceName !== null || message === undefined ? '' : ` (${message})`;

@@ -6,6 +6,7 @@ import { lineOfFile, type OutputCell } from '../cli/output.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { stateAtMoment } from '../repo/past/api.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { commitCells } from '../cli/render/logLine.js';
 
 export default class Blame extends WnCommand<typeof Blame, BlameResult> {
   static override readonly summary = 'Show who wrote each line of a file, and when';
@@ -65,11 +66,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
 
   protected render({ lines, fields }: BlameResult, out: TextOutput): void {
     const { style } = out;
-    const cellsOf = ({ commit, time, ...author }: Credit): OutputCell[] => [
-      style.yellow(commit.slice(0, 10)),
-      style.dim(style.time(time)),
-      style.cyan(authorText(author)),
-    ];
+    const cellsOf = (credit: Credit) => commitCells(credit, authorText(credit), style);
     const digits = String(lines.at(-1)?.line).length;
     const numberOf = (line: number): OutputCell => style.dim(String(line).padStart(digits));
     out.table(

@@ -3,7 +3,7 @@ import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { makeWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
-import { countWithNoun } from '../app/results/counted.js';
+import { countWithNoun, firstFew } from '../app/results/counted.js';
 import { declareBacklog } from '../app/tasks/backlog.js';
 import {
   defaultTaskFolder,
@@ -148,9 +148,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     }
     if (result.backlog !== undefined) out.line('Backlog.md: wn.yaml describes its tasks');
     if (ignored.length > 0) {
-      const more =
-        ignored.length > IGNORED_SHOWN ? ` and ${ignored.length - IGNORED_SHOWN} more` : '';
-      out.line`ignore files keep out: ${ignored.slice(0, IGNORED_SHOWN).join(', ')}${more}`;
+      out.line`ignore files keep out: ${firstFew(ignored, IGNORED_SHOWN)}`;
       out.line('to sync one of them anyway, add the line !NAME to the .wnignore in its folder');
     }
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;

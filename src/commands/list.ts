@@ -80,15 +80,13 @@ export default class List extends WnCommand<typeof List, ListResult> {
 
   protected async execute(): Promise<ListResult> {
     const repository = await this.repository();
-    const { sort, reverse, limit, after, fields } = this.flags;
+    const { sort, fields } = this.flags;
     const names = fields?.split(',').map((name) => name.trim());
     if (this.flags.deleted || this.flags.at !== undefined) return this.listPast(repository, names);
     const words = withPlainWordsQuoted(repository, this.args.query ?? []);
     const found = await findUpToDateItems(this.context, repository, words, this.notice);
     const keyed = found.map((item) => ({ item, key: keyOf(item, sort) }));
-    const compare = (a: Key, b: Key): number => compareKeys(a, b, reverse ? -1 : 1);
-    keyed.sort((a, b) => compare(a.key, b.key));
-    const page = pageOf(keyed, ({ key }) => key, compare, isKey, { limit, after });
+    const page = this.pageOf(keyed, ({ key }) => key);
     return { ...page, items: page.items.map(({ item }) => listItemResult(item, names)) };
   }
 
@@ -97,7 +95,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
     names: readonly string[] | undefined,
   ): Promise<ListResult> {
     const { replica } = repository;
-    const { at, deleted, sort, reverse, limit, after } = this.flags;
+    const { at, deleted, sort } = this.flags;
     const words = this.args.query ?? [];
     if (sort !== 'path' || words.some((word) => /^[^"/]*[=<>~]/.test(word))) {
       throw new WnError('usage', '--deleted and --at can’t compare fields or sort by them', {
@@ -115,16 +113,20 @@ export default class List extends WnCommand<typeof List, ListResult> {
       deletedAt === undefined ? path : -Date.parse(deletedAt),
       `${path} ${node}`,
     ];
-    const compare = (a: Key, b: Key): number => compareKeys(a, b, reverse ? -1 : 1);
+
     return replica.progress.interruptible(() => {
       const all = deleted
         ? deletedFiles(replica)
         : [...state.view.walk()].filter(({ type }) => type !== 'folder');
-      const files = [...filterPastFiles(state, all, top, words)];
-      files.sort((a, b) => compare(keyOfFile(a), keyOfFile(b)));
-      const page = pageOf(files, keyOfFile, compare, isKey, { limit, after });
+      const page = this.pageOf(filterPastFiles(state, all, top, words), keyOfFile);
       return { ...page, items: page.items.map((file) => pastFileResult(state, file, names)) };
     });
+  }
+
+  private pageOf<Item>(items: readonly Item[], keyOf: (item: Item) => Key): Page<Item> {
+    const compare = (a: Key, b: Key): number => compareKeys(a, b, this.flags.reverse ? -1 : 1);
+    const sorted = items.toSorted((a, b) => compare(keyOf(a), keyOf(b)));
+    return pageOf(sorted, keyOf, compare, isKey, this.flags);
   }
 
   protected render({ items, total, next }: ListResult, out: TextOutput): void {

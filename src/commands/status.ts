@@ -11,7 +11,7 @@ import {
 import { readFilesStatus, type FilesStatus } from '../app/findings/fileFindings.js';
 import type { CopyFinding } from '../app/findings/finding.js';
 import { findingsIn, readStoredStatus, type StoredStatus } from '../app/findings/listFindings.js';
-import { mergeEqual, nameList } from '../app/findings/mergeEqual.js';
+import { mergeEqual, NAMES_SHOWN } from '../app/findings/mergeEqual.js';
 import { remoteStatusText } from '../app/remotes/lag.js';
 import { matchesDevice } from '../app/results/deviceSearch.js';
 import { listOverriddenChanges, type OverriddenChangeResult } from '../app/results/overridden.js';
@@ -23,6 +23,7 @@ import { showId } from '../core/model/ids.js';
 import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
 import { baseName, joinPath, parentPath, matchesPathFilter } from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
+import { firstFew } from '../app/results/counted.js';
 
 interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];
@@ -113,7 +114,11 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const against = this.flags.check ? findings.filter(({ holdsWork }) => holdsWork) : [];
     if (against.length === 0) return result;
     const messages = mergeEqual(against).map(({ message }) => message);
-    return new ResultWithExitCode(result, EXIT.conditionNotMet, nameList(messages, '; '));
+    return new ResultWithExitCode(
+      result,
+      EXIT.conditionNotMet,
+      firstFew(messages, NAMES_SHOWN, '; '),
+    );
   }
 
   protected render(result: StatusResult, out: TextOutput): void {

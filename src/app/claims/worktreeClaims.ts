@@ -8,8 +8,8 @@ import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { ActiveClaim } from '../group/requests/claimsHere.js';
-import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
 import type { Repository } from '../workspace/repository.js';
+import { deviceLabel } from '../results/authorship.js';
 
 interface Claim {
   readonly owner: string;
@@ -40,8 +40,7 @@ export function isClaimedHere(repository: Repository, node: NodeId, claim: Claim
 /** The owner of a claim, for messages. */
 export function holderName(repository: Repository, node: NodeId, claim: Claim): string {
   const { replica, location } = repository;
-  const { device, deviceName } = deviceIdAndName(replica, claim.owner);
-  const name = deviceNameOrShortKey(device, deviceName);
+  const name = deviceLabel(replica, claim.owner);
   if (claim.owner !== replica.device || isClaimedHere(repository, node, claim)) return name;
   const own = basename(gitWorkTreeRoot(location.root) ?? location.root);
   return `${name} (worktree ${worktreeOfClaim(repository, node, claim) ?? own})`;

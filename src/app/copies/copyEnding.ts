@@ -6,7 +6,7 @@ import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import { undeliveredText, type Delivery } from './deliverySettings.js';
 import type { JoinResult } from './renewal.js';
 
-type CopyResult = Pick<JoinResult, 'refusedCommits' | 'gaps' | 'unwritten'>;
+export type CopyResult = Pick<JoinResult, 'refusedCommits' | 'gaps' | 'unwritten'>;
 
 /** The exit code is 0 only if the copy is whole, and all its files are on disk. */
 export function endingOfCopy<Result extends CopyResult>(

@@ -6,7 +6,6 @@ import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { coveringRemote, isRefusal } from '../remotes/failover.js';
 import { repairOf } from '../findings/finding.js';
 import { CORRECT_CLOCK } from '../findings/historyFindings.js';
-import { nameList } from '../findings/mergeEqual.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { clockSkewText } from '../results/clocks.js';
@@ -14,6 +13,8 @@ import { listDevicesByTicket } from '../rights/devices.js';
 import { readUpState } from '../live/upState.js';
 import { isOverloaded } from '../../core/retry.js';
 import type { Repository } from '../workspace/repository.js';
+import { firstFew } from '../results/counted.js';
+import { NAMES_SHOWN } from '../findings/mergeEqual.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
@@ -70,7 +71,7 @@ export function checkClocks(probes: readonly RemoteProbe[]): readonly Finding[] 
   return orOk(
     skewed,
     compared.length > 0
-      ? `this clock agrees with ${nameList(compared)}`
+      ? `this clock agrees with ${firstFew(compared, NAMES_SHOWN)}`
       : 'no commit is from the future',
   );
 }
@@ -104,6 +105,9 @@ export function checkVersions(
       name,
     );
   });
-  const names = nameList([...peers.values()].map(({ name }) => name));
+  const names = firstFew(
+    [...peers.values()].map(({ name }) => name),
+    NAMES_SHOWN,
+  );
   return orOk(findings, `wn ${VERSION} here${names && ` and at ${names}`}`);
 }

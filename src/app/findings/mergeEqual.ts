@@ -1,5 +1,6 @@
 /** Gives equal findings one line, so that a report fits on a screen however many files or members it has. */
 import { groupBy } from '../../core/collections.js';
+import { firstFew } from '../results/counted.js';
 
 export const NAMES_SHOWN = 3;
 /** Up to this many similar findings have a line each. */
@@ -15,12 +16,6 @@ interface Mergeable {
   readonly repair?: string;
 }
 
-/** `a, b, c and 57 more`. */
-export function nameList(names: readonly string[], separator = ', '): string {
-  const more = names.length - NAMES_SHOWN;
-  return names.slice(0, NAMES_SHOWN).join(separator) + (more > 0 ? ` and ${more} more` : '');
-}
-
 /** Findings are equal if they differ only in their subject and its repair. Keeps the order. */
 export function mergeEqual<T extends Mergeable>(findings: readonly T[]): readonly T[] {
   const groups = groupBy(findings, (each) => `${each.check} ${each.level} ${patternOf(each)}`);
@@ -28,7 +23,7 @@ export function mergeEqual<T extends Mergeable>(findings: readonly T[]): readonl
     const first = group[0]!;
     const subjects = [...new Set(group.map(({ subject = '' }) => subject))];
     if (subjects.length === 1) return first;
-    const message = patternOf(first).replace(SLOT, () => nameList(subjects));
+    const message = patternOf(first).replace(SLOT, () => firstFew(subjects, NAMES_SHOWN));
     if (group.every(({ repair }) => repair === first.repair)) return { ...first, message };
     const repair = `for ${first.subject}: ${first.repair}; likewise for the others`;
     return { ...first, message, repair };
@@ -55,7 +50,7 @@ export function groupSimilar<T extends Mergeable>(findings: readonly T[]): Findi
     const [first, ...others] = many.get(shapeOf(each)) ?? [];
     if (first !== each) return null;
     const names = [...new Set(others.flatMap(({ subject }) => subject || []))];
-    return `${others.length} more of this kind${names.length > 0 ? `: ${nameList(names)}` : ''}`;
+    return `${others.length} more of this kind${names.length > 0 ? `: ${firstFew(names, NAMES_SHOWN)}` : ''}`;
   };
   const kept = findings.filter((each) => (many.get(shapeOf(each))?.[0] ?? each) === each);
   return mergeEqual(kept).map((shown) => ({ shown, rest: restOf(shown) }));

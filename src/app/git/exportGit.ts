@@ -19,7 +19,6 @@ import type { ViewEntry } from '../../repo/view.js';
 import { openTag } from '../../tree/text/taggedFiles.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import { isPrivateNode, renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
-import { deviceNameOrShortKey, deviceIdAndName } from '../results/authorship.js';
 import { messageOf } from '../results/commit.js';
 import { strongCommitMessage } from '../results/strongCommit.js';
 import type { StrongCommit } from '../../repo/strong/api.js';
@@ -27,6 +26,7 @@ import { timeline } from '../results/timeline.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { checkEmpty } from '../copies/create.js';
+import { deviceLabel } from '../results/authorship.js';
 import { runGit } from './runGit.js';
 import { withOldVersionsLeftOut, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
@@ -148,8 +148,7 @@ function* commandsForTag(
   hasBranch: boolean,
   onPrivate: () => void,
 ): Generator<string | Uint8Array> {
-  const { device, deviceName } = deviceIdAndName(replica, tag.author);
-  const author = nameForGit(deviceNameOrShortKey(device, deviceName));
+  const author = nameForGit(deviceLabel(replica, tag.author));
   const signature = `${author} <> ${Math.floor(hlcMs(tag.hlc) / 1_000)} +0000\n`;
   const changes = changesBetween(
     replica,
@@ -192,25 +191,14 @@ function listSteps(replica: Replica): readonly ExportStep[] {
   const { items } = timeline(replica, { limit: 0 });
   const steps = items.flatMap((listed): ExportStep[] => {
     if ('at' in listed) {
-      const { device, deviceName } = deviceIdAndName(replica, listed.author);
+      const author = deviceLabel(replica, listed.author);
       const message = strongCommitMessage(replica, listed) ?? '';
-      return [
-        {
-          time: listed.hlc,
-          strong: listed,
-          author: deviceNameOrShortKey(device, deviceName),
-          message,
-        },
-      ];
+      return [{ time: listed.hlc, strong: listed, author, message }];
     }
     const record = replica.history.record(listed);
     // The next commit of the log continues the same change.
     if (record === null || record.part || moveInCommit(replica, listed) !== null) return [];
-    const { device, deviceName } = deviceIdAndName(
-      replica,
-      replica.history.log(listed.log)?.dev ?? '',
-    );
-    const author = deviceNameOrShortKey(device, deviceName);
+    const author = deviceLabel(replica, replica.history.log(listed.log)?.dev ?? '');
     return [{ time: record.hlc, strong: null, author, message: messageOf(replica, listed) ?? '' }];
   });
   return steps.reverse().map((step) => ({ ...step, author: nameForGit(step.author) }));

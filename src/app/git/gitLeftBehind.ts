@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import type { GitRepositoryReader } from '../../node/readGit.js';
+import { firstFew } from '../results/counted.js';
 import type { CheckedOutFile, GitWarning } from './gitCheckout.js';
 
 /** The path of a warning about the whole repository. */
@@ -34,9 +35,7 @@ export async function leftBehind(
   const refs = await git.otherRefs();
   for (const [pattern, what] of KINDS_OF_REFS) {
     const names = refs.flatMap((ref) => pattern.exec(ref)?.[1] ?? []);
-    const more = names.length - NAMES_SHOWN_MAX;
-    const shown =
-      names.slice(0, NAMES_SHOWN_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+    const shown = firstFew(names, NAMES_SHOWN_MAX);
     if (names.length > 0) general.push(`${what} stay in Git alone: ${shown}`);
   }
   const { workTree } = git;

@@ -25,12 +25,12 @@ import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
 import { sendStrongRequest } from '../group/send.js';
-import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
 import { noSuchTag } from '../results/revision.js';
 import { shortStateId, tagMoveResult, type TagMoveResult } from '../results/tag.js';
 import { workCopyAfterClaimCheck } from '../strong/commitLevel.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
+import { deviceLabel } from '../results/authorship.js';
 
 export interface TagRequest {
   readonly name: string;
@@ -193,9 +193,9 @@ function movedMeanwhile(replica: Replica, name: string): WnError {
     });
   }
   const state = now.state && showId(now.state.id);
-  const { device, deviceName } = deviceIdAndName(replica, now.author);
+
   const what = state === null ? `deleted ${name}` : `moved ${name} to ${shortStateId(state)}`;
-  return new WnError('conflict', `${deviceNameOrShortKey(device, deviceName)} has ${what}`, {
+  return new WnError('conflict', `${deviceLabel(replica, now.author)} has ${what}`, {
     hint: `nothing was changed; look at it, then decide again: wn tag --show ${name}`,
     details: { state },
   });

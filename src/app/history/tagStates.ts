@@ -12,7 +12,7 @@ import {
 } from '../../repo/tags/api.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { hashOfFiles, missingBlobs, openTag } from '../../tree/text/taggedFiles.js';
-import { countWithNoun } from '../results/counted.js';
+import { countWithNoun, firstFew } from '../results/counted.js';
 import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js';
 import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
 import type { Repository } from '../workspace/repository.js';
@@ -67,8 +67,8 @@ export function shownState({ own, replica }: Repository, name: string): Promise<
   });
 }
 
-function listed([first, ...others]: readonly string[]): string {
-  return others.length === 0 ? `${first} has` : `${first} and ${others.length} more have`;
+function listed(paths: readonly string[]): string {
+  return `${firstFew(paths, 1)} ${paths.length === 1 ? 'has' : 'have'}`;
 }
 
 /** All commits made here must be flushed first. */

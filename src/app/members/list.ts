@@ -18,8 +18,7 @@ import { rightText, showTimeOrNull, whyNotInForce } from '../results/capabilitie
 import { memberBehind } from '../results/memberNames.js';
 import {
   compareKeys,
-  isSortKey,
-  pageOf,
+  sortedPage,
   type Page,
   type PageOptions,
   type SortKey,
@@ -86,10 +85,9 @@ export function listMembers(replica: Replica, filter: MemberFilter): MemberList 
   const members = [...roster.members()]
     .filter(({ removedMs }) => filter.withRemoved || removedMs === null)
     .map((member) => memberResult(replica, member))
-    .filter(matches)
-    .sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
+    .filter(matches);
   return {
-    ...pageOf(members, keyOf, compareKeys, isSortKey, filter),
+    ...sortedPage(members, keyOf, filter),
     votes: roster.proposals(replica.ports.clock.wallMs()).map((one) => voteResult(replica, one)),
     otherDevices: countOtherDevices(replica),
   };

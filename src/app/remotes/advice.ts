@@ -1,14 +1,13 @@
 /** Finds problems in an exchange that a user should know of, and puts them in one sentence. */
 import type { SyncReport } from '../../sync/driver.js';
+import { deviceLabel } from '../results/authorship.js';
 import { isWnUrl } from './connect/address.js';
 import type { Replica } from '../../repo/replica.js';
-import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 
 /** Null if nothing is wrong. */
 export function sessionProblem(replica: Replica, report: SyncReport): string | null {
-  const { device, deviceName } = deviceIdAndName(replica, report.peer ?? replica.device);
-  const peer = deviceNameOrShortKey(device, deviceName);
+  const peer = deviceLabel(replica, report.peer ?? replica.device);
   const refused = refusedCommitsText(refusedInExchange(replica, peer, report));
   const other = report.error?.message ?? forkOrRollbackWarning(report);
   return [other ?? [], refused ?? []].flat().join('; ') || null;

@@ -67,6 +67,12 @@ export function deviceNameOrShortKey(device: string, name: string | null): strin
   return name ?? device.slice(-8);
 }
 
+/** The same for a device of this workspace. */
+export function deviceLabel(replica: Replica, id: DeviceId): string {
+  const { device, deviceName } = deviceIdAndName(replica, id);
+  return deviceNameOrShortKey(device, deviceName);
+}
+
 /** `2026-11-20 10:00Z`: to the minute, for tables. */
 export function shortTime(isoTime: string): string {
   return isoTime.replace(/^(\d{4}-\d\d-\d\d)T(\d\d:\d\d):.*Z$/, '$1 $2Z');

@@ -6,9 +6,9 @@ export function countWithNoun(count: number, noun: string, plural = `${noun}s`):
 }
 
 /** `a, b, c, d, e and 495 more`. */
-export function firstFew(names: readonly string[], max = 5): string {
+export function firstFew(names: readonly string[], max = 5, separator = ', '): string {
   const more = names.length - max;
-  return names.slice(0, max).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  return names.slice(0, max).join(separator) + (more > 0 ? ` and ${more} more` : '');
 }
 
 const UNITS = [

@@ -6,8 +6,8 @@ import type { HealedCounts, OtherDamage } from '../../repo/damage/record.js';
 import type { Replica } from '../../repo/replica.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
-import { countWithNoun } from './counted.js';
+import { countWithNoun, firstFew } from './counted.js';
+import { deviceLabel } from './authorship.js';
 
 const NAMES_SHOWN = 10;
 
@@ -25,27 +25,20 @@ export function dataLosses(replica: Replica): readonly DataLoss[] {
   const ranges = segments.flatMap(({ missing }) => missing);
   if (segments.length > 0) {
     const count = ranges.reduce((sum, [from, to]) => sum + to + 1 - from, 0);
-    const paths = pathList(
-      replica,
-      segments.flatMap(({ nodes }) => nodes),
-    );
+    const changed = segments.flatMap(({ nodes }) => nodes);
+    const paths = pathList(replica, changed);
     const message = `damage has destroyed ${countWithNoun(count, 'commit')} in this copy${paths && `, with changes to ${paths}`}`;
     losses.push({ kind: 'commits', message });
   }
   if (cutLogs.length > 0) {
-    const names = cutLogs.map(({ dev }) => {
-      const { device, deviceName } = deviceIdAndName(replica, dev);
-      return deviceNameOrShortKey(device, deviceName);
-    });
-    const message = `damage has destroyed commits of ${shortList(names)} in this copy, so wn neither commits nor changes files here`;
+    const names = cutLogs.map(({ dev }) => deviceLabel(replica, dev));
+    const message = `damage has destroyed commits of ${firstFew([...new Set(names)], NAMES_SHOWN)} in this copy, so wn neither commits nor changes files here`;
     losses.push({ kind: 'commits', message });
   }
   const nodes = Object.values(chunks);
   if (nodes.length > 0) {
-    const paths = pathList(
-      replica,
-      nodes.filter((node) => node !== null),
-    );
+    const known = nodes.filter((node) => node !== null);
+    const paths = pathList(replica, known);
     const message = `damage has destroyed stored content of ${paths || 'files'} in this copy`;
     losses.push({ kind: 'content', message });
   }
@@ -98,11 +91,5 @@ function pathList({ view }: Replica, nodes: readonly NodeId[]): string {
   const paths = [...new Set(nodes)].flatMap(
     (node) => orNull(() => lastKnownPath(view, node)) ?? [],
   );
-  return shortList(paths.sort());
-}
-
-function shortList(all: readonly string[]): string {
-  const names = [...new Set(all)];
-  const more = names.length - NAMES_SHOWN;
-  return names.slice(0, NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  return firstFew([...new Set(paths)].sort(), NAMES_SHOWN);
 }

@@ -57,6 +57,21 @@ export function pageOf<T, Key>(
 /** The key by which a list is sorted. Earlier strings take precedence. */
 export type SortKey = readonly string[];
 
+/** Sorts the items by their keys, and takes a page. */
+export function sortedPage<T>(
+  items: readonly T[],
+  keyOf: (item: T) => SortKey,
+  options: PageOptions,
+  compare = compareKeys,
+): Page<T> {
+  const sorted = items.toSorted((a, b) => compare(keyOf(a), keyOf(b)));
+  return pageOf(sorted, keyOf, compare, isSortKey, options);
+}
+
+export function descending(a: SortKey, b: SortKey): number {
+  return compareKeys(b, a);
+}
+
 export function compareKeys(a: SortKey, b: SortKey): number {
   const at = a.findIndex((part, index) => part !== b[index]);
   if (at < 0) return 0;

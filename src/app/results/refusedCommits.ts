@@ -14,7 +14,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
-import { countWithNoun } from './counted.js';
+import { countWithNoun, firstFew } from './counted.js';
 
 /** The refused commits of one log. */
 export interface RefusedCommits {
@@ -153,11 +153,10 @@ export function incompleteCommitIds({ history }: Replica): readonly string[] {
 
 /** The warning about these commits, or null if there are none. */
 export function incompleteCommitsText(ids: readonly string[] = []): string | null {
-  const [first] = ids;
-  if (first === undefined) return null;
-  const more = ids.length > 1 ? ` and ${ids.length - 1} more` : '';
+  if (ids.length === 0) return null;
+  const shown = ids.map((id) => id.slice(0, 10));
   return (
-    `this copy lacks the content of commit ${first.slice(0, 10)}${more}, so files may lack changes, ` +
+    `this copy lacks the content of commit ${firstFew(shown, 1)}, so files may lack changes, ` +
     'and that part of the history isn’t passed on; run wn sync with a copy that has it'
   );
 }
@@ -168,8 +167,8 @@ export function missingContentNotes(
   paths: readonly string[] = [],
 ): readonly string[] {
   const commits = incompleteCommitsText(incompleteCommitIds(replica));
-  const more = paths.length > 1 ? ` and ${paths.length - 1} more` : '';
-  const files = `the newest content of ${paths[0]}${more} is not here yet; run wn sync with a copy that has it`;
+
+  const files = `the newest content of ${firstFew(paths, 1)} is not here yet; run wn sync with a copy that has it`;
   return [commits ?? [], paths.length > 0 ? files : []].flat();
 }
 

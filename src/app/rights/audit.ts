@@ -12,9 +12,8 @@ import { authorOfLog } from '../results/authorship.js';
 import { memberNameOf } from '../results/memberNames.js';
 import { messageOf } from '../results/commit.js';
 import {
-  compareKeys,
-  isSortKey,
-  pageOf,
+  descending,
+  sortedPage,
   type Page,
   type PageOptions,
   type SortKey,
@@ -33,14 +32,9 @@ export interface AuditEventBase {
   readonly msg: string | null;
 }
 
-export interface GrantEvent extends AuditEventBase {
-  readonly what: 'given';
-  readonly right: CapResult;
-}
-
-/** A revocation. Commits that the device made earlier under the capability still count. */
-export interface RevocationEvent extends AuditEventBase {
-  readonly what: 'ended';
+export interface RightEvent extends AuditEventBase {
+  /** After a revocation, the commits that the device made earlier under the right still count. */
+  readonly what: 'given' | 'ended';
   readonly right: CapResult;
 }
 
@@ -54,7 +48,7 @@ export interface VoidOrHeldCommitEvent extends AuditEventBase {
   readonly ops: number;
 }
 
-export type AuditItem = GrantEvent | RevocationEvent | VoidOrHeldCommitEvent;
+export type AuditItem = RightEvent | VoidOrHeldCommitEvent;
 
 interface Found {
   readonly key: SortKey;
@@ -74,14 +68,13 @@ export function listAuditEvents(
   const concerns = ({ ref, cap }: Found): boolean =>
     devices === null ||
     [replica.history.log(ref.log)?.dev, cap?.cap.aud].some((device) => devices.has(device ?? ''));
-  const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
-  const found = [...findAll(replica)].filter(concerns).sort((a, b) => newest(a.key, b.key));
-  const page = pageOf(found, ({ key }) => key, newest, isSortKey, options);
+  const found = [...findAll(replica)].filter(concerns);
+  const page = sortedPage(found, ({ key }) => key, options, descending);
   const holders = new CapHolderLookup(replica);
-  const items = page.items.map(({ ref, cap, isEnded }) => {
+  const items = page.items.map(({ ref, cap, isEnded }): AuditItem => {
     if (cap === null) return voidCommitEvent(replica, ref);
-    const make = isEnded === true ? revocationEvent : grantEvent;
-    return make(replica, holders, ref, cap);
+    const [event, right] = [auditEventBaseOf(replica, ref), capResult(replica, holders, cap)];
+    return isEnded ? { what: 'ended', ...event, right } : grantEvent(replica, event, right);
   });
   return { ...page, items };
 }
@@ -124,38 +117,12 @@ function findAll(replica: Replica): Iterable<Found> {
   return [...found, ...carried.values()];
 }
 
-function grantEvent(
-  replica: Replica,
-  holders: CapHolderLookup,
-  ref: CommitRef,
-  cap: SignedCap,
-): GrantEvent {
-  const right = capResult(replica, holders, cap);
-  const event = auditEventBaseOf(replica, ref);
+function grantEvent(replica: Replica, event: AuditEventBase, right: CapResult): RightEvent {
   // The workspace's first capability has no granting device, so this shows the commit's author.
   const { by, byName } = right.by === null ? event : { ...right, by: right.by };
   const byMember = memberNameOf(replica, parseDevice(by));
-  return {
-    what: 'given',
-    ...event,
-    by,
-    byName,
-    ...(byMember !== undefined && { byMember }),
-    right,
-  };
-}
-
-function revocationEvent(
-  replica: Replica,
-  holders: CapHolderLookup,
-  ref: CommitRef,
-  cap: SignedCap,
-): RevocationEvent {
-  return {
-    what: 'ended',
-    ...auditEventBaseOf(replica, ref),
-    right: capResult(replica, holders, cap),
-  };
+  const giver = { by, byName, ...(byMember !== undefined && { byMember }) };
+  return { what: 'given', ...event, ...giver, right };
 }
 
 const RETIRED = 'its clock was ahead, and its device made it again with the right time';

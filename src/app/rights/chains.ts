@@ -5,14 +5,7 @@ import { showId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { isIdPrefix, requireUnambiguousMatch } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  compareKeys,
-  isSortKey,
-  pageOf,
-  type Page,
-  type PageOptions,
-  type SortKey,
-} from '../results/paging.js';
+import { sortedPage, type Page, type PageOptions, type SortKey } from '../results/paging.js';
 import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
 import { matchesDevice } from '../results/deviceSearch.js';
 import { CapHolderLookup, type CapHolder } from './holders.js';
@@ -56,8 +49,7 @@ export function listCaps(replica: Replica, options: PageOptions, text = ''): Pag
   const shown = allCaps(replica)
     .map((signed) => capResult(replica, holders, signed))
     .filter(({ device, deviceName }) => matchesDevice(text, { device, names: [deviceName] }));
-  shown.sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
-  return pageOf(shown, keyOf, compareKeys, isSortKey, options);
+  return sortedPage(shown, keyOf, options);
 }
 
 function keyOf({ valid, deviceName, device, cap }: CapResult): SortKey {

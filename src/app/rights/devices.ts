@@ -11,8 +11,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
 import {
   compareKeys,
-  isSortKey,
-  pageOf,
+  sortedPage,
   type Page,
   type PageOptions,
   type SortKey,
@@ -61,7 +60,7 @@ export function listDevices(replica: Replica, options: PageOptions, text = ''): 
   const found = allDevices(replica).filter(({ device, name, member = null }) =>
     matchesDevice(text, { device, names: [name, member] }),
   );
-  return pageOf(found, keyOf, compareKeys, isSortKey, options);
+  return sortedPage(found, keyOf, options);
 }
 
 /** Like `listDevices`, but the runner that wrote last stands for all runners of its ticket. */
@@ -80,8 +79,7 @@ export function listDevicesByTicket(replica: Replica, options: PageOptions): Pag
     const others = devices.filter(({ runner }) => !runner && !isMany);
     return [...others, { ...last, count: runners.length }];
   });
-  shown.sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
-  return pageOf(shown, keyOf, compareKeys, isSortKey, options);
+  return sortedPage(shown, keyOf, options);
 }
 
 function allDevices(replica: Replica): readonly DeviceResult[] {

@@ -19,14 +19,7 @@ import { findAuditedPath, type AuditedPath, type Period } from './auditedPath.js
 import { firstCommitsOfCaps } from './audit.js';
 import { allCaps, capResult, type CapResult } from './chains.js';
 import { CapHolderLookup } from './holders.js';
-import {
-  compareKeys,
-  isSortKey,
-  pageOf,
-  type Page,
-  type PageOptions,
-  type SortKey,
-} from '../results/paging.js';
+import { sortedPage, type Page, type PageOptions, type SortKey } from '../results/paging.js';
 
 /** One right that covered the path. `right` describes it as it is today. */
 export interface PathWriter {
@@ -95,8 +88,7 @@ export async function listPathWriters(
     ];
     return { held, limits, count, kind, key };
   });
-  rows.sort((a, b) => compareKeys(a.key, b.key));
-  const page = pageOf(rows, ({ key }) => key, compareKeys, isSortKey, options);
+  const page = sortedPage(rows, ({ key }) => key, options);
   const countHolders = (wanted: string): number =>
     new Set(rows.filter(({ kind }) => kind === wanted).map(({ held }) => held.signed.cap.aud)).size;
   return {

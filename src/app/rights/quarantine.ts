@@ -23,7 +23,7 @@ import {
 } from '../results/committed.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
 import {
-  compareKeys,
+  descending,
   isSortKey,
   pageOf,
   type Page,
@@ -41,8 +41,8 @@ export interface QuarantineItem extends AuditEventBase {
 /** Newest first. */
 export function listQuarantine(replica: Replica, options: PageOptions): Page<QuarantineItem> {
   const keyOf = ({ hlc, id }: RevokedChange): SortKey => [hlcToHex(hlc), id];
-  const newest = (a: SortKey, b: SortKey): number => compareKeys(b, a);
-  const page = pageOf(quarantineOf(replica).waiting, keyOf, newest, isSortKey, options);
+
+  const page = pageOf(quarantineOf(replica).waiting, keyOf, descending, isSortKey, options);
   return { ...page, items: page.items.map((change) => quarantineItem(replica, change)) };
 }
 

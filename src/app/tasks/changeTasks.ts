@@ -24,12 +24,12 @@ import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { pushChangesOfFile } from '../remotes/catchUp.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
-import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
 import { assignFields } from '../strong/assignFields.js';
 import { FencedCommitter } from '../strong/fencing.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import { deviceLabel } from '../results/authorship.js';
 import { chooseTask, type TaskChoice } from './ownClaim.js';
 import { committerOf } from '../strong/commitLevel.js';
 
@@ -141,8 +141,8 @@ async function commitNote(
         hint: 'nothing was changed; save it as UTF-8',
       });
     }
-    const { device, deviceName } = deviceIdAndName(replica, replica.device);
-    const by = { name: deviceNameOrShortKey(device, deviceName), ms: replica.ports.clock.wallMs() };
+
+    const by = { name: deviceLabel(replica, replica.device), ms: replica.ports.clock.wallMs() };
     const text = withNote(withQuotedHandles(replica.view.text(node)), note, by);
     const hint = `nothing was changed; first release its text: wn strong release ${pathAsShellArgument(path)} body`;
     addOpsUnlessOwned(draft, replica, replaceTextOps(own, draft, node, text), hint);

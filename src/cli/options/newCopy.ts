@@ -8,7 +8,7 @@ import {
   settingsFromStart,
 } from '../../app/copies/newCopySettings.js';
 import { omitInCopy, settingsWithout } from '../../app/copies/omitFolders.js';
-import { endingOfCopy } from '../../app/copies/copyEnding.js';
+import { endingOfCopy, type CopyResult } from '../../app/copies/copyEnding.js';
 
 export const newCopyFlags = {
   without: Flags.string({
@@ -33,7 +33,9 @@ export const serveCommandFlag = Flags.string({
 export function newCopySetup(context: Context, flags: InferredFlags<typeof newCopyFlags>) {
   const config = parseGivenSettings(context, flags.config);
   const settings = { ...settingsFromStart(config), ...settingsWithout(flags.without) };
-  const finish = async <Copy extends CopyResult>(copy: Copy): Promise<Outcome<Copy>> => {
+  const finish = async <Copy extends CopyResult & { readonly path: string }>(
+    copy: Copy,
+  ): Promise<Outcome<Copy>> => {
     for (const text of await omitInCopy(context, copy.path, flags.without))
       await notice(context, text);
     return endingOfCopy(copy, await applyGivenSettings(context, copy.path, config));

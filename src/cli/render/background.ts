@@ -1,8 +1,8 @@
 /** The table of the other devices in `wn status`. */
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
-import { countWithNoun, timeAgoText } from '../../app/results/counted.js';
+import { countWithNoun, firstFew, timeAgoText } from '../../app/results/counted.js';
 import type { BackgroundStatus, DeviceStatus } from '../../app/findings/backgroundStatus.js';
-import { nameList, NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
+import { NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 
@@ -23,7 +23,7 @@ export function renderBackground(
   if (listed.length === devices.length) return;
   const rest = devices.filter((each) => !listed.includes(each));
   for (const [state, group] of groupBy(rest, groupText))
-    out.line`${countWithNoun(group.length, 'more device')} ${state}: ${nameList(group.map(nameOf))}`;
+    out.line`${countWithNoun(group.length, 'more device')} ${state}: ${firstFew(group.map(nameOf), NAMES_SHOWN)}`;
   out.line(out.style.dim('to see one: wn status --device NAME; to list all: wn status --all'));
 }
 

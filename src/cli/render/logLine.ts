@@ -10,6 +10,7 @@ import { strongCommitSummary, type StrongCommitSummary } from '../../app/results
 import type { Replica } from '../../repo/replica.js';
 import type { TextMatch } from '../../tree/versions/textSearch.js';
 import type { OutputCell, Style } from '../output.js';
+import { firstFew } from '../../app/results/counted.js';
 
 export type LogItem = (CommitSummary | StrongCommitSummary) & {
   /** With `--graph`: heads of other logs that the author had received since the previous commit. */
@@ -45,11 +46,18 @@ export function logItemOf(
 export function logLineCells(item: LogItem, style: Style): readonly OutputCell[] {
   const text = messageLine(item) + matchesText(item);
   return [
-    style.yellow(item.commit.slice(0, 10)),
-    style.dim(style.time(item.time)),
-    style.cyan(authorText(item)),
+    ...commitCells(item, authorText(item), style),
     item.valid ? text : style.red(`${text} (void)`),
   ];
+}
+
+/** The columns with which every list of commits begins. */
+export function commitCells(
+  { commit, time }: Pick<LogItem, 'commit' | 'time'>,
+  author: string,
+  style: Style,
+): readonly OutputCell[] {
+  return [style.yellow(commit.slice(0, 10)), style.dim(style.time(time)), style.cyan(author)];
 }
 
 function subjectOf({ msg }: LogItem): string {
@@ -65,11 +73,10 @@ function messageLine(item: LogItem): string {
 
 function matchesText({ matches }: LogItem): string {
   if (matches === undefined) return '';
-  const named = matches
-    .slice(0, MATCHES_NAMED_MAX)
-    .map(({ path, change }) => `${change === 'added' ? 'added to' : 'removed from'} ${path}`);
-  const more = matches.length - named.length;
-  return `  [${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}]`;
+  const named = matches.map(
+    ({ path, change }) => `${change === 'added' ? 'added to' : 'removed from'} ${path}`,
+  );
+  return `  [${firstFew(named, MATCHES_NAMED_MAX)}]`;
 }
 
 function strongText({ index, wrote, ops }: StrongCommitSummary, message: string): string {

@@ -73,13 +73,8 @@ function withoutCrowd(remotes: SyncResult['remotes'], out: TextOutput): SyncResu
   if (fine.length <= REMOTE_LINES_MAX) return remotes;
   const total = (key: 'sent' | 'received'): number =>
     fine.reduce((sum, each) => sum + each[key], 0);
-  const names = out.style.green(
-    firstFew(
-      fine.map(({ name }) => name),
-      3,
-    ),
-  );
-  out.line`${names}: ${total('sent')} sent, ${total('received')} received`;
+  const names = fine.map(({ name }) => name);
+  out.line`${out.style.green(firstFew(names, 3))}: ${total('sent')} sent, ${total('received')} received`;
   return remotes.filter((each) => !fine.includes(each));
 }
 
@@ -106,9 +101,7 @@ const UNCOMMITTED_NAMED_MAX = 3;
 
 function renderUncommitted(paths: readonly string[], next: string, out: TextOutput): void {
   if (paths.length === 0) return;
-  const more = paths.length - UNCOMMITTED_NAMED_MAX;
-  const names =
-    paths.slice(0, UNCOMMITTED_NAMED_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const names = firstFew(paths, UNCOMMITTED_NAMED_MAX);
   out.line`${out.style.yellow('!')} your uncommitted changes to ${names} weren’t sent; ${next}`;
 }
 

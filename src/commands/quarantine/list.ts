@@ -4,6 +4,10 @@ import { listQuarantine, type QuarantineItem } from '../../app/rights/quarantine
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
 import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
+import { firstFew } from '../../app/results/counted.js';
+import { commitCells } from '../../cli/render/logLine.js';
+
+const PATHS_SHOWN = 3;
 
 export default class QuarantineList extends WnCommand<typeof QuarantineList, Page<QuarantineItem>> {
   static override readonly summary = 'List work that a revocation made void';
@@ -24,13 +28,12 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
   }
 
   protected render(page: Page<QuarantineItem>, out: TextOutput): void {
-    const { style } = out;
     out.table(
-      page.items.map(({ commit, time, by, byName, msg, paths }) => [
-        style.yellow(commit.slice(0, 10)),
-        style.dim(style.time(time)),
-        style.cyan(deviceNameOrShortKey(by, byName)),
-        [msg?.split('\n', 1)[0] ?? '', pathsText(paths)].filter((text) => text !== '').join(': '),
+      page.items.map(({ by, byName, msg, paths, ...commit }) => [
+        ...commitCells(commit, deviceNameOrShortKey(by, byName), out.style),
+        [msg?.split('\n', 1)[0] ?? '', firstFew(paths, PATHS_SHOWN)]
+          .filter((text) => text !== '')
+          .join(': '),
       ]),
     );
     if (page.items.length === 0) out.line('nothing is in quarantine');
@@ -39,11 +42,4 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
       out.line('next: wn show COMMIT, to see what it did; wn quarantine adopt COMMIT, or --all');
     }
   }
-}
-
-const PATHS_SHOWN = 3;
-
-function pathsText(paths: readonly string[]): string {
-  const more = paths.length - PATHS_SHOWN;
-  return paths.slice(0, PATHS_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
