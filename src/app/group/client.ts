@@ -20,6 +20,7 @@ import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { toWnError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import type { CommitCarrier } from './commitCarrier.js';
 import { GATEWAY_HOPS_MAX } from './gateway.js';
 import { missingOutcomeError } from './remote.js';
 import { describeOutcome, describeRequest } from './requests/describe.js';
@@ -131,8 +132,8 @@ export class ConsensusClient {
   }
 
   /** Runs one sync session with a voter, which ends after `idleMs` of silence. */
-  exchange(voter: Remote, mode: 'push' | 'pull' | 'sync', idleMs: number): Promise<RemoteOutcome> {
-    return this.route.carrier.exchange(voter, mode, idleMs);
+  exchange(...session: Parameters<CommitCarrier['exchange']>): Promise<RemoteOutcome> {
+    return this.route.carrier.exchange(...session);
   }
 
   /** True if this repository is the only voter, and `refresh` has nothing to do. Takes no lock. */

@@ -149,7 +149,7 @@ export class CommitCarrier {
     mode: 'push' | 'pull' | 'sync',
     idleMs: number,
     ending?: AbortSignal,
-    more: Pick<ExchangeSettings, 'slots' | 'urgency'> = {},
+    more: Pick<ExchangeSettings, 'slots' | 'urgency' | 'withoutStrongLog'> = {},
   ): Promise<RemoteOutcome> {
     const { context, copy, shared } = this;
     await copy.flushBatch();

@@ -65,6 +65,8 @@ export interface ExchangeSettings {
   readonly acceptsLoss?: boolean;
   /** Makes a pull fetch only wanted chunks, and no commits or decisions. */
   readonly onlyChunks?: boolean;
+  /** Leaves the strong log out of a session over the network. Otherwise even a push fetches entries. */
+  readonly withoutStrongLog?: boolean;
   /** The time limit for connecting to a remote. */
   readonly connectMs?: number;
   /** The time of silence after which a session over the network ends. Default: a minute. */

@@ -58,6 +58,7 @@ export async function exchangeOverStream(
             // The user may be typing a passphrase, or a jump host may be slow.
             admissionMs: idleMs ?? SSH_LOGIN_MS,
             ...(idleMs !== undefined && { idleMs }),
+            withoutStrongLog: exchange.settings.withoutStrongLog === true,
             signal: context.interruption.signal,
             spare: exchange.failover.spareSignal(remote),
           },

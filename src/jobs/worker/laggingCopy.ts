@@ -170,9 +170,12 @@ export class LaggingCopy {
   private async exchange(connection: LeaderConnection, mode: 'push' | 'sync'): Promise<void> {
     const { history } = this.live.repository.replica;
     const before = await this.live.read(() => advertisedLogHeads(history));
-    const { error, holds } = await this.group.exchange(connection.leader.remote, mode, IDLE_MS);
+    const { remote } = connection.leader;
+    // Each worker pushes when it connects, and would get a batch of the entries that it has skipped.
+    const settings = { withoutStrongLog: mode === 'push' };
+    const { error, holds } = await this.group.exchange(remote, mode, IDLE_MS, undefined, settings);
     if (error !== null) {
-      const why = `${connection.leader.remote.name}: ${error.message}`;
+      const why = `${remote.name}: ${error.message}`;
       throw new WnError('unreachable', why, { cause: error });
     }
     // Commits that the leader refused count as sent, so that they don't cause a session each time.
