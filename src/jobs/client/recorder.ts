@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import type { Effect } from '../../consensus/strong/types.js';
+import type { Action, Effect } from '../../consensus/strong/types.js';
 import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
 import { register } from '../../crdt/register.js';
 import {
@@ -136,7 +136,7 @@ export class StepRecorder {
   /** Resolves once the lines are durable. Throws `fenced` if the claim has ended. */
   async append(
     lines: readonly StepHistoryEvent[],
-    otherWrites: readonly StrongWrite[],
+    otherWrites: readonly Action[],
   ): Promise<void> {
     const links = await this.appendExceptLast(lines);
     if (links.length === 0) return;
@@ -170,7 +170,7 @@ export class StepRecorder {
   }
 
   /** Writes fields of the job's file, and returns the index of their entry in the strong log. */
-  async write(writes: readonly StrongWrite[]): Promise<number> {
+  async write(writes: readonly Action[]): Promise<number> {
     const { found, token, timeoutMs } = this;
     return (await writeUnderClaim(this.group, found, token, writes, timeoutMs)).index;
   }

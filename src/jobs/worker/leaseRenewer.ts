@@ -1,4 +1,5 @@
 /** Renews all claims of a worker with one request, since each request stays in the strong log. */
+import type { Action } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { effectsOrThrow } from '../../app/group/requests/refusals.js';
@@ -6,8 +7,10 @@ import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
 import { toWnError } from '../../app/workspace/failure.js';
 
 interface Lease {
-  readonly node: NodeId;
+  readonly action: Action;
   readonly path: string;
+  /** The monotonic time at which the last renewal was sent. */
+  sentMs: number;
   /** The result of the last renewal, until the lease's keeper has asked for it. */
   renewal: Promise<number | WnError> | null;
 }
@@ -22,7 +25,8 @@ export class LeaseRenewer {
   ) {}
 
   add(token: number, node: NodeId, path: string): void {
-    this.leases.set(token, { node, path, renewal: null });
+    const action = { action: 'renew', node, token, leaseMs: this.leaseMs } as const;
+    this.leases.set(token, { action, path, sentMs: -Infinity, renewal: null });
   }
 
   remove(token: number): void {
@@ -37,9 +41,9 @@ export class LeaseRenewer {
     const own = this.leases.get(token)!;
     let result = await own.renewal;
     if (typeof result !== 'number') {
-      const renewal = this.send(token, own, timeoutMs);
+      const renewal = this.send(own, timeoutMs);
       for (const [other, lease] of this.leases) {
-        if (other !== token) lease.renewal = this.send(other, lease, timeoutMs);
+        if (other !== token) lease.renewal = this.send(lease, timeoutMs);
       }
       result = await renewal;
     }
@@ -48,16 +52,21 @@ export class LeaseRenewer {
     return result;
   }
 
-  private async send(
-    token: number,
-    { node, path }: Lease,
-    timeoutMs: number,
-  ): Promise<number | WnError> {
+  /** Renews a claim within another request, which `submit` sends. That saves the next renewal. */
+  async renewWith(token: number, submit: (renewal: Action) => Promise<unknown>): Promise<void> {
+    const lease = this.leases.get(token)!;
+    const sinceMs = this.group.repository.replica.ports.clock.monotonicMs();
+    await submit(lease.action);
+    // A later renewal may have overtaken the request. The keeper must not shorten the lease again.
+    if (sinceMs >= lease.sentMs) lease.renewal = Promise.resolve(sinceMs);
+  }
+
+  private async send(lease: Lease, timeoutMs: number): Promise<number | WnError> {
     const { replica } = this.group.repository;
-    const sinceMs = replica.ports.clock.monotonicMs();
+    const sinceMs = (lease.sentMs = replica.ports.clock.monotonicMs());
     try {
-      const actions = [{ action: 'renew', node, token, leaseMs: this.leaseMs } as const];
-      effectsOrThrow(replica, await this.group.renew({ actions, expects: [] }, timeoutMs), path);
+      const settled = await this.group.renew({ actions: [lease.action], expects: [] }, timeoutMs);
+      effectsOrThrow(replica, settled, lease.path);
       return sinceMs;
     } catch (error) {
       return toWnError(error);

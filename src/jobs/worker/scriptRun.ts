@@ -1,6 +1,6 @@
 /**
  * Runs a script from its last recorded step. The engine runs the code. This class carries out the
- * steps that the script asks for, and records each outcome before the script sees it.
+ * steps that the script asks for, and records each outcome before the script can act on it.
  */
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
@@ -8,6 +8,7 @@ import { asValue } from '../../core/encoding/value.js';
 import { WnError } from '../../core/errors.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import {
+  isWasmPath,
   type Engine,
   type Execution,
   type Step,
@@ -40,6 +41,7 @@ import { emptyStepHistory, StepRecorder, loadStepHistory } from '../client/recor
 import { commitModuleOutputs } from './moduleOutputs.js';
 import {
   toStepError,
+  isReadingStep,
   isStepSafeToRepeat,
   findStepHandler,
   needsCurrentCopy,
@@ -216,6 +218,13 @@ export class ScriptRun implements JobRunner {
       const end = await this.outcome(record);
       if (end !== null) return end;
       const seen = this.ended.splice(0);
+      if (!draining.aborted && this.mayRecordLater(seen)) {
+        this.unwritten.push(...seen.map((ended) => ({ ended })));
+        turn = await execution.next(seen);
+        // If the script returns now, the record shares the request for its result.
+        if (turn.state !== 'done') await this.append([]);
+        continue;
+      }
       await this.append(seen.map((ended) => ({ ended })));
       if (draining.aborted) {
         await Promise.all(this.running.values());
@@ -224,6 +233,15 @@ export class ScriptRun implements JobRunner {
       }
       turn = await execution.next(seen);
     }
+  }
+
+  /**
+   * True if the script may see these outcomes before they are recorded. A crash then only repeats
+   * reading, because a script has no effect until its next step. A module may compute for an hour.
+   */
+  private mayRecordLater(seen: readonly EndedStep[]): boolean {
+    const isModule = isWasmPath(this.job.script?.name ?? '');
+    return !isModule && this.lost === 0 && seen.every(isReadingStep);
   }
 
   private async endOf(
@@ -391,7 +409,9 @@ export class ScriptRun implements JobRunner {
     for (const begun of this.unrecorded.values()) this.unwritten.push({ begun });
     this.unrecorded.clear();
     // Unlike `append`, this keeps the count of lost workers: the script has made no progress.
-    await this.recorder?.append(this.unwritten, []);
+    await this.worker.leases.renewWith(this.claimedJob.claim.claim.token, async (renewal) =>
+      this.recorder?.append(this.unwritten, [renewal]),
+    );
     this.unwritten = [];
   }
 

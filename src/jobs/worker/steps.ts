@@ -72,6 +72,12 @@ export function findStepHandler(call: string): StepAction | null {
   return Object.hasOwn(STEPS, call) ? (STEPS[call] ?? null) : null;
 }
 
+/** True for a step that changes nothing. */
+export function isReadingStep({ call, args }: Pick<StepRequest, 'call' | 'args'>): boolean {
+  if (call === 'http') return ['GET', 'HEAD'].includes(String(args[0]));
+  return call === 'read' || call === 'list';
+}
+
 /**
  * Whether a step may run again after its worker was lost. By default only HTTP requests other than
  * GET and HEAD may not. A script overrides that for commands and requests with `repeat`.
@@ -79,7 +85,7 @@ export function findStepHandler(call: string): StepAction | null {
 export function isStepSafeToRepeat({ call, args }: Pick<StepRequest, 'call' | 'args'>): boolean {
   if (call === 'run') return readOption(args[1], 'repeat') !== false;
   if (call !== 'http') return true;
-  return ['GET', 'HEAD'].includes(String(args[0])) || readOption(args[2], 'repeat') === true;
+  return isReadingStep({ call, args }) || readOption(args[2], 'repeat') === true;
 }
 
 /** True if a step may read the files of jobs or claims, which the worker's copy may lack. */
