@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startSimFleet } from './fleet.js';
+import { startSimFleet, WORKER } from './fleet.js';
 import { inWorld } from './load.js';
 import type { SimMachine, SimWorld } from './world.js';
 
@@ -14,6 +14,7 @@ const SCRIPTS = {
     depth > 0 ? job.submit('tree.js', { input: { depth: depth - 1 } }) : job.run(['sleep', '600']);`,
   'late.js': `export default (job) => job.submit(['true'], { after: 'due' });`,
   'step.js': `export default (job) => job.run(['sleep', '10']);`,
+  'read.js': `export default async (job) => (await job.read('read.js')).path + (await job.read('nap.js')).path;`,
   'all.js': `export default async (job) => [
     (await job.waitFor('go/')).length, await job.ask('Go?'), await job.submit(['echo', 'child']).then(() => 1),
   ];`,
@@ -158,6 +159,45 @@ describe('workers of an anchor', function () {
       await ann.ok('sync');
       await ann.ok('job', 'cancel', 'one');
       await world.until(() => count(/one \(1\): cancelled/g) === 1, 500);
+    }));
+
+  it('record a last read with the result, and a slow step with a renewal', () =>
+    inWorld(async (world) => {
+      const { ann, workers, count, submit, until } = await fleet(world, 1, 1);
+      const { machine } = workers[0]!;
+      await workers.pop()!.stop();
+      const shell = { cwd: machine.folder, env: { WN_LOG: 'debug' } };
+      workers.push(machine.startWith(shell, ['worker']));
+      await submit('read', 'read.js');
+      await until('read (1): succeeded');
+      assert.equal(count(/decision/g), 3, 'the claim, the first step, and the result');
+      await submit('step', 'step.js', ...OWN_FILE_ONLY);
+      await until('step (1): succeeded');
+      // Without the renewal at 5 s, the worker would send one at 7 s.
+      assert.equal(count(/decision/g), 3 + 4, 'the claim, the step’s start and end, and the result');
+      await ann.ok('sync');
+      const { result, steps } = await ann.ok('job', 'show', 'read');
+      assert.deepEqual([result, steps.length], ['read.jsnap.js', 2]);
+    }));
+
+  it('fetch nothing that they have skipped when they start, even if the leader is slow', () =>
+    inWorld(async (world) => {
+      const { workers, submit, until } = await fleet(world, 1, 1);
+      const { machine } = workers[0]!;
+      for (let n = 0; n < 5; n++) await submit(`early${n}`, 'read.js');
+      await until('early4 (1): succeeded');
+      await workers.pop()!.stop();
+      world.network.cut('w0', 'a0');
+      const before = world.network.receivedBytes.get('w0')!;
+      workers.push(machine.start(...WORKER));
+      await world.advance(7_000);
+      world.network.heal();
+      await world.advance(20_000);
+      const bytes = world.network.receivedBytes.get('w0')! - before;
+      assert.ok(bytes < 5_000, `${bytes} bytes`);
+      assert.ok(!has(machine, 'jobs/early0.md'));
+      await submit('late', 'read.js');
+      await until('late (1): succeeded');
     }));
 
   it('wake a script at the time in a file, and end the descendants of a stopped one', () =>

@@ -4,6 +4,7 @@
  * The recorded steps of several jobs even share a request, with a transaction for each job, and so
  * do renewals.
  */
+import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { STRONG_ACTIONS_MAX } from '../../consensus/limits.js';
@@ -38,6 +39,7 @@ export interface DirectOutcome extends SettledEntry {
 export interface DirectRoute {
   /** Returns null if the requests have to take the usual route, which may be repeating them. */
   settle(
+    ledger: Ledger,
     requests: readonly SignedRequest[],
     timeoutMs: number,
     isRecord: boolean,
@@ -145,8 +147,10 @@ export class BatchingConsensusClient extends ConsensusClient {
     // steps of all jobs in one message from the engine.
     await sleep(this.context.clock, 0);
     const waiters = queue.splice(0);
+    let ledger: Ledger;
     try {
-      await this.sign(groupIntoRequests(waiters.filter(({ pending }) => !pending.signed)));
+      ledger = await this.ledger();
+      await this.sign(ledger, groupIntoRequests(waiters.filter(({ pending }) => !pending.signed)));
     } catch (error) {
       for (const { reject } of waiters) reject(error);
       return;
@@ -156,12 +160,13 @@ export class BatchingConsensusClient extends ConsensusClient {
       const { signed } = waiter.pending;
       if (signed !== undefined) byRequest.set(signed, [...(byRequest.get(signed) ?? []), waiter]);
     }
-    if (await this.settleDirectly(byRequest)) return;
+    if (await this.settleDirectly(ledger, byRequest)) return;
     await Promise.all([...byRequest].map(([signed, sharers]) => this.settleFor(sharers, signed)));
   }
 
   /** False if the requests have to take the usual route. */
   private async settleDirectly(
+    ledger: Ledger,
     byRequest: ReadonlyMap<SignedRequest, readonly Waiter[]>,
   ): Promise<boolean> {
     const { direct } = this;
@@ -170,7 +175,7 @@ export class BatchingConsensusClient extends ConsensusClient {
     const { timeoutMs, isRecord } = termsOf(sharers.flat());
     try {
       const outcomes = await this.logged(requests, () =>
-        direct.settle(requests, timeoutMs, isRecord),
+        direct.settle(ledger, requests, timeoutMs, isRecord),
       );
       outcomes?.forEach((outcome, at) => sharers[at]?.forEach(({ resolve }) => resolve(outcome)));
       return outcomes !== null;
@@ -194,14 +199,13 @@ export class BatchingConsensusClient extends ConsensusClient {
    * Signs a request for each group of waiters. Halves a group whose request can't be made, since it
    * may be too large. Rejects a single waiter whose request can't be made.
    */
-  private async sign(groups: readonly (readonly Waiter[])[]): Promise<void> {
+  private async sign(ledger: Ledger, groups: readonly (readonly Waiter[])[]): Promise<void> {
     if (groups.length === 0) return;
     const { replica, signer } = this.repository;
     const proposals = groups.map((waiters) => ({
       ...combine(waiters.map(({ pending }) => pending.transaction)),
       nonce: newNonce(replica),
     }));
-    const ledger = await this.ledger();
     const results = signProposalBatch(
       replica,
       ledger,
@@ -220,7 +224,7 @@ export class BatchingConsensusClient extends ConsensusClient {
       }
       return [];
     });
-    await this.sign(halves);
+    await this.sign(ledger, halves);
   }
 }
 

@@ -93,8 +93,8 @@ export class Proposer {
   private lead(): void {
     const { raft, overlay, clock } = this.options;
     const timeMs = Math.max(clock.wallMs(), overlay.last.timeMs);
-    // Callers submit again after a long wait, so a queued request may already be in the log.
-    const queue = this.queue.filter(
+    // Callers submit again after a long wait, so a request may be queued twice, or be in the log.
+    const queue = [...new Set(this.queue)].filter(
       (signed) => overlay.last.answered.get(parseSignedRequest(signed).id) === undefined,
     );
     const changes = queue.filter(isConfChangeRequest);

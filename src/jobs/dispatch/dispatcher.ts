@@ -8,6 +8,7 @@ import { BackgroundTask } from '../../core/backgroundTask.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { semaphore } from '../../core/pool.js';
 import type { Clock } from '../../core/ports.js';
+import { sleep } from '../../core/retry.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { QueueGauges } from '../../node/net/metrics.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
@@ -34,6 +35,9 @@ const SORT_TIME_SHARE = 0.1;
 const QUERY_TIME_SHARE = 0.1;
 const READ_PAUSE_MS_MAX = 100;
 const OFFERS_WANTED_MAX = 10_000;
+/** The time between two rounds of requests is a millisecond for so many workers, up to a limit. */
+const WORKERS_PER_ROUND_MS = 20;
+const ROUND_MS_MAX = 50;
 
 /** A worker's connection, as the dispatcher uses it. */
 export interface WorkerPort {
@@ -92,6 +96,8 @@ export class Dispatcher {
   private nextSortMs = 0;
   private nextQueryMs = 0;
   private nextCheckMs = 0;
+  private lastRoundMs = -Infinity;
+  private round: Promise<void> | null = null;
 
   constructor(private readonly workspace: VotingWorkspace) {
     const { shared, voter, onError } = workspace;
@@ -179,6 +185,19 @@ export class Dispatcher {
     this.release(name);
     // The submitter's right may have expired since the job was read.
     this.jobs.cache.read(name);
+  }
+
+  /**
+   * Resolves when a worker's requests may go to the voter. A large fleet sends single requests all
+   * the time, and each batch of the voter costs two syncs to disk and a signature, whatever its size.
+   */
+  async nextRound(): Promise<void> {
+    const { clock } = this;
+    const gapMs = Math.min(Math.floor(this.workers.size / WORKERS_PER_ROUND_MS), ROUND_MS_MAX);
+    const waitMs = this.lastRoundMs + gapMs - clock.monotonicMs();
+    if (waitMs > 0) await (this.round ??= sleep(clock, waitMs));
+    this.round = null;
+    this.lastRoundMs = clock.monotonicMs();
   }
 
   sendStatus(worker: WorkerPort): void {

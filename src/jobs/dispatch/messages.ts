@@ -43,7 +43,7 @@ export const TO_LEADER = union('message of a worker', 'say', {
     call: CALL,
     timeoutMs: uint('time-out'),
     wantsProofs: flag,
-    /** True if the requests only record steps, which no sync has to show at once. */
+    /** True if the requests only record steps or renew claims, which no sync has to show at once. */
     isRecord: flag,
     requests: list('requests', SIGNED_REQUEST_CODEC, STRONG_FORWARDED_TOGETHER_MAX, 1),
   },

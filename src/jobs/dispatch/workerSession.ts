@@ -66,7 +66,7 @@ export class WorkerSession {
       case 'submit': {
         while (calls.size >= OPEN_CALLS_MAX) await Promise.race(calls);
         const reply = message.say === 'store' ? this.store(message) : this.submit(message);
-        const answered = this.answer(message.call, reply).finally(() => calls.delete(answered));
+        const answered = this.answer(port, message.call, reply).finally(() => calls.delete(answered));
         calls.add(answered);
       }
     }
@@ -83,9 +83,11 @@ export class WorkerSession {
     return this.dispatcher.join(this.port);
   }
 
-  private async answer(call: number, reply: Promise<ToWorker>): Promise<void> {
+  private async answer(port: WorkerPort, call: number, reply: Promise<ToWorker>): Promise<void> {
     try {
       this.channel.send(await reply);
+      // This shares the reply's frame, and saves the worker its next ping.
+      this.dispatcher.sendStatus(port);
     } catch (error) {
       if (!(error instanceof WnError)) this.workspace.onError(error);
       const code = error instanceof WnError ? error.code : 'unknown_outcome';
@@ -104,6 +106,7 @@ export class WorkerSession {
     const { call, requests, wantsProofs, isRecord } = message;
     const { voter, shared } = this.workspace;
     let outcomes: readonly SettledEntry[] = [];
+    await this.dispatcher.nextRound();
     const index = await this.call.decider.submit(requests, {
       ...{ timeoutMs: Math.min(message.timeoutMs, STRONG_RPC_TIMEOUT_MS_MAX), hops: 0 },
       onOutcomes: (settled) => (outcomes = settled),

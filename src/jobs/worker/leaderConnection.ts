@@ -88,8 +88,10 @@ export class LeaderConnection {
 
   private async read(): Promise<void> {
     let unansweredPings = 0;
+    let needsPing = true;
     // Counts pings instead of time, because this process may have been stopped for a while.
     const stopPings = every(this.clock, PING_MS, () => {
+      if (!needsPing) return void (needsPing = true);
       if (++unansweredPings > 2) this.close();
       this.send({ say: 'ping' });
     });
@@ -97,7 +99,10 @@ export class LeaderConnection {
       for await (const messages of this.channel.frames()) {
         unansweredPings = 0;
         for (const message of messages) this.take(message);
-        if (messages.some((message) => !('call' in message))) this.onNews();
+        const has = (say: ToWorker['say']): boolean => messages.some((one) => one.say === say);
+        // Leaders of earlier versions send their status only after a ping.
+        if (has('answers') && has('status')) needsPing = false;
+        if (messages.some((one) => !('call' in one) && one.say !== 'status')) this.onNews();
       }
     } catch (error) {
       rethrowIfBug(error);

@@ -7,7 +7,7 @@ import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { backOffMs, isRetryable, sleep, waitAtMost } from '../../core/retry.js';
+import { backOffMs, isOverloaded, isRetryable, sleep, waitAtMost } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import { connectToMember } from '../../app/group/callMember.js';
 import { voterRemotes } from '../../app/group/contacts.js';
@@ -96,6 +96,7 @@ export class LeaderLink {
     if (this.connection !== null) return undefined;
     const { clock, rng } = this.live.context;
     const anchors = await this.anchors();
+    const startMs = clock.monotonicMs();
     const [connection, faults] = await this.firstLeader(anchors);
     const isRefused = faults.some(
       (fault) => !isRetryable(fault) || fault.details['refusal'] === 'version',
@@ -103,6 +104,12 @@ export class LeaderLink {
     this.isElecting = connection === null && !isRefused && faults.length < anchors.length;
     if (connection !== null) return void this.adopt(connection);
     this.fault = faults[0] ?? null;
+    // A fleet that starts can keep its leader from answering in time. Following the log would make that worse.
+    const isSlow = clock.monotonicMs() - startMs > CONNECT_MS / 2 || faults.some(isOverloaded);
+    if (isSlow && !isRefused && this.lostMs === -Infinity) {
+      this.lostMs = clock.monotonicMs();
+      this.setActive(true);
+    }
     const isPatient = clock.monotonicMs() < this.lostMs + PATIENCE_MS;
     if (anchors.length > 0 && !isRefused && isPatient)
       return backOffMs(REDIAL_BACK_OFF, ++this.failures, rng);

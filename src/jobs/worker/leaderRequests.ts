@@ -15,10 +15,8 @@ import type { Proof, SignedRequest } from '../../consensus/strong/types.js';
 import { equalBytes } from '../../core/bytes.js';
 import { batches } from '../../core/collections.js';
 import { orNull, WnError } from '../../core/errors.js';
-import type { Replica } from '../../repo/replica.js';
 import { restsOnCommits } from '../../app/group/requests/basisHere.js';
 import type { DirectOutcome, DirectRoute } from '../../app/group/workerClient.js';
-import { openLedger } from '../../app/workspace/ledger.js';
 import type { Answer } from '../dispatch/messages.js';
 import type { LaggingCopy } from './laggingCopy.js';
 import type { LeaderConnection } from './leaderConnection.js';
@@ -26,12 +24,12 @@ import type { LeaderLink } from './leaderLink.js';
 
 export class LeaderRequests implements DirectRoute {
   constructor(
-    private readonly replica: Replica,
     private readonly link: LeaderLink,
     private readonly copy: LaggingCopy,
   ) {}
 
   async settle(
+    ledger: Ledger,
     requests: readonly SignedRequest[],
     timeoutMs: number,
     isRecord: boolean,
@@ -39,7 +37,8 @@ export class LeaderRequests implements DirectRoute {
     const connection = await this.link.connected(timeoutMs);
     if (connection === null) return null;
     const actions = requests.flatMap((signed) => parseSignedRequest(signed).request?.actions ?? []);
-    if (restsOnCommits(actions)) await this.copy.send(connection);
+    const isRenewal = !restsOnCommits(actions);
+    if (!isRenewal) await this.copy.send(connection);
     const outcomes: DirectOutcome[] = [];
     const sizeOf = ({ bytes }: SignedRequest): number => bytes.byteLength;
     for (const some of batches(
@@ -48,7 +47,7 @@ export class LeaderRequests implements DirectRoute {
       STRONG_RECORDS_BATCH_BYTES,
       STRONG_FORWARDED_TOGETHER_MAX,
     )) {
-      const settled = await this.submit(connection, some, timeoutMs, isRecord);
+      const settled = await this.submit(connection, ledger, some, timeoutMs, isRecord || isRenewal);
       if (settled === null) return null;
       outcomes.push(...settled);
     }
@@ -57,11 +56,11 @@ export class LeaderRequests implements DirectRoute {
 
   private async submit(
     connection: LeaderConnection,
+    ledger: Ledger,
     requests: readonly SignedRequest[],
     timeoutMs: number,
     isRecord: boolean,
   ): Promise<readonly DirectOutcome[] | null> {
-    const ledger = await openLedger(this.replica);
     const { voters, outgoing } = ledger.state.configuration;
     // An only voter could certify anything, so its word on this connection is as good as a proof.
     const wantsProofs = [...voters, ...outgoing].some(

@@ -137,7 +137,7 @@ export class Worker {
     const link = new LeaderLink(live, options.queue, () => this.noteNews());
     const copy = new LaggingCopy(live, group, link, options.timeoutMs);
     [this.link, this.copy] = [link, copy];
-    group.direct = new LeaderRequests(repository.replica, link, copy);
+    group.direct = new LeaderRequests(link, copy);
     this.offered = new OfferedJobs(live, group, copy, options.queue, (name) =>
       this.attempts.has(name),
     );
@@ -503,7 +503,9 @@ export class Worker {
     }
     const hasRoom = takesMore && attempts.size < options.slots;
     const dueMs = hasRoom && !this.link.isActive ? this.queue.quietMs || TAKE_AGAIN_MS : Infinity;
-    await this.wakeUp.sleep(Math.min(dueMs, SLEEP_MS_MAX, Math.max(0, this.idleLeftMs)));
+    // A full worker with a leader has nothing to look for until a job ends or the leader sends news.
+    const maxMs = takesMore && !hasRoom && this.link.isActive ? Infinity : SLEEP_MS_MAX;
+    await this.wakeUp.sleep(Math.min(dueMs, maxMs, Math.max(0, this.idleLeftMs)));
   }
 
   /**

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { retryWhileHeldSync } from './heldFiles.js';
 import type { LogHighWaterMarks } from '../../repo/log/api.js';
 import { FILE_MODE } from './durable.js';
-import { isMissingFileError, toFileError } from './faults.js';
+import { ignoringSystemErrors, isMissingFileError, toFileError } from './faults.js';
 
 /** Opens the counters in `folder`. Without fsync, a power cut may lower one but never raise it. */
 export function openFileNameCounters(folder: string): LogHighWaterMarks {
@@ -21,12 +21,20 @@ export function openFileNameCounters(folder: string): LogHighWaterMarks {
       throw toFileError(error, folder);
     }
   };
+  /** Spares a voter listing the folder for each batch. The rename fails if a count is out of date. */
+  const noted = new Map<string, number>();
   const note = (name: string, count: number): void => {
     const fileOf = (at: number): string => join(folder, `${name}.${at}`);
+    const raise = (from: number): true => {
+      retryWhileHeldSync(() => renameSync(fileOf(from), fileOf(count)));
+      noted.set(name, count);
+      return true;
+    };
     try {
+      const known = noted.get(name) ?? Infinity;
+      if (known < count && ignoringSystemErrors(() => raise(known))) return;
       const before = last(name);
-      if (count <= before) return;
-      if (before >= 0) return retryWhileHeldSync(() => renameSync(fileOf(before), fileOf(count)));
+      if (count <= before || (before >= 0 && raise(before))) return;
       mkdirSync(folder, { recursive: true, mode: 0o700 });
       writeFileSync(fileOf(count), '', { flag: 'wx', mode: FILE_MODE });
     } catch {
