@@ -174,7 +174,11 @@ describe('workers of an anchor', function () {
       await submit('step', 'step.js', ...OWN_FILE_ONLY);
       await until('step (1): succeeded');
       // Without the renewal at 5 s, the worker would send one at 7 s.
-      assert.equal(count(/decision/g), 3 + 4, 'the claim, the step’s start and end, and the result');
+      assert.equal(
+        count(/decision/g),
+        3 + 4,
+        'the claim, the step’s start and end, and the result',
+      );
       await ann.ok('sync');
       const { result, steps } = await ann.ok('job', 'show', 'read');
       assert.deepEqual([result, steps.length], ['read.jsnap.js', 2]);

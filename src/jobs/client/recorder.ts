@@ -134,10 +134,7 @@ export class StepRecorder {
   ) {}
 
   /** Resolves once the lines are durable. Throws `fenced` if the claim has ended. */
-  async append(
-    lines: readonly StepHistoryEvent[],
-    otherWrites: readonly Action[],
-  ): Promise<void> {
+  async append(lines: readonly StepHistoryEvent[], otherWrites: readonly Action[]): Promise<void> {
     const links = await this.appendExceptLast(lines);
     if (links.length === 0) return;
     // `record` only appends to the ledger. The start of a step needs the full `write`, so that

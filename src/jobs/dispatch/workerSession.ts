@@ -66,7 +66,9 @@ export class WorkerSession {
       case 'submit': {
         while (calls.size >= OPEN_CALLS_MAX) await Promise.race(calls);
         const reply = message.say === 'store' ? this.store(message) : this.submit(message);
-        const answered = this.answer(port, message.call, reply).finally(() => calls.delete(answered));
+        const answered = this.answer(port, message.call, reply).finally(() =>
+          calls.delete(answered),
+        );
         calls.add(answered);
       }
     }

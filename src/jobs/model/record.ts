@@ -1,6 +1,6 @@
 /**
  * The step history, or record, of a script. Its worker appends each result to the strong log before
- * the script sees it, so another worker can continue the script after the last recorded step.
+ * the script can act on it, so another worker can continue the script after the last recorded step.
  *
  * The record is a chain of links (chunks), each written by one entry of the strong log:
  *
