@@ -3,7 +3,7 @@
  * that only wait. A step's result is JSON; a step that fails throws `StepFailure`.
  */
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { StepRequest, StepError } from '../model/record.js';
@@ -231,20 +231,12 @@ async function writeFile(
 ): Promise<unknown> {
   const name = expectPath(path);
   const bytes = expectContent(content);
-  const { own, location } = scope.worker.repository;
-  const file = join(location.root, name);
-  const temporary = join(dirname(file), `.wn-tmp-${scope.stepKey(0).slice(0, 16)}`);
-  fs.mkdirSync(dirname(file), { recursive: true });
-  fs.writeFileSync(temporary, bytes);
-  try {
-    fs.renameSync(temporary, file);
-  } catch (error) {
-    fs.rmSync(temporary);
-    throw error;
-  }
-  const { refused } = await scope.worker.live.commit(() =>
-    own.commit({ message: null, under: [name], skipsCheck: true }),
-  );
+  const { own } = scope.worker.repository;
+  const { refused } = await scope.worker.live.commit(() => {
+    // Durable before the commit. Otherwise the next scan could take a power cut's damage for an edit.
+    own.dir.write(name, bytes);
+    return own.commit({ message: null, under: [name], skipsCheck: true });
+  });
   const [first] = refused;
   if (first !== undefined) throw new WnError('invalid', `${first.path}: ${first.why}`);
   return null;
