@@ -184,6 +184,7 @@ export async function takeRecovery(
       const before = replica.strong.index;
       const { index, loses, hasMove } = successor;
       if (hasMove) await raiseRepositoryFormat(ports.storage, FORMAT_WITH_MOVES);
+      await replica.purges.noteLedgerDue();
       const put = (): Promise<void> => keepSeatWhileReplacingLedger(ports, successor.put);
       // Rebuilds the replica if it has effects of entries that the new ledger may lack. That
       // includes entries that this ledger has lost, for which `loses` is false.

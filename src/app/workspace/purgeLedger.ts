@@ -6,6 +6,7 @@ import {
   encodeLedgerRecord,
   LEDGER_LOG_PATH,
 } from '../../consensus/ledger/records.js';
+import { listLostEntries } from '../../consensus/ledger/succession.js';
 import { PENDING_REQUESTS_FOLDER } from '../../consensus/limits.js';
 import {
   erasedEntries,
@@ -49,6 +50,12 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
     return { ...origin, targets: order.targets, standIns: order.standIns };
   },
 
+  mayHaveDiverged(receipt, other) {
+    const [one, two] = [receiptIn(receipt), receiptIn(other)];
+    // A recovery changes the group's id. A storage that decides can lose entries without one.
+    return one.group !== two.group || [one, two].every(({ proof }) => proof.certificate.appended);
+  },
+
   async receiptOf(index) {
     return utf8(encodeReceipt(await (await openLedger(replica)).receipt(index)));
   },
@@ -66,7 +73,9 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
     // Other copies have these records, too.
     for (const folder of [SET_ASIDE_FOLDER, FORKS_FOLDER])
       for (const file of await ports.storage.list(folder)) await ports.storage.remove(file);
-    if (listedEntries(replica, await store.open()).length === 0) return true;
+    // The ledger's caches may still have the outcomes of dropped entries.
+    const hasDropped = (await listLostEntries(ports.storage)).length > 0;
+    if (!hasDropped && listedEntries(replica, await store.open()).length === 0) return true;
     if (store.voter !== null) return false;
     try {
       await store.append(LOCK_TIMEOUT_MS, (ledger) => replaceLog(replica, ledger));

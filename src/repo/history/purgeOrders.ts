@@ -133,6 +133,11 @@ export class PurgeOrders {
     return this.disk.replace(STEP_FILES[step], utf8(`${this.all.length}\n`));
   }
 
+  /** Call this before the ledger is replaced, so that its dropped entries get erased, too. */
+  async noteLedgerDue(): Promise<void> {
+    if (!this.isEmpty) await this.disk.remove(STEP_FILES.ledger);
+  }
+
   private get disk(): Storage {
     assert(this.storage !== undefined, 'purge orders need a storage');
     return this.storage;

@@ -37,6 +37,8 @@ export interface PurgeStateWithLedger extends PurgeState {
 export interface PurgeLedgerPort {
   /** Checks a receipt and its author's right. Throws `invalid`. */
   readOrder(receipt: Uint8Array): Promise<ReceivedOrder>;
+  /** True if two valid orders may be of different logs, so that each author lacked the other's. */
+  mayHaveDiverged(receipt: Uint8Array, other: Uint8Array): boolean;
   receiptOf(index: number): Promise<Uint8Array>;
   /** What an order with this scope must list for the entries here. */
   listings(scope: PurgeScope): Promise<readonly StandInListing[]>;

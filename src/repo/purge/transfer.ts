@@ -71,7 +71,15 @@ export class OrderIntake {
     const isOvertaken = purges.all.some(
       ({ index, timeMs }) => index > order.index && timeMs >= order.timeMs,
     );
-    if (!isOvertaken && !standIns.every(isRight))
+    const differing = isOvertaken ? [] : standIns.filter((listing) => !isRight(listing));
+    // Nor can a stand-in of an order that was dropped from the log, which this author may have lacked.
+    const replacedByOthers = new Set(
+      (differing.length === 0 ? [] : purges.all)
+        .map((other) => purges.details(other))
+        .filter((other) => ledger.mayHaveDiverged(receipt, other.receipt))
+        .flatMap((other) => other.standIns.map(({ original }) => original)),
+    );
+    if (differing.some(({ original }) => !replacedByOthers.has(original)))
       throw new WnError('invalid', 'a purge that changes more than the files that it names');
     // Commits get their stand-ins as they arrive, so a new copy has nothing to erase later.
     const isNew = replica.history.allLogs().length === 0;

@@ -13,8 +13,10 @@ import { encodeRecordFrames } from '../session/strongRecords.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import { isSameSegmentRange, type ListedSegment, type SegmentRange } from './names.js';
+import { branchOf, isFormerBranch } from './publish.js';
 import type { Segment, TimedFrame } from './segment.js';
 import type { StorageSession } from './session.js';
+import { splitEntries } from './slots.js';
 import { chunkHashIn, holdsChunkTest } from './storedChunks.js';
 
 /** Each round can find more chunks: first those that commits name, then those in lists and their parts. */
@@ -22,7 +24,7 @@ const ROUNDS_MAX = 4;
 
 /** The files that had nothing to erase. */
 export interface CheckedFiles {
-  /** The `PurgeFilter.version` at that time. */
+  /** The `PurgeFilter.version` and the ledger's branch at that time. */
   readonly version: string;
   readonly sizes: Readonly<Record<string, number>>;
 }
@@ -70,7 +72,7 @@ async function checkSegments(
   listed: readonly ListedSegment[],
   filter: PurgeFilter,
 ): Promise<void> {
-  const { version } = filter;
+  const version = filter.version + branchOf(session.given.store);
   const { checked } = session.memory;
   const before = checked?.version === version ? checked.sizes : {};
   const sizes: Record<string, number> = {};
@@ -94,7 +96,8 @@ async function checkSegments(
       await fetchMissingLists(session, filter);
       hasLists = true;
     }
-    const erased = await erasedSegment(segment, filter);
+    const current = withoutFormerEntries(session, segment);
+    const erased = (await erasedSegment(current ?? segment, filter)) ?? current;
     await filter.save();
     sizes[name] = erased === null ? part.size : await store(session, keyring, part, erased);
     if (((await session.own.get(name))?.byteLength ?? sizes[name]) !== sizes[name])
@@ -164,6 +167,15 @@ async function store(
     await session.keep({ segments: [...segments.filter((each) => each !== old), now] });
   }
   return known.size;
+}
+
+/**
+ * Null unless the segment's entries were stored before a recovery. No order lists stand-ins for those
+ * that the recovery has dropped. So all of them go: an upload stores a recovered log from its start.
+ */
+function withoutFormerEntries({ given }: StorageSession, segment: Segment): Segment | null {
+  if (segment.strong === null || !isFormerBranch(given.store, segment.strong.branch)) return null;
+  return { ...segment, strong: null, frames: splitEntries(segment.frames).frames };
 }
 
 /** Null if the segment has nothing to erase. */

@@ -23,7 +23,7 @@ import {
   containsSegmentRange,
   type ListedSegment,
 } from './names.js';
-import { uploadSegments } from './publish.js';
+import { isFormerBranch, uploadSegments } from './publish.js';
 import {
   importSegments,
   runsInSegment,
@@ -471,7 +471,9 @@ function holdsCommits(store: StorageSyncReplica, { spans }: Pick<SegmentHeader, 
 function holds(store: StorageSyncReplica, { spans, strong }: SegmentHeader): boolean {
   return (
     holdsCommits(store, { spans }) &&
-    (strong === null || (store.strong?.index() ?? Infinity) >= strong.upTo)
+    (strong === null ||
+      (store.strong?.index() ?? Infinity) >= strong.upTo ||
+      isFormerBranch(store, strong.branch))
   );
 }
 

@@ -258,6 +258,12 @@ export function branchOf({ strong }: StorageSyncReplica): string {
   return branchOfSuccessions(strong?.successions() ?? []);
 }
 
+/** True for the branch of entries that were stored before one of the ledger's recoveries. */
+export function isFormerBranch({ strong }: StorageSyncReplica, branch: string): boolean {
+  const all = strong?.successions() ?? [];
+  return all.some((_, count) => branchOfSuccessions(all.slice(0, count)) === branch);
+}
+
 export function branchOfSuccessions(successions: readonly Succession[]): string {
   if (successions.length === 0) return '';
   return toHex(hash('wn/storage-branch/1', utf8(JSON.stringify(successions))).subarray(0, 8));
