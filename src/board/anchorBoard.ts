@@ -14,6 +14,7 @@ import type { HostedWorkspace } from '../app/servers/anchorWorkspaces.js';
 import { AnchorGuestRoute } from '../app/servers/guestRoute.js';
 import type { Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
+import { ANCHOR_GUEST_NAME } from '../app/workspace/guest.js';
 import { repositoryFromReplica } from '../app/workspace/repository.js';
 import { parseId, showId, type WorkspaceId } from '../core/model/ids.js';
 import { LISTEN_FAILED_HINT } from '../node/net/listen.js';
@@ -109,7 +110,7 @@ class Sites {
     const signIn = new BrowserSessions<BoardSession>(context.clock, path, (key) => {
       const ticket = readBrowserTicket(key, context.clock.wallMs());
       if (ticket === null || !guests.accepts(ticket)) return null;
-      return (session) => guests.add(ticket, 'browser', session);
+      return (session) => guests.add(ticket, ANCHOR_GUEST_NAME, session);
     });
     for (const [session, guest] of await guests.enterAll()) signIn.admit(session, guest);
     const running = news.run(this.closing.signal).catch(onError);

@@ -1,6 +1,7 @@
 /** Changes a member's role, name, folder or end, and ends the old secrets of a CI system. */
 import { isDeepStrictEqual } from 'node:util';
 import type { SignedCap } from '../../caps/cap.js';
+import { outranks } from '../../caps/enrolment.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import { exceedsTerms, type MemberTerms } from '../../caps/roster/terms.js';
@@ -10,6 +11,7 @@ import type { Replica } from '../../repo/replica.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { allCapsOfDevice } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
+import { isAnchorGuestName } from '../workspace/guest.js';
 import type { Repository } from '../workspace/repository.js';
 import { refreshRoster, type DecisionOptions } from './decide.js';
 import { endInRoster, type MemberEnding, type RosterEndingResult } from './endings.js';
@@ -64,7 +66,9 @@ function endingFor(
   const { name } = member;
   const terms = changedTerms(replica, member.terms, options);
   const to = options.name === undefined ? name : checkedMemberName(options.name);
-  const keys = options.endOldSecrets ? oldSecretsOf(replica, member) : [];
+  const keys = options.endOldSecrets
+    ? oldSecretsOf(replica, member)
+    : browsersToEnd(replica, member, terms);
   const changes: RosterChange[] = [];
   if (keys.length > 0) changes.push({ change: 'removeKeys', name, keys, keep: [] });
   const hasNewTerms = !isDeepStrictEqual(terms, member.terms);
@@ -85,6 +89,17 @@ function rightsBeyond(
     .filter((key) => replica.authority.roster.key(key)?.kind === 'device')
     .flatMap((key) => allCapsOfDevice(replica, key))
     .filter((signed) => whyNotInForce(replica, signed) === null && exceedsTerms(signed.cap, terms));
+}
+
+/** An anchor keeps the key of a member's browser, and must not get an admin's rights with it. */
+function browsersToEnd(
+  { authority }: Replica,
+  member: RosterMember,
+  { role }: MemberTerms,
+): readonly DeviceId[] {
+  if (!outranks(role, 'writer') || !outranks(role, member.terms.role)) return [];
+  const keys = authority.roster.keysOf(member);
+  return keys.filter(({ label }) => isAnchorGuestName(label)).map(({ key }) => key);
 }
 
 function oldSecretsOf({ authority }: Replica, member: RosterMember): readonly DeviceId[] {

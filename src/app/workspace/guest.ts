@@ -45,6 +45,13 @@ const OWN: ReadonlySet<Path> = new Set([
   'strong/seat',
 ]);
 
+/** An anchor gives this name to its guests, with a number from the second on. */
+export const ANCHOR_GUEST_NAME = 'browser';
+
+export function isAnchorGuestName(name: string): boolean {
+  return name.replace(/-\d+$/, '') === ANCHOR_GUEST_NAME;
+}
+
 /** The ids of this repository's guests. */
 export async function guestsOf(storage: Storage): Promise<readonly string[]> {
   const files = await storage.list(GUESTS);

@@ -273,4 +273,26 @@ describe('a phone at an anchor’s board', () => {
       assertAnswer(await phone.ask('GET', 'cards'), 401);
       assertAnswer(await anns.ask('GET', 'cards'), 200);
     }));
+
+  for (const role of ['admin', 'owner'])
+    it(`is signed out when its member becomes an ${role}, because the anchor has its key`, () =>
+      withAnchors(1, async (ann, [anchor]) => {
+        await ann.ok('member', 'init', '--yes');
+        const [ben, cy] = ['ben', 'cy'].map((name) => ann.world.machine(name));
+        for (const one of [ben!, cy!])
+          await one.ok('join', (await ann.ok('member', 'add', one.name)).invitation, '.');
+        await ann.ok('member', 'set', 'cy', '--role', 'owner');
+        const phone = await Phone.signIn(ben!, anchor!, '--as-member');
+        await ann.ok('member', 'set', 'ben', '--expires', '30d');
+        assertAnswer(await phone.move(CAKE, 'doing'), 200);
+
+        const { result, text } = await ann.run('member', 'set', 'ben', '--role', role);
+        assert.match(text, /browser/);
+        assert.equal(result.member.devices.length, 1);
+        if (role === 'owner') await cy!.ok(...result.vote.command.split(' ').slice(1));
+        await ann.world.advance(1_000);
+        assertAnswer(await phone.ask('GET', 'cards'), 401);
+        await ben!.ok('member', 'add', 'dan');
+        assert.match(ben!.read(CAKE), /doing/);
+      }));
 });
