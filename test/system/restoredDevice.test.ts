@@ -167,6 +167,12 @@ describe('a cloned device', function () {
       assert.match(texts.map((name) => desk.read(name)).join(''), /On the phone/);
       // The desk keeps the phone's own commits pending, in case the phone comes back.
       assert.equal((await lap.ok('fsck')).viewHash, (await desk.ok('fsck')).viewHash);
+      const { findings } = await desk.ok('status');
+      assert.match(JSON.stringify(findings), /if phone is gone for good: wn device revoke phone/);
+      await desk.ok('device', 'revoke', 'phone');
+      await lap.ok('sync');
+      for (const one of [desk, lap]) assert.doesNotMatch(await one.text('status'), /waiting/);
+      assert.match(texts.map((name) => desk.read(name)).join(''), /On the phone/);
     }));
 
   it('works beside its original, without more and more logs', () =>

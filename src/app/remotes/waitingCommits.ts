@@ -2,7 +2,9 @@
  * Finds the commits that this copy stores but doesn't apply. A sync fails for them (`gaps.ts`), and
  * the list of findings shows them (`findings/historyFindings.ts`).
  */
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
+import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
 import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
 import { entryWaitWarnings } from '../results/entryWait.js';
@@ -31,9 +33,10 @@ export function commitWaits(replica: Replica): readonly CommitWait[] {
 
 function pendingWaits(replica: Replica, pending: number): readonly CommitWait[] {
   const { early, remade } = commitsWaitingForTime(replica);
-  const ofMembers = [...replica.history.allLogs()]
-    .filter(({ folded, stored, dev }) => folded < stored.seq && !wasDeviceRevoked(replica, dev))
-    .reduce((sum, { stored, folded }) => sum + stored.seq - folded, 0);
+  const logs = replica.history
+    .allLogs()
+    .filter(({ folded, stored, dev }) => folded < stored.seq && !wasDeviceRevoked(replica, dev));
+  const ofMembers = logs.reduce((sum, { stored, folded }) => sum + stored.seq - folded, 0);
   const future = futureCommitWarnings(replica, early).map((text, index): CommitWait => {
     const author = early[index]!;
     const isAbandoned = wasDeviceRevoked(replica, author.device);
@@ -44,10 +47,13 @@ function pendingWaits(replica: Replica, pending: number): readonly CommitWait[] 
     (text): CommitWait => ({ kind: 'pending', text, isAbandoned }),
   );
   const waits = [...future, ...explained];
-  const isExplained = waits.some((wait) => isAbandoned || !wait.isAbandoned);
-  if (isExplained || pending <= remade) return waits;
+  if (isAbandoned || waits.some((wait) => !wait.isAbandoned)) return waits;
+  const other = logs.find(({ dev }) => dev !== replica.device);
+  const author = other && deviceIdAndName(replica, other.dev);
+  const name = author && deviceNameOrShortKey(author.device, author.deviceName);
   const text =
     `${countWithNoun(pending - remade, 'commit')} waiting for earlier commits, or for their time to come; ` +
-    'run wn sync on the other devices, then here';
+    'run wn sync on the other devices, then here' +
+    (name === undefined ? '' : `; if ${name} is gone for good: wn device revoke ${shellQuoteIfNeeded(name)}`);
   return [...waits, { kind: 'pending', text, isUnexplained: true, isAbandoned }];
 }
