@@ -75,6 +75,16 @@ export const RIGHTS: ChecksByTest = {
       '(this.config.owners && true)',
     ],
   ],
+  'world/anchors/gates': [
+    ['app/servers/anchorHost.ts', 'if (this.config.refuse.has(device))', 'if (false)'],
+    ['jobs/dispatch/dispatcher.ts', 'hasRights(cap.act, RIGHT_BITS.execute)'],
+  ],
+  'world/anchors/secondAddress: ends with': [
+    ['app/remotes/overStorage.ts', 'replica.authority.isRevoked(chain, null)', 'false'],
+  ],
+  'consensus/strong/roster: limit of an outcome': [
+    ['consensus/strong/rosterRequest.ts', 'bytes <= ROSTER_OUTCOME_BYTES_MAX'],
+  ],
   'jobs/engineServer': [['jobs/engineServer/listen.ts', 'await mayUse(channel.peer)']],
   'runner/proofs': [
     ['app/runner/anchorCalls.ts', 'hasRights(leafOf(right.chain).cap.act, RIGHT_BITS.vote)'],

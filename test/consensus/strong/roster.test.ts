@@ -72,6 +72,19 @@ describe('the roster', () => {
     assert.deepEqual(log.owners, ['ben']);
   });
 
+  it('refuses a request whose records exceed the limit of an outcome', () => {
+    const log = new RosterLog();
+    assert.equal(log.change(creator, START), 'accepted');
+    const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
+    for (const name of names) {
+      const keys = Array.from({ length: 256 }, (_, at) => keyOf(`${name}${at}`));
+      assert.equal(log.change(creator, person(name, 'writer', ...keys)), 'accepted');
+    }
+    assert.equal(log.change(creator, ...names.map(remove)), 'roster');
+    for (const half of [names.slice(0, 4), names.slice(4)])
+      assert.equal(log.change(creator, ...half.map(remove)), 'accepted');
+  });
+
   it('lets each role change only those below it', () => {
     const log = company();
     const refused: readonly (readonly [Signer, RosterChange])[] = [

@@ -59,6 +59,26 @@ describe('a second address of the storage that decides', () => {
       assert.equal(await draw(ann), 4);
     }));
 
+  it('ends with the right of the administrator who has declared it', () =>
+    inWorld(async (world) => {
+      const { ann, ci, bucket, ticket, invite } = await setUp(world);
+      world.network.aliases.set('inside', bucket);
+      const ben = world.machine('ben');
+      await ben.ok('join', (await ann.ok('invite', '--act', 'write,strong,admin')).ticket, '.');
+      await ben.ok('sync');
+      await ben.ok('anchors', 'add', 'origin', '--also', SECOND);
+      await invite();
+      world.network.barred.add('ci outside');
+      await ci.ok('join', ticket, '.', '--via', SECOND);
+      assert.equal(await draw(ci), 2);
+      await ann.ok('device', 'revoke', 'ben');
+      await ci.run('sync');
+      const { failure } = await ci.run('set', 'counters.md', 'build++', '--strong');
+      assert.match(failure?.hint ?? '', /declare that/);
+      await ann.ok('anchors', 'add', 'origin', '--also', SECOND);
+      assert.equal(await draw(ci), 3);
+    }));
+
   it('is named to a job without a copy, if nobody has declared it', () =>
     inWorld(async (world) => {
       const { ann, ci, bucket, ticket, invite } = await setUp(world);
