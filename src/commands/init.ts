@@ -1,9 +1,10 @@
 /** Turns a folder of ordinary files into a workspace. */
 import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { makeWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
+import { makeWorkspace, replaceWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
 import { countWithNoun, firstFew } from '../app/results/counted.js';
+import { FORMER_FOLDER } from '../app/copies/setDataAside.js';
 import { declareBacklog } from '../app/tasks/backlog.js';
 import {
   defaultTaskFolder,
@@ -37,6 +38,7 @@ interface InitResult extends PreparedFolder {
   readonly existed?: true;
   /** With `--sandbox`: the folder with the data. */
   readonly data?: string;
+  readonly note?: string;
 }
 
 const IGNORED_SHOWN = 10;
@@ -74,6 +76,10 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       description: 'Keep the data in the folder’s .wn, for sandboxes that make .git read-only.',
     }),
     here: Flags.boolean({ description: 'Allow the top folder of a Git checkout.' }),
+    fresh: Flags.boolean({
+      description:
+        'In a workspace: move its history and settings to .wn-former, and start a new workspace with the files.',
+    }),
   };
   static override readonly examples = [
     'cd ~/runbooks && wn init',
@@ -82,25 +88,27 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{workspace, device, name, path, tracked, refused, ignored, programs: [{name, what, patterns}], recoveryKey, backlog?, instructions?, existed?, data?}';
+    '{workspace, device, name, path, tracked, refused, ignored, programs: [{name, what, patterns}], recoveryKey, backlog?, instructions?, existed?, data?, note?}';
 
   protected async execute(): Promise<InitResult> {
-    const { name, here, tasks, sandbox, 'recovery-key': recoveryKey } = this.flags;
+    const { name, here, tasks, sandbox, fresh, 'recovery-key': recoveryKey } = this.flags;
     const { dir } = this.args;
     checkIsFolder(dir);
     const folder = dir ?? (tasks && !here ? defaultTaskFolder(this.context) : '.');
     const noRecoveryKey = this.flags['no-recovery-key'];
     const options = { folder, name, recoveryKey, noRecoveryKey, here, sandbox };
-    const existing = tasks || sandbox ? existingWorkspace(this.context, dir) : null;
+    const existing = tasks || sandbox || fresh ? existingWorkspace(this.context, dir) : null;
     // An open batch would keep files of the data open.
     if (existing !== null) await closeRepositorySession(this.context);
     const made =
       existing === null
         ? await makeWorkspace(this.context, options)
-        : { location: sandbox ? await moveDataBesideFiles(existing) : existing, recoveryKey: null };
+        : fresh
+          ? await replaceWorkspace(this.context, existing, options)
+          : { location: sandbox ? await moveDataBesideFiles(existing) : existing, recoveryKey: null };
     // Opens the new repository by its location, since a batch or WN_DIR may point to another one.
     return withRepositoryAt(this.context, made.location, (repository) =>
-      this.resultOf(repository, made, existing === null),
+      this.resultOf(repository, made, existing === null || fresh),
     );
   }
 
@@ -128,11 +136,13 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       tracked: { files: status.files, bytes: status.bytes },
       refused: status.refused,
       ...prepared,
+      ignored: prepared.ignored.filter((path) => !path.startsWith(`${FORMER_FOLDER}/`)),
       recoveryKey: made.recoveryKey,
       ...(instructions && { instructions }),
       ...(!isNew && { existed: true }),
       ...(this.flags.sandbox && { data: made.location.data }),
       ...(backlog !== null && { backlog }),
+      ...(made.note !== undefined && { note: made.note }),
     };
   }
 
@@ -141,6 +151,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     const parts = [`${countWithNoun(tracked.files, 'file')}, ${sizeText(tracked.bytes)}`];
     if (refused.length > 0) parts.push(`refused: ${refused.map(({ path }) => path).join(', ')}`);
     out.line`${out.style.bold(name)}: ${result.existed ? 'a workspace already' : parts.join('; ')}`;
+    if (result.note !== undefined) out.line`${result.note}`;
     if (result.data !== undefined)
       out.line`its data is in ${result.data}; git clean -dx would delete it`;
     for (const program of programs) {

@@ -46,6 +46,6 @@ function cause({ ports }: Copy, made: string): string {
 function advice(until: string): string {
   return (
     `If the clock is right, wait until ${until}. ` +
-    'Or begin anew on the device that made the workspace: copy its files without .wn to a new folder, run wn init there, and invite the others again'
+    'Or begin anew on the device that made the workspace: run wn init --fresh there, and invite the others again'
   );
 }

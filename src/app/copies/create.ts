@@ -31,10 +31,10 @@ import {
 import { announceDataBesideFiles, isWriteRefused } from '../workspace/sandbox.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { defaultRecoveryKeyFile, noteRecoveryKeyFile } from './recoveryKeyPlace.js';
+import { withDataSetAside } from './setDataAside.js';
 
 const OTHER_FOLDER = 'nothing was changed; name another folder';
-import { defaultRecoveryKeyFile, noteRecoveryKeyFile } from './recoveryKeyPlace.js';
-
 const OTHER_KEY_FILE = 'nothing was made; name another: --recovery-key FILE';
 
 export interface InitOptions {
@@ -50,6 +50,20 @@ export interface InitOptions {
 export interface CreatedWorkspace {
   readonly location: RepositoryLocation;
   readonly recoveryKey: string | null;
+  /** Says where the history of a replaced workspace is. */
+  readonly note?: string;
+}
+
+/** Makes a new workspace of the files of `former`. Throws like `withDataSetAside`. */
+export function replaceWorkspace(
+  context: Context,
+  former: RepositoryLocation,
+  options: InitOptions,
+): Promise<CreatedWorkspace> {
+  const { root: folder, data } = former;
+  const sandbox = options.sandbox === true || data === join(folder, '.wn');
+  const samePlace = { ...options, folder, here: true, sandbox };
+  return withDataSetAside(context, former, () => makeWorkspace(context, samePlace));
 }
 
 /** Throws `exists` or `usage`. */

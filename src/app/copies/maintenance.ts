@@ -16,6 +16,9 @@ import { checkLogs, type LogKey, type LogProblem } from '../../repo/log/api.js';
 import type { Replica, ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat, raiseRepositoryFormat } from '../../repo/config/api.js';
 import { beginReconcilingFiles, endReconcilingFiles } from '../../tree/commit/adoptFiles.js';
+import { isPrivateRecordDamaged, PRIVATE_RECORD_PATH } from '../../tree/private/record.js';
+import { rebuildPrivateRecord } from '../../tree/private/review.js';
+import { openWorkDir } from '../../node/workDir/workDir.js';
 import { removeTreeState, TreeState } from '../../tree/snapshot/state.js';
 import { closeRepositorySession, type Context } from '../workspace/context.js';
 import { findRepository, type RepositoryLocation } from '../workspace/location.js';
@@ -103,9 +106,17 @@ async function repairBeforeOpening(
   context: Context,
   location: RepositoryLocation,
 ): Promise<readonly string[]> {
-  const { storage } = createDiskPorts(context, location);
+  const ports = createDiskPorts(context, location);
+  const { storage } = ports;
   const restored = (await restoreInvalidConfig(storage)) ? ['config'] : [];
   if (await restoreDamagedFormat(storage)) restored.push('format');
+  if (isPrivateRecordDamaged(storage)) {
+    await withWriterLock(ports, context.lockTimeoutMs, async () => {
+      const state = await TreeState.load(storage, () => true);
+      await rebuildPrivateRecord({ replica: { ports }, dir: openWorkDir(location.root), state });
+    });
+    restored.push(PRIVATE_RECORD_PATH);
+  }
   if (hasDamagedOrders(storage)) {
     await fetchOrdersAgain(context, location);
     restored.push('purges');
@@ -310,9 +321,9 @@ async function treeProblems({ ports, history }: Replica): Promise<readonly LogPr
     ports.storage,
     (id) => history.find(id) !== null,
   );
-  return file === null
-    ? []
-    : [{ file, offset: 0, what: TREE_DAMAGED, remedy: 'run: wn fsck --repair' }];
+  const files = [file ?? [], isPrivateRecordDamaged(ports.storage) ? PRIVATE_RECORD_PATH : []];
+  const problem = { offset: 0, what: TREE_DAMAGED, remedy: 'run: wn fsck --repair' };
+  return files.flat().map((damaged) => ({ file: damaged, ...problem }));
 }
 
 /** Rebuilds the tree state by comparing all files on disk with the workspace, as `wn join` does. */

@@ -1,4 +1,4 @@
-/** Lets a copy begin again from the workspace's history, and keeps its former data beside the files. */
+/** Lets a copy begin again, with a join or as a new workspace, and keeps its former data beside the files. */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
@@ -11,16 +11,15 @@ import { PRIVATE_RECORD_PATH } from '../../tree/private/record.js';
 import type { Context } from '../workspace/context.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
 import { createDiskPorts } from '../workspace/repository.js';
-import type { JoinResult } from './renewal.js';
 
-const FORMER_FOLDER = '.wn-former';
+export const FORMER_FOLDER = '.wn-former';
 
-/** Puts the data back if `joinAgain` fails without leaving a new copy. Throws `busy` or `exists`. */
-export async function withDataSetAside<Joined extends JoinResult>(
+/** Puts the data back if `beginAgain` fails without leaving a new copy. Throws `busy` or `exists`. */
+export async function withDataSetAside<Made extends { readonly note?: string }>(
   context: Context,
   copy: RepositoryLocation,
-  joinAgain: (settings: Config['settings']) => Promise<Joined>,
-): Promise<Joined> {
+  beginAgain: (settings: Config['settings']) => Promise<Made>,
+): Promise<Made> {
   const ports = createDiskPorts(context, copy);
   const former = join(copy.root, FORMER_FOLDER);
   const aside = join(former, 'data');
@@ -44,9 +43,9 @@ export async function withDataSetAside<Joined extends JoinResult>(
     renameSync(copy.data, aside);
   });
   try {
-    const joined = await joinAgain(settings);
+    const result = await beginAgain(settings);
     const note = `the former history is in ${former}; delete that folder once you miss nothing`;
-    return { ...joined, note: [joined.note ?? [], note].flat().join('; ') };
+    return { ...result, note: [result.note ?? [], note].flat().join('; ') };
   } finally {
     const made = repositoryLocationAt(copy.root);
     if (made === null || !existsSync(made.data)) {

@@ -25,7 +25,7 @@ export function findNodes(replica: Replica, path: string, keeps: boolean): reado
   const { view, index, purges } = replica;
   if (path === '') {
     throw new WnError('usage', 'the whole workspace can’t be purged', {
-      hint: 'nothing was changed; name a file or folder, or start again: delete .wn on each device, then run wn init',
+      hint: 'nothing was changed; name a file or folder, or start a new workspace without the history: wn init --fresh; then delete the other copies',
     });
   }
   const all = index.nodes();

@@ -36,7 +36,7 @@ function refuseWithoutGenesis({ history, knownDamage, ws }: Replica): void {
   );
   if (at !== null && !isLost) return;
   throw new WnError('damage', 'the workspace’s first commit is lost, and all others rest on it', {
-    hint: 'your files are untouched; to start a new workspace with them, move .wn out of this folder, and run: wn init',
+    hint: 'your files are untouched; to start a new workspace with them: wn init --fresh',
   });
 }
 

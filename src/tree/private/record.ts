@@ -3,7 +3,7 @@
  * on this device although no rule names them any more. `review.ts` keeps it current.
  */
 import { bufferOf, utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { OuterIgnoreFile, Storage } from '../../core/ports.js';
 import { isBelowAnyFolder } from '../paths/names.js';
@@ -52,16 +52,20 @@ export function readPrivateRecord(storage: Storage): PrivateRecord {
     return { rules, kept: [...kept], renamed: [...renamed] };
   } catch {
     throw new WnError('damage', `the list of files that stay on this device is damaged`, {
-      hint: `nothing was committed; name your private files in .wnignore, then delete .wn/${PRIVATE_RECORD_PATH}`,
+      hint: 'nothing was committed; to keep all that is uncommitted on this device until you name it: wn fsck --repair',
       details: { file: PRIVATE_RECORD_PATH },
     });
   }
 }
 
+export function isPrivateRecordDamaged(storage: Storage): boolean {
+  return orNull(() => readPrivateRecord(storage)) === null;
+}
+
 /** Durable. Call it under the lock. */
 export async function writePrivateRecord(storage: Storage, record: PrivateRecord): Promise<void> {
   const text = JSON.stringify(record);
-  if (text !== JSON.stringify(readPrivateRecord(storage)))
+  if (text !== JSON.stringify(orNull(() => readPrivateRecord(storage))))
     await storage.replace(PRIVATE_RECORD_PATH, utf8(text));
 }
 

@@ -41,6 +41,18 @@ export async function keepingPrivate<T>(input: ReviewInput, write: () => Promise
   return result;
 }
 
+/** Replaces a damaged record. Any new or edited path may have been private, so all of them stay. */
+export function rebuildPrivateRecord(input: ReviewInput): Promise<void> {
+  const { replica, dir, state } = input;
+  const atTop = (dir.list('') ?? []).filter(({ name }) => !isGitOrWnName(name));
+  const kept = [
+    ...atTop.flatMap(({ name: path }) => (state.entries.has(path) ? [] : [{ path }])),
+    ...[...state.entries.values()].map(({ path, node }) => ({ path, node })),
+  ];
+  const record = review(input, { rules: null, kept, renamed: [] });
+  return writePrivateRecord(replica.ports.storage, record);
+}
+
 /** Writes nothing. With `pin`, the record also gets the paths that a rule still ignores. */
 export function review(input: ReviewInput, record: PrivateRecord, pin?: Pin): PrivateRecord {
   const walk = begin(input, record, pin);
