@@ -105,7 +105,10 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
         ? await makeWorkspace(this.context, options)
         : fresh
           ? await replaceWorkspace(this.context, existing, options)
-          : { location: sandbox ? await moveDataBesideFiles(existing) : existing, recoveryKey: null };
+          : {
+              location: sandbox ? await moveDataBesideFiles(existing) : existing,
+              recoveryKey: null,
+            };
     // Opens the new repository by its location, since a batch or WN_DIR may point to another one.
     return withRepositoryAt(this.context, made.location, (repository) =>
       this.resultOf(repository, made, existing === null || fresh),

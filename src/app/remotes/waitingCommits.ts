@@ -54,6 +54,8 @@ function pendingWaits(replica: Replica, pending: number): readonly CommitWait[] 
   const text =
     `${countWithNoun(pending - remade, 'commit')} waiting for earlier commits, or for their time to come; ` +
     'run wn sync on the other devices, then here' +
-    (name === undefined ? '' : `; if ${name} is gone for good: wn device revoke ${shellQuoteIfNeeded(name)}`);
+    (name === undefined
+      ? ''
+      : `; if ${name} is gone for good: wn device revoke ${shellQuoteIfNeeded(name)}`);
   return [...waits, { kind: 'pending', text, isUnexplained: true, isAbandoned }];
 }

@@ -29,7 +29,8 @@ describe('wn purge after a recovery', () => {
         // The first sync may report the dropped entries, of which there are more than new ones.
         await ann.run('sync');
         await ann.ok('sync');
-        const inBucket = (): string[] => secretsIn(world).filter((at) => !/^(ann|ben|a1)\//.test(at));
+        const inBucket = (): string[] =>
+          secretsIn(world).filter((at) => !/^(ann|ben|a1)\//.test(at));
         assert.match(inBucket().join(), /SECRET-dropped/);
         await ann.ok('purge', 'private', '--yes');
         assert.deepEqual(inBucket(), []);
@@ -37,7 +38,10 @@ describe('wn purge after a recovery', () => {
         const cem = await invite(ann, 'cem');
         assert.match(cem.read('other.md'), /owner: ann/);
         await assertCopiesAgree(ann, ben, cem);
-        assert.deepEqual(secretsIn(world).filter((at) => !at.startsWith('a1/')), []);
+        assert.deepEqual(
+          secretsIn(world).filter((at) => !at.startsWith('a1/')),
+          [],
+        );
       }));
 
   it('joins a dropped order with a later one for the same commit', () =>
@@ -57,7 +61,10 @@ describe('wn purge after a recovery', () => {
       await ann.ok('sync');
       await ann.ok('sync');
       await ben.ok('status');
-      assert.deepEqual(secretsIn(world).filter((at) => !at.startsWith('a1/')), []);
+      assert.deepEqual(
+        secretsIn(world).filter((at) => !at.startsWith('a1/')),
+        [],
+      );
       await assertCopiesAgree(ann, ben, await invite(ann, 'cem', '--via', ann.folder));
     }));
 });
