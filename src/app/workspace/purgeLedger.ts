@@ -13,6 +13,7 @@ import {
   eraseLostEntries,
   logWithStandIns,
   removeLedgerCaches,
+  requestOfEntry,
   touchesPurged,
   type ErasedEntry,
 } from '../../consensus/purge/eraseLedger.js';
@@ -25,8 +26,11 @@ import { decodeSignedRequest, parseSignedRequest } from '../../consensus/strong/
 import type { Receipt, SignedRequest } from '../../consensus/strong/types.js';
 import { equalBytes, toHex, utf8 } from '../../core/bytes.js';
 import { asArray, decodeCanonical } from '../../core/encoding/canonical.js';
-import { WnError } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
+import { readRecord } from '../../core/model/frame.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
 import { standInHash, type StandInListing } from '../../core/model/purge.js';
+import { decodeBlobRef } from '../../repo/blobs/api.js';
 import type { PurgeLedgerPort } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { keepSeatWhileReplacingLedger } from '../../repo/strong/api.js';
@@ -64,6 +68,27 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
     if (replica.genesis === null) return [];
     return [...erasedEntries(await openLedger(replica), scope)].map(listingOfEntry);
   },
+
+  async lostRecords() {
+    const { storage } = replica.ports;
+    const records: Uint8Array[] = [];
+    for (const { file } of await listLostEntries(storage)) {
+      const bytes = (await storage.read(file)) ?? new Uint8Array();
+      for (let read = readRecord(bytes, 0); read.ok; read = readRecord(bytes, read.next))
+        records.push(read.payload);
+    }
+    return records;
+  },
+
+  purgedBlobRefsIn: (records) =>
+    records
+      .map((payload) => orNull(() => decodeLedgerRecord(payload)))
+      .flatMap((record) => (record?.record === 'entry' && requestOfEntry(record)?.actions) || [])
+      .flatMap((action) => {
+        if (action.action !== 'set' || action.path[0] !== ATTRIBUTE.body) return [];
+        const isPurged = replica.purges.scope.nodes.has(action.node);
+        return (isPurged && decodeBlobRef(action.value ?? null)) || [];
+      }),
 
   async erase() {
     const { ports, purges } = replica;

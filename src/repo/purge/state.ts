@@ -4,7 +4,7 @@ import type { WorkspaceId } from '../../core/model/ids.js';
 import type { PurgeScope, StandInListing } from '../../core/model/purge.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import type { Storage } from '../../core/ports.js';
-import type { Blobs } from '../blobs/blobs.js';
+import type { BlobRef, Blobs } from '../blobs/blobs.js';
 import type { Fold } from '../fold/fold.js';
 import type { History } from '../history/history.js';
 import type { AcceptedOrder, PurgeOrders } from '../history/purgeOrders.js';
@@ -42,6 +42,10 @@ export interface PurgeLedgerPort {
   receiptOf(index: number): Promise<Uint8Array>;
   /** What an order with this scope must list for the entries here. */
   listings(scope: PurgeScope): Promise<readonly StandInListing[]>;
+  /** The records that recoveries have dropped from this ledger. */
+  lostRecords(): Promise<readonly Uint8Array[]>;
+  /** The large files that these records ask to give to purged worknodes. */
+  purgedBlobRefsIn(records: readonly Uint8Array[]): readonly BlobRef[];
   /** Erases the ledger's folder. False if a voter is using it, or if it lacks an order's entry. */
   erase(): Promise<boolean>;
   /** Puts this ledger's stand-ins into the records after an entry. Keeps the other objects. */

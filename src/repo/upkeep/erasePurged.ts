@@ -12,6 +12,7 @@ import {
   type FramePosition,
 } from '../../core/model/frame.js';
 import type { Path } from '../../core/ports.js';
+import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
 import { damage } from '../log/records.js';
 import { installStagedSegments, stageSegments } from '../log/rewrite.js';
@@ -47,8 +48,10 @@ export async function finishPurges(replica: Replica): Promise<void> {
     await acceptOrdersFromLedger(replica);
     const [logs, ledger] = [purges.isDue('logs'), isLedgerDue(replica)];
     if (!logs && !ledger) return;
-    if (logs) await eraseChunks(replica);
-    if (ledger && (await (await replica.purgeLedger()).erase())) await purges.noteDone('ledger');
+    const port = await replica.purgeLedger();
+    const ofLost = port.purgedBlobRefsIn(await port.lostRecords());
+    if (logs || ofLost.length > 0) await eraseChunks(replica, ofLost);
+    if (ledger && (await port.erase())) await purges.noteDone('ledger');
     if (!logs) return;
     // A new file, because the old index keeps deleted texts in its free pages.
     await replica.renewInNewFile(() => eraseLogs(replica));
@@ -75,9 +78,12 @@ export async function acceptOrdersFromLedger(replica: Replica): Promise<void> {
   await replica.flush(null);
 }
 
-async function eraseChunks(replica: Replica): Promise<void> {
+async function eraseChunks(replica: Replica, ofLost: readonly BlobRef[]): Promise<void> {
   const { history, purges } = replica;
-  const refs = [...(await strongBlobRefs(replica, (node) => purges.scope.nodes.has(node)))];
+  const refs = [
+    ...ofLost,
+    ...(await strongBlobRefs(replica, (node) => purges.scope.nodes.has(node))),
+  ];
   for (const commit of storedCommits(history)) refs.push(...purgedBlobRefs(purges, commit));
   await dropChunks(
     replica,

@@ -71,6 +71,11 @@ export class PurgeFilter {
     return (await this.replica.purgeLedger()).eraseRecords(after, records);
   }
 
+  /** Notes the large files of purged worknodes in records that the storage is about to lose. */
+  async noteRemoved(records: readonly Uint8Array[]): Promise<void> {
+    this.refs.push(...(await this.replica.purgeLedger()).purgedBlobRefsIn(records));
+  }
+
   async isPurged(chunk: Chunk): Promise<boolean> {
     if (!this.noted.has(chunk.hash)) return false;
     this.unshared ??= this.locked(() => withoutSharedChunks(this.replica, this.noted));

@@ -38,11 +38,14 @@ export async function eraseInStorage(
   await uploadOrders(session, keyring, listed, filter);
   // Each run of a pipeline would download everything a second time.
   if (session.given.isRunner === true) return;
+  const knownBefore = filter.chunks.size;
   for (let round = 1; round <= ROUNDS_MAX; round++) {
     const { version } = filter;
     await checkSegments(session, keyring, listed, filter);
     if (filter.version === version) break;
   }
+  // This copy may have got chunks that only a dropped entry names.
+  if (filter.chunks.size > knownBefore) await filter.dropStrayChunks(filter.chunks);
 }
 
 /**
@@ -96,7 +99,7 @@ async function checkSegments(
       await fetchMissingLists(session, filter);
       hasLists = true;
     }
-    const current = withoutFormerEntries(session, segment);
+    const current = await withoutFormerEntries(session, segment, filter);
     const erased = (await erasedSegment(current ?? segment, filter)) ?? current;
     await filter.save();
     sizes[name] = erased === null ? part.size : await store(session, keyring, part, erased);
@@ -173,9 +176,15 @@ async function store(
  * Null unless the segment's entries were stored before a recovery. No order lists stand-ins for those
  * that the recovery has dropped. So all of them go: an upload stores a recovered log from its start.
  */
-function withoutFormerEntries({ given }: StorageSession, segment: Segment): Segment | null {
+async function withoutFormerEntries(
+  { given }: StorageSession,
+  segment: Segment,
+  filter: PurgeFilter,
+): Promise<Segment | null> {
   if (segment.strong === null || !isFormerBranch(given.store, segment.strong.branch)) return null;
-  return { ...segment, strong: null, frames: splitEntries(segment.frames).frames };
+  const { batches, frames } = splitEntries(segment.frames);
+  await filter.noteRemoved(batches.flatMap(({ records }) => records));
+  return { ...segment, strong: null, frames };
 }
 
 /** Null if the segment has nothing to erase. */

@@ -1,7 +1,14 @@
 /** Purges in a workspace whose group was recovered without some of its entries. */
 import assert from 'node:assert/strict';
 import { inWorld } from '../load.js';
-import { assertCopiesAgree, BUCKET, invite, secretsIn, startWorkspace } from './secrets.js';
+import {
+  assertCopiesAgree,
+  binaryWith,
+  BUCKET,
+  invite,
+  secretsIn,
+  startWorkspace,
+} from './secrets.js';
 
 describe('wn purge after a recovery', () => {
   for (const decider of ['an anchor', 'the bucket'])
@@ -16,6 +23,8 @@ describe('wn purge after a recovery', () => {
         const ben = await invite(ann, 'ben');
         for (let n = 0; n < 4; n++)
           await ben.ok('set', 'private/SECRET-name.md', `pin=SECRET-dropped${n}`, '--strong');
+        ben.write('private/scan.bin', binaryWith('SECRET-rescan', 100_000));
+        await ben.ok('commit', '--strong');
         await ben.ok('sync');
         await anchor?.command.kill();
         world.network.barred.add('ann storage');
