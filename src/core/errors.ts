@@ -107,6 +107,11 @@ export function pathFaultOrThrow(error: unknown): string {
   throw error;
 }
 
+/** True for damage that a rebuild of the index doesn't repair. */
+export function isDamagedDataError(error: unknown): error is WnError {
+  return error instanceof WnError && error.code === 'damage' && !isDamagedIndexError(error);
+}
+
 /**
  * Returns a `WnError`, so that the caller can continue after an expected failure. Rethrows any
  * other error, since that is a bug.

@@ -15,7 +15,8 @@ export const nodeDeflate: Deflate = {
       const options = {
         maxOutputLength: Math.max(1, sizeMax),
         info: true,
-        chunkSize: outputRoomFor(bytes),
+        chunkSize:
+          sizeMax <= SMALL_BYTES ? sizeMax + zlib.constants.Z_MIN_CHUNK : outputRoomFor(bytes),
       };
       const { buffer, engine } = zlib.inflateRawSync(bytes, options) as unknown as Inflated;
       const whole = engine.bytesWritten === bytes.byteLength && buffer.byteLength <= sizeMax;
@@ -26,6 +27,8 @@ export const nodeDeflate: Deflate = {
   },
 };
 
+/** Such an output gets all its room at once, so that zlib needn't join pieces. */
+const SMALL_BYTES = 64 * 1024;
 const SAMPLED_FROM_BYTES = 1024 * 1024;
 const [SAMPLES, SAMPLE_BYTES] = [32, 1024];
 

@@ -3,7 +3,7 @@
  * process, or for a restored copy of the index, adds only the commits that it lacks.
  */
 import { lowerBound } from '../core/collections.js';
-import { isDamagedIndexError, orNull, WnError } from '../core/errors.js';
+import { isDamagedDataError, orNull } from '../core/errors.js';
 import { decodePayload } from '../core/model/frame.js';
 import type { Commit } from '../core/model/commit.js';
 import { logId } from '../core/model/ids.js';
@@ -108,8 +108,7 @@ export async function meetsDamage(fold: Promise<void>): Promise<boolean> {
     await fold;
     return false;
   } catch (error) {
-    if (error instanceof WnError && error.code === 'damage' && !isDamagedIndexError(error))
-      return true;
+    if (isDamagedDataError(error)) return true;
     throw error;
   }
 }

@@ -411,7 +411,7 @@ export class Replica extends ReplicaState {
   private writeIndex(): void {
     this.fold.save();
     this.indexCopy.noteWrite();
-    this.fold.unwrittenBytes = 0;
+    this.fold.noteIndexWritten();
     this.history.save();
     this.generation = toHex(this.ports.rng.bytes(8));
     this.tables.put(key.meta('generation'), fromHex(this.generation));

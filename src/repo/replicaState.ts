@@ -91,15 +91,9 @@ export class ReplicaState {
     const { workspace: ws } = settings;
     this.knownDamage = new KnownDamage(ports.storage, () => ports.clock.wallMs());
     const suspect = (file: string): void => this.knownDamage.suspect(file);
-    const store = new LogStore(ports.storage, ports.deflate, suspect);
-    this.store = store;
+    this.store = new LogStore(ports.storage, ports.deflate, suspect);
     this.purges = new PurgeOrders(ports.storage);
-    this.history = new History(
-      tables,
-      ws,
-      (log, position) => store.payload({ dev: log.dev, epoch: log.epoch }, position),
-      this.purges,
-    );
+    this.history = new History(tables, ws, this.store, this.purges);
     this.index = new IndexQueries(this.history);
     this.fold = new Fold(this.history, ports.diamondTypes);
     this.authority = new Authority(tables, this.history, this.fold, ws);

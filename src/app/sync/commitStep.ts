@@ -10,7 +10,7 @@ import { type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
 import { type SkippedPath } from '../../tree/paths/names.js';
 import type { SynchroniseOptions } from './types.js';
-import { isHealable } from './healStep.js';
+import { isDamaged, isHealable } from './healStep.js';
 
 const HOLDS_BACK: ReadonlySet<WnError['code']> = new Set(['mass_change', 'check_failed']);
 
@@ -26,6 +26,8 @@ export interface SyncCommit {
   readonly heldBack: WnError | null;
   /** Set if damage has prevented the first commit. */
   readonly damage: WnError | null;
+  /** True if this copy had damage before the exchange, which may be why paths were left out. */
+  readonly wasDamaged: boolean;
   /** This device's capabilities before the exchange. */
   readonly rights: ReadonlySet<CapId>;
   /** This copy's commits after this seq hadn't been sent before the exchange. */
@@ -55,12 +57,13 @@ export async function commitBeforeExchange(
   const rights = rightsHere(repository);
   const unsynced = committed?.materialised?.unsynced ?? [];
   const commit = committed?.commit ? showId(committed.commit.id) : null;
-  return { commit, refused, unsynced, late, waits, heldBack, damage, rights, sentSeq };
+  const wasDamaged = refused.length > 0 && isDamaged(repository);
+  return { commit, refused, unsynced, late, waits, heldBack, damage, wasDamaged, rights, sentSeq };
 }
 
 /**
- * If the exchange brought this device a new capability, commits the paths that were left out
- * before. If damage has prevented the commit, makes it now. Null if there is nothing to do.
+ * If the exchange brought this device a new capability or healed it, commits the paths that were
+ * left out before. If damage has prevented the commit, makes it now. Null if there is nothing to do.
  */
 export async function commitRegained(
   context: Context,
@@ -75,7 +78,8 @@ export async function commitRegained(
   }
   const { commit } = options;
   if (commit === null || first.refused.length === 0) return null;
-  if ([...rightsHere(repository)].every((id) => first.rights.has(id))) return null;
+  const isHealed = first.wasDamaged && !isDamaged(repository);
+  if (!isHealed && [...rightsHere(repository)].every((id) => first.rights.has(id))) return null;
   const { refused, late = [] } = await commitAll(context, repository, commit);
   return { ...first, refused, late: [...first.late, ...late] };
 }

@@ -1,5 +1,5 @@
 /** The parts of a sync that concern damage. The exchange itself brings the lost data back. */
-import { isDamagedIndexError, WnError } from '../../core/errors.js';
+import { isDamagedDataError, WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { ExchangeResult } from '../remotes/exchangeAll.js';
@@ -50,14 +50,12 @@ export async function pullLostCommits(
 }
 
 /** True if `error` comes from damage that an exchange can heal. */
-export function isHealable(
-  { replica: { knownDamage } }: Repository,
-  error: unknown,
-): error is WnError {
-  if (isLostDecisionsError(error)) return true;
-  const isDamage =
-    error instanceof WnError && error.code === 'damage' && !isDamagedIndexError(error);
-  return isDamage && (knownDamage.hasSuspects || knownDamage.lacksData);
+export function isHealable(repository: Repository, error: unknown): error is WnError {
+  return isLostDecisionsError(error) || (isDamagedDataError(error) && isDamaged(repository));
+}
+
+export function isDamaged({ replica: { knownDamage } }: Repository): boolean {
+  return knownDamage.hasSuspects || knownDamage.lacksData;
 }
 
 /** Adds a note of what was healed, and a gap for what wasn't. */

@@ -4,7 +4,7 @@
  * loaded for documents with concurrent edits. A document with a long history gets checkpoints, so
  * that an edit costs no more than in a new one.
  */
-import { bufferOf, utf8 } from '../../core/bytes.js';
+import { utf8 } from '../../core/bytes.js';
 import { hlcToHex } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { MERGE_RULES, type BaseRef, type Op, type TextRun } from '../../core/model/op.js';
@@ -27,6 +27,7 @@ import { newestOpRefsOfNode, opRefsOfNode, type NodeOpRef } from '../index/touch
 import type { DocumentHeads, NodeRecord } from './node.js';
 import { readOp, type OpGroupCache } from './ops.js';
 import { RetiredEdits } from './retiredEdits.js';
+import { StoredTexts, type FrameSearch } from './storedTexts.js';
 
 type TextOpOf = Extract<Op, { op: 'text' }>;
 
@@ -62,6 +63,7 @@ export class TextDocumentStore {
   private readonly stale = new Set<NodeId>();
   private readonly checkpoints: TextCheckpointTable;
   readonly retired: RetiredEdits;
+  readonly stored: StoredTexts;
   private readonly tables: Tables;
 
   constructor(
@@ -73,11 +75,12 @@ export class TextDocumentStore {
     this.tables = history.tables;
     this.checkpoints = new TextCheckpointTable(history.tables);
     this.retired = new RetiredEdits(history, groups);
+    this.stored = new StoredTexts(history, groups);
   }
 
   /**
    * Adds the op at (log, seq, index) to its document and returns the new heads. Void ops are added
-   * too, because later positions refer to them.
+   * too, because later positions refer to them. With `frame`, a new text may stay in the log.
    */
   add(
     node: NodeId,
@@ -85,14 +88,20 @@ export class TextDocumentStore {
     op: TextOpOf,
     at: TextOpId & { readonly time: bigint },
     live: boolean,
+    frame: FrameSearch | null,
   ): DocumentHeads {
     const known = before ?? NO_HEADS;
+    const origin = known.origin || hlcToHex(at.time);
     const base = this.baseOf(node, known, op.base, at.log);
-    const document = this.stale.has(node) ? undefined : this.document(node, known);
+    const isSaved =
+      frame !== null &&
+      sameHeads(base, known.heads) &&
+      this.isStored(node, known) &&
+      this.stored.tryAppend(key.text(node, origin), op, frame, at.index);
+    const document = isSaved || this.stale.has(node) ? undefined : this.document(node, known);
     const isLive = live || this.retired.isKept(node, at);
     const counts = isLive && this.isNeeded(node, op, at.log);
     document?.add(textOpOf(op, at, at.time, base, counts));
-    this.changed.add(node);
     const head = { log: at.log, seq: at.seq, index: at.index };
     const others = known.heads.filter((other) => !base.some((one) => sameTextOpId(one, other)));
     // An edit that was based on a retired op would make that op count.
@@ -102,8 +111,10 @@ export class TextDocumentStore {
       last: new Map(known.last).set(at.log, head),
       size: known.size + 1,
       whiteout: known.whiteout || !counts,
-      origin: known.origin || hlcToHex(at.time),
+      origin,
     };
+    if (isSaved) return after;
+    this.changed.add(node);
     this.known.set(node, after);
     if (document !== undefined && after.size % UNSAVED_CHECK_OPS === 0) {
       this.checkpointIfDue(node, document);
@@ -133,14 +144,20 @@ export class TextDocumentStore {
   /** The current text. */
   text(node: NodeId, heads: DocumentHeads | null): string {
     if (heads === null) return '';
-    const isStored = !this.open.has(node) && !this.stale.has(node) && !heads.whiteout;
-    return isStored ? this.snapshot(node, heads) : this.document(node, heads).text();
+    return this.isStored(node, heads)
+      ? this.snapshot(node, heads)
+      : this.document(node, heads).text();
+  }
+
+  /** True if the index has the document's current text, and no void op complicates it. */
+  private isStored(node: NodeId, { whiteout }: DocumentHeads): boolean {
+    return !this.open.has(node) && !this.stale.has(node) && !whiteout;
   }
 
   /** The first bytes of the text as `save` has left it, each as one character. */
   savedStart(node: NodeId, heads: DocumentHeads | null, bytesMax: number): string {
-    const bytes = heads === null ? undefined : this.tables.get(key.text(node, heads.origin));
-    return bytes === undefined ? '' : bufferOf(bytes).toString('latin1', 0, bytesMax);
+    if (heads === null) return '';
+    return this.stored.get(key.text(node, heads.origin), bytesMax).toString('latin1', 0, bytesMax);
   }
 
   /** The text at earlier heads of the document. */
@@ -281,8 +298,7 @@ export class TextDocumentStore {
   }
 
   private snapshot(node: NodeId, { size, origin }: DocumentHeads): string {
-    const bytes = size === 0 ? undefined : this.tables.get(key.text(node, origin));
-    return bytes === undefined ? '' : bufferOf(bytes).toString('utf8');
+    return size === 0 ? '' : this.stored.get(key.text(node, origin)).toString('utf8');
   }
 
   private document(node: NodeId, known: DocumentHeads): TextDocument {

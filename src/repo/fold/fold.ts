@@ -4,7 +4,6 @@
  * the commit touched, from their live ops. So the state depends only on the set of stored ops and
  * on which of them are live.
  */
-import { utf8 } from '../../core/bytes.js';
 import { RecentCache } from '../../core/collections.js';
 import { stampedOps, type Commit } from '../../core/model/commit.js';
 import { hlcToHex, stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
@@ -45,7 +44,7 @@ import {
   type NodeRecord,
 } from './node.js';
 import { firstOpsOf, newFileOf, type FieldOp, type FirstOps } from './newFiles.js';
-import { nodeAffectedByOp, OpGroupCache, readOp } from './ops.js';
+import { isLargeCommit, nodeAffectedByOp, OpGroupCache, readOp } from './ops.js';
 import { isUnseenByStrongDelete } from './marks.js';
 import { strongIndexSeenAt } from './seen.js';
 import {
@@ -59,13 +58,14 @@ import {
   deviceWroteFieldInEntry,
   type StrongNode,
 } from './strong.js';
+import { FrameSearch } from './storedTexts.js';
 import { OverruledChangeDetector } from './unseen.js';
 import { WholeTextVersions } from './wholeTexts.js';
 
 /** A decoded record takes some kilobytes, and decoding it again takes some microseconds. */
 const NODES_CACHED_MIN = 256;
 const PART_NODES_KEPT_MAX = 16;
-const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024 } as const;
+const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024, referredBytes: 4 * 1024 * 1024 } as const;
 
 interface StoredOp {
   readonly op: Op;
@@ -101,6 +101,8 @@ export class Fold {
   shape = 0;
   /** The size of the commits that were applied since the index was last written. */
   unwrittenBytes = 0;
+  /** The part of `unwrittenBytes` that stays in the logs, and so takes no memory. */
+  private referredBytes = 0;
   /** New files that were committed from this copy's disk, and so needn't be marked for writing. */
   onDisk: ReadonlySet<NodeId> | null = null;
   private readonly tables: Tables;
@@ -140,6 +142,8 @@ export class Fold {
     const groups = this.groups.of(commit);
     const contentMsOf = contentTimesIn(commit, groups);
     const ops = stampedOps(commit, groups);
+    // The texts of small commits lie scattered over the logs, so reading many there would be slow.
+    const frame = live && isLargeCommit(commit) ? new FrameSearch(this.history, commit) : null;
     for (let next = 0; next < ops.length; next++) {
       const stamped = ops[next]!;
       const { op, time } = stamped;
@@ -148,7 +152,7 @@ export class Fold {
       if (node === null) continue;
       if (live && op.op === 'create' && op.type === 'file' && this.isUnknown(node)) {
         const first = firstOpsOf(node, ops, next, at.log);
-        this.addNewFile(node, newFileOf(op, first, number, at.seq, contentMsOf), first);
+        this.addNewFile(node, newFileOf(op, first, number, at.seq, contentMsOf), first, frame);
         next += first.ops.length - 1;
         continue;
       }
@@ -159,12 +163,14 @@ export class Fold {
         this.refold(node);
         continue;
       }
-      const after = this.withOp(node, this.node(node), op, stamped.at, at, stamped.offset, live);
+      const { offset } = stamped;
+      const after = this.withOp(node, this.node(node), op, stamped.at, at, offset, live, frame);
       // Moving a folder may cancel another move into or out of this very folder.
       const { kids } = this.node(node);
       this.put(node, after.kids === kids ? after : copyNodeWith(after, { kids }));
     }
     for (const { bytes } of commit.header.groups) this.unwrittenBytes += bytes;
+    this.referredBytes += frame?.foundBytes ?? 0;
     this.recheckDeletes();
     this.lateWork.noteCommit(commit);
     // The next part of a large change is about other files, so these needn't stay decoded.
@@ -178,13 +184,24 @@ export class Fold {
   }
 
   /** Has the same result as applying the ops one by one, but leaves folding them to the readers. */
-  private addNewFile(id: NodeId, file: NewFile, { ops, text, fields }: FirstOps): void {
-    const { tables } = this;
+  private addNewFile(
+    id: NodeId,
+    file: NewFile,
+    { ops, text, fields }: FirstOps,
+    frame: FrameSearch | null,
+  ): void {
     this.cached.delete(id);
-    tables.put(key.node(id), encodeNewFile(file));
-    const bytes = text === null ? null : utf8(text);
+    this.tables.put(key.node(id), encodeNewFile(file));
     const typed = ops.find(({ op }) => op.op === 'text');
-    if (bytes && typed) tables.put(key.text(id, hlcToHex(typed.time)), bytes);
+    const bytes =
+      typed === undefined || text === null
+        ? null
+        : this.documents.stored.putFirst(
+            key.text(id, hlcToHex(typed.time)),
+            text,
+            frame,
+            typed.offset,
+          );
     this.summaries.addNewFile(id, file, bytes, fields);
     this.markChanged(id);
     this.list(file, id, 'file');
@@ -360,6 +377,7 @@ export class Fold {
     ref: CommitRef,
     index: number,
     live: boolean,
+    frame: FrameSearch | null = null,
   ): NodeRecord {
     if (op.op === 'field') return live ? this.withField(node, op, at, ref) : node;
     const touched = live && op.op !== 'text' ? withOpRecorded(node, ref, at) : node;
@@ -382,7 +400,7 @@ export class Fold {
         return live ? this.deletes.withRevive(touched, ref) : touched;
       case 'text': {
         const head = { log: ref.log, seq: ref.seq, index, time: stampTime(at) };
-        const document = this.documents.add(id, node.document, op, head, live);
+        const document = this.documents.add(id, node.document, op, head, live, frame);
         const edited = live && isUserEdit(op) ? this.withEdit(id, node, at, ref) : node;
         return copyNodeWith(edited, { document });
       }
@@ -524,9 +542,17 @@ export class Fold {
     return this.changed.size > 0;
   }
 
-  /** True if the changes that aren't in the index yet take some megabytes of memory. */
+  /** True if the changes that aren't in the index yet take some megabytes of memory, or took long to fold. */
   get isFull(): boolean {
-    return this.changed.size >= UNSAVED_MAX.nodes || this.unwrittenBytes >= UNSAVED_MAX.bytes;
+    return (
+      this.changed.size >= UNSAVED_MAX.nodes ||
+      this.unwrittenBytes - this.referredBytes >= UNSAVED_MAX.bytes ||
+      this.referredBytes >= UNSAVED_MAX.referredBytes
+    );
+  }
+
+  noteIndexWritten(): void {
+    this.unwrittenBytes = this.referredBytes = 0;
   }
 
   /** Encodes changes into the index's overlay. */

@@ -33,9 +33,10 @@ export function firstOpsOf(
   for (; count < RUN_TOUCHES_MAX && ops[start + count]?.offset === offset + count; count++) {
     const { op } = ops[start + count]!;
     if (op.op === 'field' && op.node === node && isFirstWrite(op, fields, own)) fields.push(op);
-    else if (op.op === 'text' && op.node === node && text === null && isFirstText(op))
-      text = op.runs[0]![1] as string;
-    else break;
+    else if (op.op === 'text' && op.node === node && text === null) {
+      text = op.base === null ? insertedText(op, 0) : null;
+      if (text === null) break;
+    } else break;
   }
   return { ops: ops.slice(start, start + count), text, fields };
 }
@@ -68,8 +69,10 @@ function isFirstWrite(
   return orNull(() => fieldTypeByNumber(type)?.decode(arg, own)) != null;
 }
 
-/** Whether an op only inserts one text into an empty document. */
-function isFirstText({ base, runs, tombstones, instead = [] }: Op & { op: 'text' }): boolean {
-  if (base !== null || tombstones || instead.length > 0 || runs.length !== 1) return false;
-  return measureTextRuns(runs)?.needs === 0;
+/** The text that an op inserts at `position`. Null if the op does anything else. */
+export function insertedText(op: Op & { op: 'text' }, position: number): string | null {
+  const { runs, tombstones, instead = [] } = op;
+  const [at, what] = runs[0] ?? [];
+  if (tombstones || instead.length > 0 || runs.length !== 1 || at !== position) return null;
+  return typeof what === 'string' && measureTextRuns(runs) !== undefined ? what : null;
 }

@@ -2,7 +2,12 @@
 import { getOrInsert, pushTo, RecentCache, setBounded } from '../../core/collections.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
-import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
+import {
+  decodePayload,
+  encodePayload,
+  RECORD_HEAD_BYTES,
+  type FramePosition,
+} from '../../core/model/frame.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { CapId, CommitId, DeviceId, LogId, WorkspaceId } from '../../core/model/ids.js';
 import {
@@ -25,6 +30,7 @@ import {
   type LogRecord,
 } from '../index/records.js';
 import { offsetAfterRecord, type RecordPosition } from '../log/segment.js';
+import type { LogStore } from '../log/store.js';
 import { key, type Tables } from '../index/tables.js';
 import { Causality } from './causality.js';
 import { PurgeOrders } from './purgeOrders.js';
@@ -34,8 +40,6 @@ export interface CommitRef {
   readonly log: LogId;
   readonly seq: number;
 }
-
-export type PayloadReader = (record: LogRecord, position: RecordPosition) => Uint8Array;
 
 interface Unwritten {
   readonly commit: Commit;
@@ -85,7 +89,7 @@ export class History {
   constructor(
     readonly tables: Tables,
     readonly ws: WorkspaceId,
-    private readonly readPayload: PayloadReader,
+    readonly store: Pick<LogStore, 'payload' | 'part' | 'checksumOfPart'>,
     readonly purges = new PurgeOrders(),
   ) {
     this.ids = new CommitIdIndex(tables);
@@ -319,13 +323,21 @@ export class History {
     const record = this.record(at);
     if (log === null || record === null)
       throw new WnError('not_found', `no commit ${commitKey(at)} is held`);
-    const commit = decodePayload(this.readPayload(log, record.position), this.place(at));
+    const commit = decodePayload(this.store.payload(log, record.position), this.place(at));
     if (commit.id !== record.id) {
       throw new WnError('damage', `commit ${at.seq} of log ${at.log} is not what was stored`, {
         hint: 'run: wn fsck --repair',
       });
     }
     return commit;
+  }
+
+  /** Some bytes of a commit's frame. Null unless they are on disk and have `checksum`. */
+  partOfFrame(at: CommitRef, offset: number, length: number, checksum: number): Uint8Array | null {
+    const [log, position] = [this.log(at.log), this.record(at)?.position];
+    if (log === null || position === undefined || position === NOWHERE) return null;
+    const start = position.offset + RECORD_HEAD_BYTES + offset;
+    return this.store.part(log, { segment: position.segment, offset: start, length }, checksum);
   }
 
   /** The header fields that a frame leaves out, for the commit at `at`. */

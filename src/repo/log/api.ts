@@ -7,4 +7,5 @@ export {
   tokenHighWaterKey,
   type LogHighWaterMarks,
 } from './highWaterMarks.js';
+export { DAMAGE_HINT } from './records.js';
 export { segmentPath, type LogKey } from './segment.js';

@@ -84,7 +84,7 @@ export class RecordReader {
   }
 
   /** The stream's bytes from the first to the last position. Null if some are damaged. */
-  private whole(log: LogKey, positions: readonly RecordPosition[]): Uint8Array | null {
+  whole(log: LogKey, positions: readonly RecordPosition[]): Uint8Array | null {
     const [first, last] = [positions[0], positions.at(-1)];
     const end = last === undefined ? Infinity : last.offset + last.length;
     if (first === undefined || end > SEGMENT_STREAM_BYTES_MAX) return null;

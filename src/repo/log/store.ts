@@ -102,6 +102,18 @@ export class LogStore {
       : positions.map((position) => this.payload(log, position));
   }
 
+  /** Some bytes of a written record, which the caller must not change. Null unless they have `checksum`. */
+  part(log: LogKey, position: RecordPosition, checksum: number): Uint8Array | null {
+    const bytes = this.records.whole(log, [position]);
+    return bytes?.length === position.length && this.checksumOfPart(bytes) === checksum
+      ? bytes
+      : null;
+  }
+
+  checksumOfPart(bytes: Uint8Array): number {
+    return this.storage.crc32(bytes);
+  }
+
   /** Yields all items from a given point on. Unreadable bytes are items and never throw. */
   scan(log: LogKey, options: LogScanOptions = {}): AsyncGenerator<ScanItem, void, undefined> {
     return scanSegments(this.source, log, () => this.segments(log), options);

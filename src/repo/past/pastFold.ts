@@ -4,7 +4,6 @@
  */
 import { toHex } from '../../core/bytes.js';
 import { asArray, decodeCanonical } from '../../core/encoding/canonical.js';
-import { assert } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { includes, type Frontier } from '../history/frontier.js';
@@ -27,17 +26,7 @@ export class PastHistory extends History {
     private readonly present: History,
     readonly frontier: Frontier,
   ) {
-    super(
-      tables,
-      present.ws,
-      () => {
-        assert(
-          false,
-          'a past view must read commits through the present history, not from the disk',
-        );
-      },
-      present.purges,
-    );
+    super(tables, present.ws, present.store, present.purges);
   }
 
   override record(at: CommitRef): CommitRecord | null {

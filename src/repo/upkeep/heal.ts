@@ -2,7 +2,7 @@
  * Damaged data is missing data: `examineDamage` finds out what a copy has lost, and the next sync
  * brings it back through `ingestAndHeal` and `takeChunksAndHeal`.
  */
-import { isDamagedIndexError, WnError } from '../../core/errors.js';
+import { isDamagedDataError } from '../../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../../core/limits.js';
 import { logId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -49,8 +49,7 @@ export async function ingestAndHeal(
     if (knownDamage.isHistoryCut) await replica.transact(() => continueCutLogs(replica, expected));
     return result;
   } catch (error) {
-    const isOfLog = error instanceof WnError && error.code === 'damage' && knownDamage.hasSuspects;
-    if (!isOfLog || isDamagedIndexError(error)) throw error;
+    if (!isDamagedDataError(error) || !knownDamage.hasSuspects) throw error;
     const why = 'this copy must first heal a damaged commit';
     return { added: 0, pending: 0, forks: 0, rejected: [{ why, followsGap: true }] };
   }

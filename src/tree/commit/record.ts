@@ -7,7 +7,6 @@ import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
@@ -15,7 +14,7 @@ import type { Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
 import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { packBase, statSignatureOf, unpackBase, type TreeEntry } from '../snapshot/entry.js';
+import { packBase, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import {
   hadSeenCurrentVersion,
   recordedFolderNode,
@@ -35,6 +34,7 @@ import {
 import { PrivacyRecorder } from './recordPrivacy.js';
 import type { SaveKind } from './saveRecord.js';
 import type { FieldOfNode } from './strongDraft.js';
+import { refusesDamagedText, refusesFormerText } from './unusableBases.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import { newTextOps } from '../text/newText.js';
 import { fileHashOfBodyValue } from '../write/upToDate.js';
@@ -56,7 +56,6 @@ import {
   matchesEntryHash,
   renderDocumentAtPath,
   renderNode,
-  textAt,
   withCurrentFieldTypes,
 } from '../text/renderFile.js';
 import { textOfBytes } from '../text/mergeBytes.js';
@@ -318,7 +317,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   if (strong?.deleted === true && refusesEditOfDeleted(recording, entry)) return;
   if (strong?.deleted === true || created === null) return recordNew(recording, item);
   if (recording.draft.whole && !recording.literal) refuseUnseen(recording.replica, entry);
-  if (refusesFormerText(recording, entry, path)) return;
+  if (refusesFormerText(recording, entry, path) || refusesDamagedText(recording, entry)) return;
   const content = await readScannedContent(recording, item, node);
   if (content === null) return;
   const rewritten = content.kind !== 'text' && item.hash !== entry.hash;
@@ -530,28 +529,6 @@ function hasUnseenText(
     fieldsShown(replica, node),
   );
   return textOfEntry(replica, from) !== text;
-}
-
-/**
- * Leaves out and reports an edit of a text that lacked a commit's content (`formerTexts.ts`). No
- * version of the history has that text, so the edit would count as deleting what was fetched since.
- */
-function refusesFormerText(
-  { replica, literal, refused }: RecordState,
-  entry: TreeEntry,
-  path: string,
-): boolean {
-  const { node, base: packed } = entry;
-  if (literal || packed === null) return false;
-  const former = replica.view.formerTexts(node);
-  if (former.length === 0) return false;
-  const base = unpackBase(packed);
-  const wasOnDisk = (text: string): boolean => matchesEntryHash(entry, base, text);
-  if (!former.some(wasOnDisk) || wasOnDisk(textAt(replica, node, base.heads))) return false;
-  const [shown, edited] = [entry.path, path].map(pathAsShellArgument);
-  const next = `add what you want to keep from wn show ${shown}, then: wn commit --force ${edited}`;
-  refused.push({ path, why: `it lacks text that a repair has brought back; ${next}` });
-  return true;
 }
 
 /** Leaves out a file if only a strong commit may record its edits, and reports it. */

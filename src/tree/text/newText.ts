@@ -12,7 +12,7 @@ import type { Field } from '../fields/field.js';
 import { makeFieldOp } from '../fields/fieldOps.js';
 import type { Schema } from '../fields/schema.js';
 import { fieldsOfNewFile } from './parseFile.js';
-import { firstTextOp } from './textOps.js';
+import { firstTextOps } from './textOps.js';
 
 export interface NewText {
   readonly ops: readonly Op[];
@@ -28,10 +28,9 @@ export function newTextOps(
   text: string,
   schema: Schema,
 ): NewText | null {
-  const first = firstTextOp(node, text);
-  const fields = first && fieldsOfNewFile(path, text, schema);
-  if (first === null || fields === null) return null;
-  const ops = [first];
+  const fields = text === '' ? null : fieldsOfNewFile(path, text, schema);
+  if (fields === null) return null;
+  const ops = [...firstTextOps(node, text)];
   for (const [name, field] of fields) {
     const op = firstFieldOp(replica, node, name, field);
     if (op === null) return null;

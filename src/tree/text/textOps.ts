@@ -1,6 +1,7 @@
 /** Turns edits of a text into operations, each small enough for an op group. */
 import type { NodeId } from '../../core/model/ids.js';
 import { MERGE_RULES, type BaseRef, type Op, type TextRun } from '../../core/model/op.js';
+import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
@@ -132,9 +133,10 @@ function cutRun(run: TextRun): readonly TextRun[] {
   if (typeof what === 'number' || what.length * 3 <= TEXT_OP_BYTES_TARGET) return [run];
   const cut: TextRun[] = [];
   const step = Math.floor(TEXT_OP_BYTES_TARGET / 4);
-  const points = [...what];
+  const points = countCodePoints(what) === what.length ? what : [...what];
   for (let at = 0; at < points.length; at += step) {
-    cut.push([pos + at, points.slice(at, at + step).join('')]);
+    const part = points.slice(at, at + step);
+    cut.push([pos + at, typeof part === 'string' ? part : part.join('')]);
   }
   return cut;
 }

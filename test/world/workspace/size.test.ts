@@ -26,11 +26,22 @@ function storedFiles({ folder }: SimMachine): readonly string[] {
 }
 
 /** Counts a file with two names once, as the disk does. */
-function assertSmall(machine: SimMachine, share = 1): void {
+function assertSmall(machine: SimMachine, share = 0.6): void {
   const stats = storedFiles(machine).map((path) => fs.statSync(path, { bigint: true }));
   const sizes = new Map(stats.map(({ ino, size }) => [ino, Number(size)]));
   const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
   assert.ok(bytes <= share * TEXT_BYTES, `${TEXT_BYTES} bytes of text take ${bytes}`);
+}
+
+function flipBit(machine: SimMachine, kind: RegExp): void {
+  const file = storedFiles(machine).find((path) => kind.test(path))!;
+  const bytes = fs.readFileSync(file);
+  bytes[bytes.length >> 1]! ^= 1;
+  fs.writeFileSync(file, bytes);
+}
+
+function editAll(machine: SimMachine): void {
+  for (const [name] of notes(10_000)) machine.write(name, `${machine.read(name)}More.\n`);
 }
 
 async function imported(world: SimWorld, files = notes(10_000)): Promise<SimMachine> {
@@ -61,6 +72,17 @@ describe('the size of a repository', () => {
       assertSmall(anchor);
     }));
 
+  it('is as small for one long text, which takes several commits', () =>
+    inWorld(async (world) => {
+      const text = notes(10_000)
+        .map(([, note]) => note)
+        .join('😀');
+      const ann = await imported(world, [['long.md', text.repeat(3)]]);
+      const ben = await joined(world, ann);
+      assert.equal(ben.read('long.md'), text.repeat(3));
+      for (const machine of [ann, ben]) assertSmall(machine, 3 * 0.4);
+    }));
+
   it('stays small for short notes', () =>
     inWorld(async (world) => assertSmall(await imported(world, notes(1_000)), 1.5)));
 
@@ -83,11 +105,8 @@ describe('a compressed repository', () => {
       const ann = await imported(world);
       const ben = await joined(world, ann);
       for (const kind of [/index\.mdb$/, /\.segz$/]) {
-        const file = storedFiles(ben).find((path) => kind.test(path))!;
-        const bytes = fs.readFileSync(file);
-        bytes[bytes.length >> 2]! ^= 1;
-        fs.writeFileSync(file, bytes);
-        for (const [name] of notes(10_000)) ben.write(name, `${ben.read(name)}More.\n`);
+        flipBit(ben, kind);
+        editAll(ben);
         await ben.ok('commit', '-m', 'edit');
         await ben.ok('sync');
         await ben.ok('fsck', '--full');
@@ -96,9 +115,33 @@ describe('a compressed repository', () => {
         assert.equal(ann.read(name), `${text}More.\nMore.\n`);
     }));
 
+  it('heals and commits in one sync if the only copy of an edited file’s text is damaged', () =>
+    inWorld(async (world) => {
+      const ann = await imported(world);
+      const ben = await joined(world, ann);
+      flipBit(ben, /\.segz$/);
+      editAll(ben);
+      await ben.ok('sync', '-m', 'edit');
+      for (const [name, text] of notes(10_000)) assert.equal(ann.read(name), `${text}More.\n`);
+    }));
+
+  it('commits the other files while no copy can heal a damaged text', () =>
+    inWorld(async (world) => {
+      const ann = await imported(world);
+      flipBit(ann, /\.segz$/);
+      editAll(ann);
+      const { exit, result } = await ann.run('commit', '-m', 'edit');
+      assert.equal(exit, 3);
+      const leftOut: { path: string; why: string }[] = result.refused;
+      assert.ok(leftOut.length > 0 && leftOut.length < 10);
+      for (const { why } of leftOut) assert.match(why, /its last version is damaged here/);
+      assert.equal((await ann.run('status')).result.changes.length, leftOut.length);
+      for (const [name, text] of notes(10_000)) assert.equal(ann.read(name), `${text}More.\n`);
+    }));
+
   it('keeps nothing of a purged file', () =>
     inWorld(async (world) => {
-      const ann = await imported(world, [...notes(10_000), ['key.md', 'SECRET\n'.repeat(500)]]);
+      const ann = await imported(world, [...notes(10_000), ['key.md', 'SECRET\n'.repeat(100)]]);
       const leaks = (): string[] => findSecrets(filesBelow(ann.folder), /SECRET/);
       assert.match(leaks().sort().join(), /index\/copy-.*index\.mdb.*\.segz/);
       await ann.ok('purge', 'key.md', '--yes');

@@ -1,0 +1,51 @@
+/** Leaves out the edits that can't be compared with the version on which they were made. */
+import { isDamagedDataError } from '../../core/errors.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { DAMAGE_HINT } from '../../repo/log/api.js';
+import type { Replica } from '../../repo/replica.js';
+import type { SkippedPath } from '../paths/names.js';
+import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
+import { matchesEntryHash, textAt } from '../text/renderFile.js';
+
+interface Recording {
+  readonly replica: Replica;
+  readonly literal: boolean;
+  readonly refused: SkippedPath[];
+}
+
+/**
+ * Leaves out and reports an edit of a text that lacked a commit's content (`formerTexts.ts`). No
+ * version of the history has that text, so the edit would count as deleting what was fetched since.
+ */
+export function refusesFormerText(
+  { replica, literal, refused }: Recording,
+  entry: TreeEntry,
+  path: string,
+): boolean {
+  const { node, base: packed } = entry;
+  if (literal || packed === null) return false;
+  const former = replica.view.formerTexts(node);
+  if (former.length === 0) return false;
+  const base = unpackBase(packed);
+  const wasOnDisk = (text: string): boolean => matchesEntryHash(entry, base, text);
+  if (!former.some(wasOnDisk) || wasOnDisk(textAt(replica, node, base.heads))) return false;
+  const [shown, edited] = [entry.path, path].map(pathAsShellArgument);
+  const next = `add what you want to keep from wn show ${shown}, then: wn commit --force ${edited}`;
+  refused.push({ path, why: `it lacks text that a repair has brought back; ${next}` });
+  return true;
+}
+
+/** Leaves out a file whose last version is in a damaged part of the logs, so that others can be committed. */
+export function refusesDamagedText(
+  { replica, refused }: Recording,
+  { node, path, base }: TreeEntry,
+): boolean {
+  try {
+    if (base !== null) replica.view.text(node);
+    return false;
+  } catch (error) {
+    if (!isDamagedDataError(error)) throw error;
+    refused.push({ path, why: `its last version is damaged here; ${DAMAGE_HINT}` });
+    return true;
+  }
+}
