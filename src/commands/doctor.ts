@@ -8,7 +8,6 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
-import { hasSeriousWarning } from '../app/doctor/strictness.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderFindingTable } from '../cli/render/findings.js';
 import { openRepositoryToHeal } from '../app/workspace/repository.js';
@@ -42,15 +41,15 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   static override readonly examples = ['wn doctor', 'wn doctor --quiet --strict'];
   static override readonly reports = true;
   static override readonly result =
-    '{findings: [{check, level: ok|warning|problem, message, repair?, kind?, subject?}], problems, warnings}';
+    '{findings: [{check, level: ok|warning|problem, message, repair?, kind?, subject?}], problems, warnings}; warnings counts those for which --strict fails';
 
   protected async execute(): Promise<Outcome<DoctorResult>> {
     const repository = await openRepositoryToHeal(this.context);
     const result = await runChecks(this.context, repository, this.flags.timeout);
     const { findings, problems, warnings } = result;
-    const isSerious = this.flags.strict && (await hasSeriousWarning(repository.replica, findings));
-    if (problems === 0 && !isSerious) return result;
-    const message = `found ${countWithNoun(problems, 'problem')} and ${countWithNoun(warnings, 'warning')}`;
+    if (problems === 0 && (warnings === 0 || !this.flags.strict)) return result;
+    const shown = findings.filter(({ level }) => level === 'warning').length;
+    const message = `found ${countWithNoun(problems, 'problem')} and ${countWithNoun(shown, 'warning')}`;
     return new ResultWithExitCode(result, EXIT.conditionNotMet, message);
   }
 

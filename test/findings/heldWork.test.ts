@@ -202,10 +202,12 @@ describe('work that waits', () => {
     await desk.ok('doctor', '--strict');
     sharedClock(desk).aheadMs = 2 * DAY_MS;
     await desk.ok('commit');
-    assert.equal((await desk.ok('doctor', '--strict')).warnings, 1);
+    const waiting = await desk.ok('doctor', '--strict');
+    assert.ok(waiting.findings.some(({ kind }: Json) => kind === 'unsynced'));
+    assert.equal(waiting.warnings, 0);
     sharedClock(desk).aheadMs = 4 * DAY_MS;
-    const { exit, text } = await desk.run('doctor', '--strict', '--quiet');
-    assert.equal(exit, 4);
+    const { exit, result, text } = await desk.run('doctor', '--strict', '--quiet');
+    assert.deepEqual([exit, result.warnings], [4, 1]);
     assert.match(text, /1 to send.*\n.*wn sync drive/);
     await desk.ok('sync', 'drive');
     await desk.ok('doctor', '--strict');

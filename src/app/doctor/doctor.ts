@@ -25,10 +25,12 @@ import { checkQuorum } from './quorumCheck.js';
 import { checkClocks, checkRemotes, checkVersions } from './remoteChecks.js';
 import { checkRights } from './rightsCheck.js';
 import { checkSchedule } from './scheduleCheck.js';
+import { isSeriousWarning } from './strictness.js';
 
 export interface DoctorResult {
   readonly findings: readonly (Finding & { readonly check: string })[];
   readonly problems: number;
+  /** Only the serious ones. */
   readonly warnings: number;
 }
 
@@ -67,9 +69,10 @@ export async function runChecks(
     );
     findings.push(...all.map((finding) => ({ check, ...finding })));
   }
-  const count = (wanted: Finding['level']): number =>
-    findings.filter(({ level }) => level === wanted).length;
-  return { findings, problems: count('problem'), warnings: count('warning') };
+  const problems = findings.filter(({ level }) => level === 'problem').length;
+  let warnings = 0;
+  for (const each of findings) if (await isSeriousWarning(here.replica, each)) warnings += 1;
+  return { findings, problems, warnings };
 }
 
 function failureOf(error: WnError): Finding {

@@ -1,4 +1,4 @@
-/** Chooses the warnings for which `wn doctor --strict` fails. */
+/** Chooses the warnings that the doctor's result counts, and for which `--strict` fails. */
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
@@ -12,20 +12,17 @@ const UNSENT_FOR_LONG_MS = 86_400_000;
  * Leaves out work that only waits for the next commit or sync. Otherwise a monitor beside a schedule
  * would raise an alarm after each edit.
  */
-export async function hasSeriousWarning(
+export async function isSeriousWarning(
   replica: Replica,
-  findings: readonly (Finding & { readonly check: string })[],
+  finding: Finding & { readonly check: string },
 ): Promise<boolean> {
-  const nowMs = replica.ports.clock.wallMs();
-  for (const each of findings) {
-    if (each.level !== 'warning' || each.kind === 'uncommitted') continue;
-    // Advice on a risk, which monitors that were set up without it must not take for a fault.
-    if (each.check === 'control') continue;
-    if (each.kind !== 'unsynced') return true;
-    if (each.subject === undefined) continue;
-    if (nowMs - (await oldestUnsentMs(replica, each.subject)) > UNSENT_FOR_LONG_MS) return true;
-  }
-  return false;
+  if (finding.level !== 'warning') return false;
+  const { kind, check, subject } = finding;
+  // `control` is advice on a risk, which monitors that were set up without it must not take for a fault.
+  if (kind === 'uncommitted' || check === 'control') return false;
+  if (kind !== 'unsynced') return true;
+  const oldestMs = subject === undefined ? Infinity : await oldestUnsentMs(replica, subject);
+  return replica.ports.clock.wallMs() - oldestMs > UNSENT_FOR_LONG_MS;
 }
 
 /** The time of this copy's oldest own commit that the remote lacks. Infinite if it lacks none. */
