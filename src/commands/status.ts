@@ -61,7 +61,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   };
   static override readonly flags = {
     all: Flags.boolean({
-      description: 'Give each device and each finding a line, however many there are.',
+      description: 'Give each device and each finding a line. A pipe always gets each device.',
     }),
     device: Flags.string({
       helpValue: 'TEXT',

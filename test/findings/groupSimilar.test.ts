@@ -1,12 +1,12 @@
 /** Reports about hundreds of members fit on a screen, and say how to see the rest. */
 import assert from 'node:assert/strict';
 import type { DeviceStatus } from '../../src/app/findings/backgroundStatus.js';
-import { TextOutput } from '../../src/cli/output.js';
+import { PLAIN_STYLE, TextOutput } from '../../src/cli/output.js';
 import { renderBackground } from '../../src/cli/render/background.js';
 import { renderFindingTable } from '../../src/cli/render/findings.js';
 
-function linesOf(render: (out: TextOutput) => void): string[] {
-  const out = new TextOutput();
+function linesOf(render: (out: TextOutput) => void, isTerminal = false): string[] {
+  const out = new TextOutput({ ...PLAIN_STYLE, isTerminal });
   render(out);
   return Buffer.from(out.content()).toString().trimEnd().split('\n');
 }
@@ -59,8 +59,8 @@ describe('the devices in wn status', () => {
   }));
   const status = { up: 'running', devices, problems: [], typedOver: 0 } as const;
 
-  it('are counted, except for connected ones that lag', () => {
-    const lines = linesOf((out) => renderBackground(status, 0, out, false));
+  it('are counted in a terminal, except for connected ones that lag', () => {
+    const lines = linesOf((out) => renderBackground(status, 0, out, false), true);
     assert.match(lines[0]!, /^m19 .*3 commits behind$/);
     assert.deepEqual(lines.slice(6), [
       '14 more devices connected: m5, m6, m7 and 11 more',
@@ -70,7 +70,8 @@ describe('the devices in wn status', () => {
     ]);
   });
 
-  it('each have a line with --all', () => {
-    assert.equal(linesOf((out) => renderBackground(status, 0, out, true)).length, 500);
+  it('each have a line with --all, and in a pipe', () => {
+    assert.equal(linesOf((out) => renderBackground(status, 0, out, true), true).length, 500);
+    assert.equal(linesOf((out) => renderBackground(status, 0, out, false)).length, 500);
   });
 });

@@ -6,7 +6,7 @@ import { NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 
-/** Above this number, only some devices get a line of their own. */
+/** Above this number, a terminal shows a line for only some devices. */
 const DEVICE_LINES_MAX = 10;
 const CONNECTED_LINES_MAX = 6;
 
@@ -18,7 +18,8 @@ export function renderBackground(
 ): void {
   if (up === 'running' && devices.length === 0)
     out.line('syncs in the background; to add a device: wn pair');
-  const listed = showsAll || devices.length <= DEVICE_LINES_MAX ? devices : mostTelling(devices);
+  const isCut = !showsAll && out.style.isTerminal && devices.length > DEVICE_LINES_MAX;
+  const listed = isCut ? mostTelling(devices) : devices;
   out.table(listed.map((each) => [nameOf(each), wayText(each), stateText(each, nowMs)]));
   if (listed.length === devices.length) return;
   const rest = devices.filter((each) => !listed.includes(each));
