@@ -33,11 +33,16 @@ export async function leaveWorkspace(
     if (error instanceof WnError && error.code === 'invalid' && !hasRight()) return undefined;
     throw error;
   });
-  const more = ending === undefined ? {} : { ending };
+  const more = ending === undefined ? {} : { ending: withoutUnsent(ending) };
   if (options.dryRun) return { ...nothingExchanged(repository), ...more, dryRun: true };
   const told = await tellRemotes(context, repository, await endBackgroundSync(context, repository));
   if (!(told instanceof ResultWithExitCode)) return { ...told, ...more };
   return new ResultWithExitCode({ ...told.result, ...more }, told.exit, told.message);
+}
+
+/** The push comes later, and its result says which remotes still lack the revocation. */
+function withoutUnsent({ unsent: _, ...ending }: RevokeResult): RevokeResult {
+  return ending;
 }
 
 function nothingExchanged({ replica }: Repository): SyncResult {
