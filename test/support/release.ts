@@ -1,6 +1,6 @@
 /** Builds the program of an earlier commit from Git's history, to run it beside today's. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './program.js';
 
@@ -12,10 +12,16 @@ export const RELEASE_BEFORE_PURGE = '5343d63f';
 export const PROMISED_RELEASES = ['e164762a', 'd830cb9f'] as const;
 
 /**
- * Builds in `folder`, with that commit's packages. Returns a `launcher` for devices and anchors, which
- * starts that program in place of today's.
+ * Builds in `folder`, with that commit's packages, unless it has a build. Returns a `launcher` for
+ * devices and anchors, which starts that program in place of today's.
  */
 export function buildRelease(commit: string, folder: string): readonly string[] {
+  if (!existsSync(join(folder, 'dist/wn.cjs'))) build(commit, folder);
+  // The launcher gets Node's path and today's program as its first two arguments.
+  return ['sh', '-c', 'node=$1; shift 2; exec "$node" "$0" "$@"', join(folder, 'bin/wn.js')];
+}
+
+function build(commit: string, folder: string): void {
   mkdirSync(folder, { recursive: true });
   const archive = join(folder, 'source.tar');
   execFileSync('git', ['archive', '--output', archive, commit], { cwd: ROOT });
@@ -23,6 +29,4 @@ export function buildRelease(commit: string, folder: string): readonly string[] 
   const inFolder = { cwd: folder, encoding: 'utf8' } as const;
   execFileSync('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit'], inFolder);
   execFileSync('npm', ['run', 'build'], inFolder);
-  // The launcher gets Node's path and today's program as its first two arguments.
-  return ['sh', '-c', 'node=$1; shift 2; exec "$node" "$0" "$@"', join(folder, 'bin/wn.js')];
 }

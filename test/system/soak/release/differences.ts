@@ -128,11 +128,18 @@ function show(value: unknown): string {
   return `${text.slice(0, 40)}… #${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;
 }
 
-/** Replaces help texts, and what differs between runs: ids, keys, times, tickets and receipts. */
+/**
+ * Replaces help texts, the program's version, and what differs between runs: ids, keys, times, tickets,
+ * receipts, and the hashes in the comments of `WN-CONFLICTS.md`.
+ */
 function hide(text: string): string {
   if (/^wn .*\n\nUSAGE\n/.test(text)) return '[HELP]';
   if (text.startsWith('wn-recovery-key-1\n')) return '[RECOVERY KEY]';
   // Redirected output, which is compared as the command's JSON.
   if (text.startsWith('{"ok":')) return '[JSON]';
-  return new Placeholders('[ROOT]').hide(text.replace(/\b(wn-[a-z]+-\d)\.[\w\n.-]+/g, '[$1]'));
+  const plain = text
+    .replace(/\b(wn-[a-z]+-\d)\.[\w\n.-]+/g, '[$1]')
+    .replace(/^\d+\.\d+\.\d+$|(?<=\bwn )\d+\.\d+\.\d+/g, '[VERSION]')
+    .replace(/(?<=<!-- )[0-9a-f]{12}(?= \w+ -->)/g, '[HASH]');
+  return new Placeholders('[ROOT]').hide(plain);
 }

@@ -25,6 +25,7 @@ const CHANGED_EXIT_CODE: PlantedFault = {
 export interface BuiltRelease {
   readonly commit: string;
   readonly folder: string;
+  readonly launcher: readonly string[];
 }
 
 /** Runs each scenario whose path begins with `prefix` in the simulated worlds of both programs. */

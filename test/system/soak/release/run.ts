@@ -10,16 +10,15 @@ import {
 } from './promises.js';
 import { SETUPS, shareWithRelease } from './share.js';
 
-interface Build extends BuiltRelease {
-  readonly launcher: readonly string[];
-}
-
-/** `--n 2` only compares the scenarios, and `ONLY=claims/` chooses some of them. */
+/**
+ * `--n 2` only compares the scenarios, and `ONLY=claims/` chooses some of them. `RELEASES` names a
+ * folder that keeps the builds for the next run.
+ */
 export function runWithRelease() {
   let top: string | undefined;
-  const builds = new Map<string, Build>();
-  const built = (commit: string): Build => {
-    const folder = join((top ??= scratch()), commit);
+  const builds = new Map<string, BuiltRelease>();
+  const built = (commit: string): BuiltRelease => {
+    const folder = join(process.env['RELEASES'] ?? (top ??= scratch()), commit);
     const build = builds.get(commit) ?? { commit, folder, launcher: buildRelease(commit, folder) };
     builds.set(commit, build);
     return build;
@@ -30,8 +29,8 @@ export function runWithRelease() {
     ),
     () => findPlantedExitCode(built(PROMISED_RELEASES[0])),
     ...PROMISED_RELEASES.map((commit) => () => runLibraryTests(built(commit))),
-    ...SETUPS.map(
-      () => (seed: number) => shareWithRelease(seed, built(RELEASE_BEFORE_PURGE).launcher),
+    ...[PROMISED_RELEASES[0], RELEASE_BEFORE_PURGE].flatMap((commit) =>
+      SETUPS.map(() => (seed: number) => shareWithRelease(seed, built(commit))),
     ),
   ];
   return {

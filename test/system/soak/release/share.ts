@@ -8,7 +8,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess, eventually } from '../../../support/anchor.js';
 import { Device, discard, scratch } from '../../../support/device.js';
+import { RELEASE_BEFORE_PURGE } from '../../../support/release.js';
 import { runRunnersAtOnce } from '../runners.js';
+import type { BuiltRelease } from './promises.js';
 
 type Program = 'old' | 'new';
 
@@ -32,15 +34,16 @@ const SCHEMA = `types:
       labels: {type: set}
 `;
 
-export async function shareWithRelease(seed: number, launcher: readonly string[]): Promise<void> {
-  await share(SETUPS[seed % SETUPS.length]!, { old: launcher, new: [] });
-  await runRunnersAtOnce(seed, 15, launcher);
+export async function shareWithRelease(seed: number, release: BuiltRelease): Promise<void> {
+  await share(SETUPS[seed % SETUPS.length]!, release);
+  await runRunnersAtOnce(seed, 15, release.launcher);
 }
 
 async function share(
   setup: (typeof SETUPS)[number],
-  launchers: Readonly<Record<Program, readonly string[]>>,
+  { commit, launcher }: BuiltRelease,
 ): Promise<void> {
+  const launchers = { old: launcher, new: [] };
   const top = scratch();
   const anchors: AnchorProcess[] = [];
   try {
@@ -64,7 +67,7 @@ async function share(
     const [old, fresh] = [await agent('old'), await agent('new')];
     await takeTurns(old, fresh);
     await writeStrongly(old, fresh);
-    await arriveLate(old, fresh);
+    await arriveLate(old, fresh, commit === RELEASE_BEFORE_PURGE ? [] : ['late']);
     await syncThroughStorage(old, fresh, join(top, 'storage'));
   } finally {
     for (const anchor of anchors) await anchor.stop('SIGKILL');
@@ -98,8 +101,8 @@ async function writeStrongly(old: Device, fresh: Device): Promise<void> {
   assert.match(read(fresh), /^build: 2$/m);
 }
 
-/** The old program lists no late work, but folds it and its undoing like the new one. */
-async function arriveLate(old: Device, fresh: Device): Promise<void> {
+/** An old program that lists no late work still folds it and its undoing like the new one. */
+async function arriveLate(old: Device, fresh: Device, listedByOld: readonly string[]): Promise<void> {
   await claim(fresh, '3s');
   append(fresh, 'Too late.');
   await fresh.json(['commit', '-m', 'late']);
@@ -107,7 +110,7 @@ async function arriveLate(old: Device, fresh: Device): Promise<void> {
   await old.json(['release', TASK]);
   await syncAndCompare(fresh, old);
   assert.match(read(old), /Too late/);
-  assert.deepEqual([await conflictKinds(old), await conflictKinds(fresh)], [[], ['late']]);
+  assert.deepEqual([await conflictKinds(old), await conflictKinds(fresh)], [listedByOld, ['late']]);
   await fresh.json(['conflicts', TASK, '--resolve', 'theirs']);
   await syncAndCompare(fresh, old);
   assert.doesNotMatch(read(old), /Too late/);
