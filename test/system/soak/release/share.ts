@@ -102,7 +102,11 @@ async function writeStrongly(old: Device, fresh: Device): Promise<void> {
 }
 
 /** An old program that lists no late work still folds it and its undoing like the new one. */
-async function arriveLate(old: Device, fresh: Device, listedByOld: readonly string[]): Promise<void> {
+async function arriveLate(
+  old: Device,
+  fresh: Device,
+  listedByOld: readonly string[],
+): Promise<void> {
   await claim(fresh, '3s');
   append(fresh, 'Too late.');
   await fresh.json(['commit', '-m', 'late']);
