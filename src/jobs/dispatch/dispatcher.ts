@@ -34,6 +34,9 @@ const READ_TIME_SHARE = 0.05;
 const SORT_TIME_SHARE = 0.1;
 const QUERY_TIME_SHARE = 0.1;
 const READ_PAUSE_MS_MAX = 100;
+/** While each queue has so many due jobs, sorting is slow and no worker waits for it. */
+const LONG_QUEUE_JOBS = 1_000;
+const LONG_QUEUE_SORT_MS = 1_000;
 const OFFERS_WANTED_MAX = 10_000;
 /** The time between two rounds of requests is a millisecond for so many workers, up to a limit. */
 const WORKERS_PER_ROUND_MS = 20;
@@ -318,7 +321,9 @@ export class Dispatcher {
     }
     this.waitingCount = jobs.cache.waitingCount;
     this.sortedUntilMs = jobs.cache.nextDueMs(nowMs);
-    this.nextSortMs = startMs + (clock.monotonicMs() - startMs) / SORT_TIME_SHARE;
+    const areLong = [...this.queues.values()].every(({ due }) => due.length >= LONG_QUEUE_JOBS);
+    const pauseMs = (clock.monotonicMs() - startMs) / SORT_TIME_SHARE;
+    this.nextSortMs = startMs + Math.max(pauseMs, areLong ? LONG_QUEUE_SORT_MS : 0);
   }
 
   /** Gives each idle worker one job at a time, so that the workers share a burst of jobs. */
