@@ -30,6 +30,9 @@ import {
 import type { Engine, Execution, ExecutionInput, ExecutionState } from '../engine/engine.js';
 import { engineOptions, isSocketPath } from './chooseEngine.js';
 
+/** A fleet's first jobs after a pause would all wait for new processes, whose code is still slow. */
+const PROCESS_IDLE_MS = 600_000;
+
 type Ready = (address: string) => Promise<void>;
 
 export interface EngineServerOptions {
@@ -51,7 +54,7 @@ export async function runEngineServer(
     { length: availableParallelism() },
     () => () => Promise.resolve(startEngineProcess()),
   );
-  const pool = new RemoteEngine(processes, engineOptions(context));
+  const pool = new RemoteEngine(processes, { ...engineOptions(context), idleMs: PROCESS_IDLE_MS });
   const engine = new MeasuredEngine(pool, context.clock);
   const status =
     http === undefined ? null : await serveMetrics(context, engine, parseListenAddress(http));

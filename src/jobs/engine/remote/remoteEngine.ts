@@ -47,6 +47,8 @@ export type EngineDialer = () => Promise<{
 
 export interface RemoteEngineOptions extends EngineConnectionOptions {
   readonly rng: Rng;
+  /** Default: `ENGINE_IDLE_MS`. */
+  readonly idleMs?: number;
 }
 
 export class RemoteEngine implements Engine {
@@ -113,7 +115,7 @@ export class RemoteEngine implements Engine {
   startIdleTimer(): void {
     this.cancelIdleTimer();
     this.cancelIdleTimer = this.options.clock.after(
-      ENGINE_IDLE_MS,
+      this.options.idleMs ?? ENGINE_IDLE_MS,
       () => void this.disconnect(true),
     );
   }
