@@ -10,10 +10,12 @@ import { overrideChannel } from '../../core/channels.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
+import type { CommitRun } from '../../repo/history/api.js';
 import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
 import { runSync, type FollowHooks, type SyncReport } from '../../sync/driver.js';
 import { admitAndAnswerGreeting } from '../../sync/handover.js';
 import { denyAndClose, readGreeting, type Greeting } from '../../sync/session/readHello.js';
+import type { SyncStore } from '../../sync/session/store.js';
 import type { Voucher } from '../../sync/session/vouching.js';
 import type { RateLimiter, SharedReplica } from '../../sync/shared.js';
 import { answerAboutStartingPoint } from '../../sync/startingPointCall.js';
@@ -124,6 +126,9 @@ type WorkspaceSessionResult =
   /** Any other kind of session. */
   | { readonly kind: 'call'; readonly error: WnError | null };
 
+/** Serves the channel of an admitted caller. */
+type CallHandler = (channel: SecureChannel) => Promise<void>;
+
 export class SessionServer<Workspace extends ServedWorkspace> {
   private readonly runnerLogs = new RunnerLogPool();
 
@@ -159,7 +164,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
 
   private async dispatch(greeting: Greeting, caller: Caller): Promise<WorkspaceSessionResult> {
     const { host } = this;
-    const { acceptHosting, acceptVoter, acceptLink } = host;
+    const { acceptHosting } = host;
     const { mode, workspace: id } = greeting.hello;
     if (mode === 'host' && acceptHosting !== undefined) return asCall(acceptHosting(greeting));
     let workspace: Workspace | null;
@@ -172,40 +177,55 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       await denyAndClose(greeting.channel);
       return { kind: 'unknown_workspace' };
     }
+    const { shared } = workspace;
     try {
-      if (mode === 'group') return await asCall(this.answerRequests(workspace, greeting, caller));
-      if (mode === 'member' && acceptVoter !== undefined) {
-        const accept = (channel: SecureChannel): Promise<void> => acceptVoter(id, channel);
-        return await asCall(whileAdmitted(workspace.shared, greeting, caller, accept));
-      }
-      if (mode === 'jobs' && host.acceptWorker !== undefined)
-        return await asCall(this.answerWorker(workspace, greeting, caller));
-      if (mode === 'runner') return await asCall(this.answerRunner(workspace, greeting, caller));
-      if (mode === 'start') {
-        const { shared } = workspace;
-        const answer = (channel: SecureChannel): Promise<void> =>
-          answerAboutStartingPoint(
-            shared,
-            shared.channel(channel, caller.rateLimiter),
-            greeting.hello.device,
-          );
-        return await asCall(whileAdmitted(shared, greeting, caller, answer));
-      }
-      if (mode === 'seat' && workspace.live !== undefined)
-        return await asCall(answerAboutSeat(workspace.live, greeting, caller));
-      if (mode === 'link' && acceptLink !== undefined && caller.isLinked !== true) {
-        const accept = (channel: SecureChannel): Promise<void> => acceptLink(channel, caller);
-        return await asCall(whileAdmitted(workspace.shared, greeting, caller, accept));
-      }
+      const serve = this.handlerOf(workspace, greeting, caller);
+      if (serve !== undefined) return await asCall(whileAdmitted(shared, greeting, caller, serve));
       if ((mode === 'link' || mode === 'sessions') && caller.isLinked !== true)
         return await asCall(this.answerLink(workspace, greeting, caller));
       // The sync session also refuses the kinds of call that this host doesn't take.
       const report = await this.exchange(workspace, greeting.channel, caller, 'answer');
-      const { shared } = workspace;
       const problem = await shared.read(() => sessionProblem(shared.replica, report));
       return { kind: 'exchange', report, problem };
     } finally {
       workspace.release();
+    }
+  }
+
+  /** Undefined for a sync, for a link of sessions, and for a call that this host doesn't take. */
+  private handlerOf(
+    workspace: Workspace,
+    greeting: Greeting,
+    caller: Caller,
+  ): CallHandler | undefined {
+    const { host, context } = this;
+    const { acceptVoter, acceptWorker, acceptLink } = host;
+    const { shared, live } = workspace;
+    const { mode, device, workspace: id } = greeting.hello;
+    switch (mode) {
+      case 'group':
+        return async (channel) => {
+          const decider = new EarlyRequestGate(
+            await host.deciderFor(workspace, greeting, caller),
+            shared,
+          );
+          await serveRpc(channel, decider, context.clock, admissionCheck(shared, greeting));
+        };
+      case 'member':
+        return acceptVoter && ((channel) => acceptVoter(id, channel));
+      case 'jobs':
+        return acceptWorker && this.workerHandler(workspace, greeting, caller);
+      case 'runner':
+        return this.runnerHandler(workspace, greeting, caller);
+      case 'start':
+        return (channel) =>
+          answerAboutStartingPoint(shared, shared.channel(channel, caller.rateLimiter), device);
+      case 'seat':
+        return live && ((channel) => answerSeatCall(groupOf(live), channel, device));
+      case 'link':
+        return caller.isLinked ? undefined : acceptLink && ((link) => acceptLink(link, caller));
+      default:
+        return undefined;
     }
   }
 
@@ -227,22 +247,12 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     await serveLink(channel, context.clock, answer, caller.signal).finally(stopChecks);
   }
 
-  /** Answers requests to the consensus group until the connection ends. */
-  private answerRequests(workspace: Workspace, greeting: Greeting, caller: Caller): Promise<void> {
-    const { shared } = workspace;
-    const mayAsk = admissionCheck(shared, greeting);
-    return whileAdmitted(shared, greeting, caller, async (channel) => {
-      const decider = await this.host.deciderFor(workspace, greeting, caller);
-      await serveRpc(channel, new EarlyRequestGate(decider, shared), this.context.clock, mayAsk);
-    });
-  }
-
-  private answerWorker(workspace: Workspace, greeting: Greeting, caller: Caller): Promise<void> {
+  private workerHandler(workspace: Workspace, greeting: Greeting, caller: Caller): CallHandler {
     const { host } = this;
     const { shared } = workspace;
     const { rateLimiter } = caller;
     const store = shared.store(undefined, rateLimiter);
-    return whileAdmitted(shared, greeting, caller, async (channel) => {
+    return async (channel) => {
       // A worker never hangs up, so an anchor that stops mustn't wait for it.
       caller.isFollowing = true;
       await host.acceptWorker?.(shared.replica.ws, {
@@ -250,18 +260,13 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         channel: shared.channel(channel, rateLimiter),
         decider: await host.deciderFor(workspace, greeting, caller),
         mayAsk: admissionCheck(shared, greeting),
-        async ingest(runs) {
-          const result = await store.ingest(runs);
-          host.onCommits?.(result.added, 0);
-          shared.announce();
-          return result;
-        },
+        ingest: (runs) => this.ingest(shared, store, runs),
       });
-    });
+    };
   }
 
   /** Answers a job without a copy. */
-  private answerRunner(workspace: Workspace, greeting: Greeting, caller: Caller): Promise<void> {
+  private runnerHandler(workspace: Workspace, greeting: Greeting, caller: Caller): CallHandler {
     const { host } = this;
     const { shared, live } = workspace;
     const { rateLimiter, signal } = caller;
@@ -270,10 +275,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       decider: () => host.deciderFor(workspace, greeting, caller),
       mayAsk: admissionCheck(shared, greeting),
       applyEntries: async () => host.beforeExchange?.(workspace),
-      async ingest(runs) {
-        const result = await shared.store(undefined, rateLimiter).ingest(runs);
-        host.onCommits?.(result.added, 0);
-        shared.announce();
+      ingest: async (runs) => {
+        const result = await this.ingest(shared, shared.store(undefined, rateLimiter), runs);
         await live?.files.flush().catch(host.onError);
         return result;
       },
@@ -281,9 +284,14 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       // An anchor that stops mustn't wait for a job whose command runs for an hour.
       setIdle: (isIdle) => (caller.isFollowing = isIdle),
     };
-    return whileAdmitted(shared, greeting, caller, (channel) =>
-      answerRunner(runnerHost, shared.channel(channel, rateLimiter)),
-    );
+    return (channel) => answerRunner(runnerHost, shared.channel(channel, rateLimiter));
+  }
+
+  private async ingest(shared: SharedReplica, store: SyncStore, runs: readonly CommitRun[]) {
+    const result = await store.ingest(runs);
+    this.host.onCommits?.(result.added, 0);
+    shared.announce();
+    return result;
   }
 
   private async exchange(
@@ -379,15 +387,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
   }
 }
 
-function answerAboutSeat(live: LiveWorkspace, greeting: Greeting, caller: Caller): Promise<void> {
-  const { context, repository, shared } = live;
-  const group = new ConsensusClient(context, repository, {
-    shared,
-    write: (work) => live.write(work),
-  });
-  return whileAdmitted(shared, greeting, caller, (channel) =>
-    answerSeatCall(group, channel, greeting.hello.device),
-  );
+function groupOf({ context, repository, shared }: LiveWorkspace): ConsensusClient {
+  return new ConsensusClient(context, repository, { shared, write: (work) => shared.write(work) });
 }
 
 /** Writes the files, runs the hook, and tells a caller that waits for this how it went. */
@@ -424,7 +425,7 @@ async function whileAdmitted(
   shared: SharedReplica,
   greeting: Greeting,
   { signal }: Caller,
-  serve: (channel: SecureChannel) => Promise<void>,
+  serve: CallHandler,
 ): Promise<void> {
   const { ports } = shared.replica;
   const { channel } = await shared.read(() =>
@@ -441,13 +442,7 @@ async function whileAdmitted(
 }
 
 async function asCall(call: Promise<void>): Promise<WorkspaceSessionResult> {
-  try {
-    await call;
-    return { kind: 'call', error: null };
-  } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-    return { kind: 'call', error };
-  }
+  return { kind: 'call', error: await call.then(() => null, rethrowIfBug) };
 }
 
 function describeResult(result: WorkspaceSessionResult): string {

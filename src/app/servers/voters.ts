@@ -78,7 +78,6 @@ export class AnchorVoters {
   private readonly waiting = new Map<WorkspaceId, WaitingVoter>();
   private readonly repairSyncs = new Set<Promise<unknown>>();
   private readonly stopping = new AbortController();
-  private isStopping = false;
 
   constructor(private readonly options: AnchorVotersOptions) {}
 
@@ -121,7 +120,12 @@ export class AnchorVoters {
    * calls it.
    */
   async look(workspace: WorkspaceId, call: IncomingMemberConnection | null = null): Promise<void> {
-    if (this.isStopping || this.voters.has(workspace) || this.failedForGood.has(workspace)) return;
+    if (
+      this.stopping.signal.aborted ||
+      this.voters.has(workspace) ||
+      this.failedForGood.has(workspace)
+    )
+      return;
     await this.noteStarting(workspace, this.start(workspace, call));
   }
 
@@ -219,7 +223,9 @@ export class AnchorVoters {
   }
 
   private async eraseNow(workspace: WorkspaceId): Promise<void> {
-    const hosted = this.isStopping ? null : await this.options.workspaces.acquire(workspace);
+    const hosted = this.stopping.signal.aborted
+      ? null
+      : await this.options.workspaces.acquire(workspace);
     if (hosted === null) return;
     const { shared } = hosted;
     const { replica } = shared;
@@ -245,11 +251,11 @@ export class AnchorVoters {
   private async withoutVoter(workspace: WorkspaceId, work: () => Promise<void>): Promise<void> {
     const voter = await this.of(workspace);
     const hosted = this.held.get(workspace);
-    if (voter === null || hosted === undefined || this.isStopping) return work();
+    if (voter === null || hosted === undefined || this.stopping.signal.aborted) return work();
     this.running.delete(workspace);
     const paused = voter.stop().then(work);
     const restart = (): Promise<Voter | null> =>
-      this.isStopping ? Promise.resolve(null) : this.start(workspace, null);
+      this.stopping.signal.aborted ? Promise.resolve(null) : this.start(workspace, null);
     await this.noteStarting(workspace, paused.then(restart, restart)).finally(hosted.release);
     await paused;
   }
@@ -273,7 +279,7 @@ export class AnchorVoters {
       return await connectToMember(this.options.context, replica, to, 'member');
     } catch (error) {
       // The replica may be closed already if the anchor is stopping.
-      if (!this.isStopping) throw error;
+      if (!this.stopping.signal.aborted) throw error;
       throw new WnError('unreachable', 'this anchor stops', { cause: error });
     }
   }
@@ -286,12 +292,12 @@ export class AnchorVoters {
     const { context, log } = this.options;
     log.info('left', { workspace: showId(workspace) });
     const voter = await this.of(workspace);
-    if (this.isStopping || voter === null) return;
+    if (this.stopping.signal.aborted || voter === null) return;
     const lingering = new AbortController();
     this.lingering.set(workspace, lingering);
     await sleep(context.clock, LINGER_MS, lingering.signal);
     this.lingering.delete(workspace);
-    if (this.isStopping || voter !== this.running.get(workspace)?.voter) return;
+    if (this.stopping.signal.aborted || voter !== this.running.get(workspace)?.voter) return;
     await voter.stop();
     this.forget(workspace, hosted);
     // The group may have added this anchor again meanwhile.
@@ -332,7 +338,7 @@ export class AnchorVoters {
     const { context, log, onError } = this.options;
     const known = this.waiting.get(workspace);
     known?.cancelRestart();
-    if (this.isStopping) return;
+    if (this.stopping.signal.aborted) return;
     // `damageWatch.ts` logs damage.
     if (isForkedError(error) && known?.isForked !== true)
       log.error('forked', { workspace: showId(workspace), why: FORKED_TEXT, next: FORKED_REPAIR });
@@ -400,7 +406,7 @@ export class AnchorVoters {
   async accept(workspace: WorkspaceId, channel: SecureChannel): Promise<void> {
     const call = await readMemberGreeting(channel, this.options.context.clock);
     if (call === null) return;
-    if (this.waiting.has(workspace) && !this.isStopping) {
+    if (this.waiting.has(workspace) && !this.stopping.signal.aborted) {
       const syncing = this.syncForRepair(workspace, call.caller);
       this.repairSyncs.add(syncing);
       await syncing.finally(() => this.repairSyncs.delete(syncing));
@@ -413,10 +419,9 @@ export class AnchorVoters {
   }
 
   async stop(): Promise<void> {
-    this.isStopping = true;
+    this.stopping.abort();
     for (const lingering of this.lingering.values()) lingering.abort();
     for (const { cancelRestart } of this.waiting.values()) cancelRestart();
-    this.stopping.abort();
     await Promise.allSettled([...this.erasing.values(), ...this.repairSyncs]);
     await Promise.all(this.voters.values());
     await Promise.all([...this.running.values()].map(({ voter }) => voter.stop()));
