@@ -88,6 +88,10 @@ export function peerCheckpointPath(device: DeviceId): Path {
   return `remotes/peers/${device}`;
 }
 
+export function checkpointsOfRemote(storage: CheckpointStorage, name: string): CheckpointStore {
+  return new CheckpointStore(storage, () => remoteStatePath(name, 'checkpoint'));
+}
+
 /** Returns the device that last answered at a remote, or null. */
 export function lastDeviceAtRemote(storage: ReadableStorage, name: string): DeviceId | null {
   return readStored(storage, remoteStatePath(name, 'checkpoint'))?.device ?? null;

@@ -34,7 +34,7 @@ import { decidingRemoteOf, storageAddressOf } from '../remotes/decidingStorage.j
 import { deviceIdAndName } from '../results/authorship.js';
 import type { GrantEnd } from '../results/grantEnd.js';
 import type { Context } from '../workspace/context.js';
-import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -270,9 +270,7 @@ async function push(context: Context, repository: Repository, url: string): Prom
   const { replica } = repository;
   const remote = remoteAt(replica, url);
   await putRemote(replica, remote);
-  const { ends } = await exchangeWithRemotes(context, repository, [remote], 'sync');
-  const error = ends[0]?.error ?? null;
-  if (error !== null) throw error;
+  await exchangeOrThrow(context, repository, remote);
   return remote.name;
 }
 

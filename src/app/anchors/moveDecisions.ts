@@ -32,7 +32,7 @@ import {
   type StorageRemote,
   storageAddressOf,
 } from '../remotes/decidingStorage.js';
-import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes, exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
@@ -64,14 +64,14 @@ export async function letStorageDecide(
   const { replica } = repository;
   checkAddress(remote, storage);
   const admin = await adminOf(repository);
-  await syncOrThrow(context, repository, remote, 'pull');
+  await exchangeOrThrow(context, repository, remote, 'pull');
   // A deciding storage that this copy has only just heard of must not look as if the user removed it.
   await currentRemotes(replica);
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
   const isSame = present !== null && leadsToStorage(present.url, storage);
   if (present === null) await checkNoOtherRepositoryVotes(group);
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
-  await syncOrThrow(context, repository, remote);
+  await exchangeOrThrow(context, repository, remote);
   const notes: string[] = [];
   if (!isSame || !(await group.storage.takesThisClock(timeoutMs))) {
     const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
@@ -88,7 +88,7 @@ export async function letStorageDecide(
   const others = former.filter(({ url }) => !leadsToStorage(url, storage));
   if (renamed === undefined) notes.push(...(await tellFormerPlaces(context, repository, others)));
   else notes.push(renamedNote(renamed, addressForAll(remote, storage)));
-  await syncOrThrow(context, repository, remote);
+  await exchangeOrThrow(context, repository, remote);
   await currentRemotes(replica);
   return notes;
 }
@@ -284,15 +284,4 @@ function accepted(run: CertifiedRun): CertifiedRun {
 export async function announceFormat({ own }: Repository, decider: string): Promise<void> {
   const message = `${decider} decides from now on; earlier versions must update wn`;
   await own.change(message, (draft) => draft.add({ op: 'format', version: FORMAT_WITH_MOVES }));
-}
-
-export async function syncOrThrow(
-  context: Context,
-  repository: Repository,
-  remote: Remote,
-  mode: 'sync' | 'pull' = 'sync',
-): Promise<void> {
-  const { ends } = await exchangeWithRemotes(context, repository, [remote], mode);
-  const error = ends[0]?.error ?? null;
-  if (error !== null) throw error;
 }

@@ -15,6 +15,7 @@ import {
   loneRepositoryOf,
   noteDecidingSshRemote,
 } from '../group/sshVoter.js';
+import { exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -24,7 +25,6 @@ import {
   gatherDecisionsHere,
   moveFromHere,
   placesInUse,
-  syncOrThrow,
   tellFormerPlaces,
 } from './moveDecisions.js';
 import { askForSeat } from './seatCall.js';
@@ -56,7 +56,7 @@ export async function letSshCopyDecide(
   const isKnown = repository.replica.config.remotes.includes(given);
   const remote = isKnown ? given : await findOrAddRemote(context, repository, given);
   // The copy may not know this device's right yet.
-  await syncOrThrow(context, repository, remote);
+  await exchangeOrThrow(context, repository, remote);
   const { device, seat } = await seatAt(context, repository, remote);
   const voter = loneRepositoryOf((await group.ledger()).state.configuration);
   if (voter?.device === device && voter.seat === seat) {
@@ -76,11 +76,11 @@ export async function letSshCopyDecide(
   const notes = [...(await gatherDecisionsHere(context, group, timeoutMs))];
   await grantRightToVote(group, right, { device, address: remote.url, timeoutMs });
   // The copy must have all commits that earlier decisions rest on.
-  await syncOrThrow(context, repository, remote);
+  await exchangeOrThrow(context, repository, remote);
   await noteDecidingSshRemote(repository, remote);
   await moveFromHere(group, { device, seat, address: '' }, admin);
   await announceFormat(repository, 'A copy on a server');
-  await syncOrThrow(context, repository, remote).catch((error: unknown) => {
+  await exchangeOrThrow(context, repository, remote).catch((error: unknown) => {
     const hint = `${remote.name} decides once it has got the move, so run: wn sync`;
     throw withHint(rethrowIfBug(error), hint);
   });

@@ -20,6 +20,7 @@ import { isPrivateRecordDamaged, PRIVATE_RECORD_PATH } from '../../tree/private/
 import { rebuildPrivateRecord } from '../../tree/private/review.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { removeTreeState, TreeState } from '../../tree/snapshot/state.js';
+import type { RemoteFailure } from '../remotes/oldVersions.js';
 import { closeRepositorySession, type Context } from '../workspace/context.js';
 import { findRepository, type RepositoryLocation } from '../workspace/location.js';
 import {
@@ -45,14 +46,13 @@ import {
   healFromRemotes,
   pullFromAll,
   removeAbandonedRepair,
-  type FailedSource,
 } from './repair.js';
 import { openReplica, reindexReplica } from '../../repo/openReplica.js';
 
 interface RepairResult {
   /** Repaired files in the repository's data. */
   readonly mended: readonly string[];
-  readonly failed: readonly FailedSource[];
+  readonly failed: readonly RemoteFailure[];
   /** What `--accept-loss` has given up. */
   readonly lost?: readonly string[];
 }

@@ -10,6 +10,7 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { exchangeWithLan, noMemberFound } from '../remotes/lan.js';
+import type { RemoteFailure } from '../remotes/oldVersions.js';
 import { AnchorFolder } from '../servers/anchorFolder.js';
 import { otherAnchors } from '../servers/anchorPeers.js';
 import type { Context } from '../workspace/context.js';
@@ -18,12 +19,6 @@ import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { checkForDamage } from '../workspace/healing.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
-
-/** A remote that couldn't help. */
-export interface FailedSource {
-  readonly name: string;
-  readonly message: string;
-}
 
 interface Source {
   readonly name: string;
@@ -41,13 +36,13 @@ export function anchorOf({ root }: RepositoryLocation): AnchorFolder | null {
 export async function healFromRemotes(
   context: Context,
   repository: Repository,
-): Promise<readonly FailedSource[]> {
+): Promise<readonly RemoteFailure[]> {
   const { replica, location, work } = repository;
   const exchange = new ExchangeContext(context, repository, { searchesAll: true });
   const isAnchor = anchorOf(location) !== null;
   await checkForDamage(exchange.shared, { bytesMax: 0, dir: isAnchor ? undefined : work.dir });
   if (!lacksData(replica)) return [];
-  const failed: FailedSource[] = [];
+  const failed: RemoteFailure[] = [];
   for (const { name, pull } of await sourcesOf(exchange)) {
     const error = await pull();
     if (error?.code === 'interrupted') throw error;
@@ -71,9 +66,9 @@ export async function pullFromAll(context: Context, repository: Repository): Pro
 export async function acceptLossInStorages(
   context: Context,
   repository: Repository,
-): Promise<{ readonly lost: readonly string[]; readonly failed: readonly FailedSource[] }> {
+): Promise<{ readonly lost: readonly string[]; readonly failed: readonly RemoteFailure[] }> {
   const exchange = new ExchangeContext(context, repository, { acceptsLoss: true });
-  const failed: FailedSource[] = [];
+  const failed: RemoteFailure[] = [];
   for (const remote of repository.replica.config.remotes) {
     if (!endpointOrNull(remote, repository.location.root)?.storage) continue;
     const { error } = await exchangeOne(exchange, remote, 'push');

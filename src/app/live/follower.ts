@@ -11,10 +11,13 @@ import type { Remote } from '../../repo/config/api.js';
 import type { AdvertisedLogHead } from '../../repo/history/api.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import { runSync } from '../../sync/driver.js';
-import { CheckpointStore, lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import {
+  CheckpointStore,
+  lastDeviceAtRemote,
+  checkpointsOfRemote,
+} from '../../sync/checkpointStore.js';
 import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
-import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -136,9 +139,7 @@ export class RemoteFollower {
   ) {
     const { storage } = live.repository.replica.ports;
     this.checkedSeq = newestOwnSeq(live.repository.replica);
-    this.checkpoints = new CheckpointStore(storage, () =>
-      remoteStatePath(remote.name, 'checkpoint'),
-    );
+    this.checkpoints = checkpointsOfRemote(storage, remote.name);
     this.reporter = new BackgroundTask(
       context.clock,
       () => this.writeAndReport(),
@@ -325,15 +326,8 @@ export class RemoteFollower {
   }
 
   private async explainEnd(error: WnError | null): Promise<WnError | null> {
-    const { repository, shared } = this.live;
-    if (isUnknownMemberError(error)) {
-      const context = withInterruptSignal(this.context, this.stopping.signal);
-      const { ends } = await exchangeWithRemotes(context, repository, [this.remote], 'pull', {
-        shared,
-      });
-      shared.announce();
-      return ends[0]?.error ?? null;
-    }
+    const { repository } = this.live;
+    if (isUnknownMemberError(error)) return this.exchangeOnce('pull');
     if (isRefusedByRemote(error))
       await saveRefusedByRemote(repository.replica.ports, this.remote.name);
     return explainDenial(repository, this.remote, error);
@@ -361,16 +355,22 @@ export class RemoteFollower {
   /** A following session alone wouldn't fetch the old versions that a new remote lacks. */
   private async seedIfNew(): Promise<void> {
     const { live, remote } = this;
-    const { repository, shared } = live;
+    const { repository } = live;
     if ((await loadSeedingState(repository.replica, remote.name)) === null) return;
     const old = await live.read(() => oldVersionsNotHere(repository.replica));
     if (old.length === 0 && !omitsFolders(repository.replica.config)) return;
-    const context = withInterruptSignal(this.context, this.stopping.signal);
-    const { ends } = await exchangeWithRemotes(context, repository, [remote], 'push', { shared });
-    shared.announce();
-    if (ends[0]?.error) throw ends[0].error;
+    const error = await this.exchangeOnce('push');
+    if (error !== null) throw error;
     const problem = (await loadSeedingState(repository.replica, remote.name))?.problem;
     if (problem !== undefined) await this.reportProblem(problem);
+  }
+
+  private async exchangeOnce(mode: 'pull' | 'push'): Promise<WnError | null> {
+    const { repository: here, shared } = this.live;
+    const context = withInterruptSignal(this.context, this.stopping.signal);
+    const { ends } = await exchangeWithRemotes(context, here, [this.remote], mode, { shared });
+    shared.announce();
+    return ends[0]?.error ?? null;
   }
 
   /** Gives up when the attempt ends. After that, the session closes the connection in good order. */

@@ -22,6 +22,7 @@ import {
   NOTHING_EXCHANGED,
   type ExchangeSettings,
   type RemoteOutcome,
+  type OpenedConnection,
 } from './exchangeContext.js';
 import { fetchTaggedBlobs } from './oldVersions.js';
 import { exchangeOne } from './exchangeOne.js';
@@ -76,6 +77,8 @@ export interface ExchangeOptions extends ExchangeSettings {
    * nearest anchor answers for the other anchors, and anchors that the exchange reveals get their turn.
    */
   readonly withFailover?: boolean;
+  /** An open connection to the only remote. */
+  readonly opened?: OpenedConnection | null;
 }
 
 /**
@@ -109,6 +112,7 @@ export async function exchangeWithRemotes(
     sharesCommits: streams.length > 1 || lan !== null,
     hasLan: lan !== null,
   });
+  if (options.opened) state.dialled.set(remotes[0]!.name, options.opened);
   // Commits the earlier lines of a batch first, so that the exchange sends them.
   await here.work.flushGroup();
   if (mode !== 'pull') await shared.write(() => tryIntroduceDevice(context, here));
@@ -133,7 +137,7 @@ export async function exchangeWithRemotes(
     lan && exchangeWithLan(state.lan, lan, exchangeWithEach),
   ]);
   // Closes the connection if no exchange has used it, because of an interruption.
-  await state.takeOpened()?.channel.close();
+  if (options.opened) await state.takeDialled(remotes[0]!)?.channel.close();
   await confirmOfferedEntries(state, remotes);
   const all = [...named.remotes, ...(nearby?.remotes ?? [])];
   const first = await rereadStorages(state, all, [...named.ends, ...(nearby?.ends ?? [])], mode);
@@ -173,6 +177,18 @@ export async function exchangeWithRemotes(
     ...withGaps(gaps),
     ...(takenIn && { takenIn }),
   };
+}
+
+/** Like `exchangeWithRemotes` for one remote, but throws its failure. */
+export async function exchangeOrThrow(
+  context: Context,
+  here: Repository,
+  remote: Remote,
+  mode: SyncMode = 'sync',
+): Promise<ExchangeResult> {
+  const result = await exchangeWithRemotes(context, here, [remote], mode);
+  if (result.ends[0]?.error) throw result.ends[0].error;
+  return result;
 }
 
 /** A remote that only lacks a decision leaves no gap if one that has the decision took the commits. */

@@ -85,9 +85,7 @@ export interface ExchangeSettings {
   readonly shared?: SharedReplica;
   /** Updates the files here, while a finished exchange waits for the remote to write its own. */
   readonly earlyUpdater?: FileUpdater | undefined;
-  /** An open connection to the only remote. */
-  readonly opened?: OpenedConnection | null;
-  /** The same, if that remote is a storage. */
+  /** The only remote, if it is a storage that is open already. */
   readonly openedStorage?: OpenedStorage | undefined;
 }
 
@@ -107,7 +105,7 @@ export class ExchangeContext {
   /** By remote: what its last exchange has left undone, although it didn't fail. */
   readonly gaps = new Map<string, readonly Gap[]>();
   /** By remote: the result of a dial that came before its exchange. */
-  readonly dialled = new Map<string, Connection | WnError>();
+  readonly dialled = new Map<string, OpenedConnection | WnError>();
   /** By remote: options for its sessions, and whether to wait for it once another remote has served. */
   readonly sessionOptions = new Map<
     string,
@@ -115,20 +113,18 @@ export class ExchangeContext {
   >();
   readonly wasSilent = new Map<string, boolean>();
   readonly dialOptions: DialOptions;
-  private opened: OpenedConnection | null;
 
   constructor(
     readonly context: Context,
     readonly here: Repository,
     readonly settings: ExchangeSettings = {},
   ) {
-    const { connectMs, shared, opened = null } = settings;
+    const { connectMs, shared } = settings;
     const { signal } = context.interruption;
     this.shared = shared ?? new SharedReplica(here.replica, here.replica.ports.clock);
     this.lan = new LanDiscovery(context, here.replica);
     this.failover = new Failover(context.clock);
     this.dialOptions = connectMs === undefined ? {} : { connectMs, signal };
-    this.opened = opened;
   }
 
   /** Returns this copy's side of a session with a device. */
@@ -140,18 +136,11 @@ export class ExchangeContext {
   }
 
   /** Returns or throws what `dialled` has for the remote. Later calls get null, and must dial. */
-  takeDialled({ name }: Remote): Connection | null {
+  takeDialled({ name }: Remote): OpenedConnection | null {
     const dialled = this.dialled.get(name) ?? null;
     this.dialled.delete(name);
     if (dialled instanceof WnError) throw dialled;
     return dialled;
-  }
-
-  /** Returns `settings.opened` at the first call. Later calls get null, and must dial. */
-  takeOpened(): OpenedConnection | null {
-    const { opened } = this;
-    this.opened = null;
-    return opened;
   }
 }
 

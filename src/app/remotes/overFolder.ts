@@ -10,7 +10,11 @@ import { foldReadyPendingCommits } from '../../repo/runs.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
+import {
+  CheckpointStore,
+  peerCheckpointPath,
+  checkpointsOfRemote,
+} from '../../sync/checkpointStore.js';
 import { syncStores, pullFromRevokedStore } from '../../sync/inProcess.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { dropRestampedCommits } from '../../tree/commit/clockAhead.js';
@@ -18,7 +22,6 @@ import type { Context } from '../workspace/context.js';
 import { isOrphanedWorktreeData, repositoryLocationAt } from '../workspace/location.js';
 import { contextAsDeviceOf, openRepositoryAt, type Repository } from '../workspace/repository.js';
 import { clockSkewWarning } from '../results/clocks.js';
-import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { decidingRemoteOf, storageAddressOf } from './decidingStorage.js';
 import { ExchangeContext } from './exchangeContext.js';
@@ -42,9 +45,7 @@ export async function exchangeOverFolder(
     await checkForDamage(new SharedReplica(there.replica, context.clock), check);
     await foldReadyPendingCommits(there.replica);
     const { clock, rng, storage } = here.replica.ports;
-    const nearCheckpoints = new CheckpointStore(storage, () =>
-      remoteStatePath(remote.name, 'checkpoint'),
-    );
+    const nearCheckpoints = checkpointsOfRemote(storage, remote.name);
     const farCheckpoints = new CheckpointStore(there.replica.ports.storage, peerCheckpointPath);
     const near = exchange.store(nearCheckpoints);
     const far = new ReplicaStore(there.replica, farCheckpoints);

@@ -3,9 +3,8 @@ import { SSH_LOGIN_MS } from '../../core/limits.js';
 import { waitAtMost } from '../../core/retry.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/api.js';
-import { CheckpointStore, lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import { lastDeviceAtRemote, checkpointsOfRemote } from '../../sync/checkpointStore.js';
 import { runSync, type SyncReport } from '../../sync/driver.js';
-import { remoteStatePath } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { isPeerFailure } from '../../sync/session/refusal.js';
 import { heldBackWarning } from '../results/clocks.js';
@@ -29,15 +28,12 @@ export async function exchangeOverStream(
   const { context, here, shared, logins } = exchange;
   const { idleMs, sharesUploads = false, urgency } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
-  const checkpoints = new CheckpointStore(storage, () =>
-    remoteStatePath(remote.name, 'checkpoint'),
-  );
+  const checkpoints = checkpointsOfRemote(storage, remote.name);
   const store = exchange.store(checkpoints);
   const { connection, report } = await logins.run(
     mayPrompt && context.interactive,
     async (watchLogin) => {
-      const connection: OpenedConnection =
-        exchange.takeOpened() ?? exchange.takeDialled(remote) ?? (await connect());
+      const connection: OpenedConnection = exchange.takeDialled(remote) ?? (await connect());
       const { channel, hello } = connection;
       const report = await shared.read(() =>
         runSync(

@@ -36,13 +36,8 @@ async function seed(exchange: ExchangeContext, remote: Remote): Promise<RemoteOu
   const { replica } = here;
   const { name } = remote;
   const refs = await shared.read(() => oldVersionsNotHere(replica));
-  const searching = new ExchangeContext(context, here, {
-    ...settings,
-    shared,
-    opened: null,
-    searchesAll: true,
-    onlyChunks: true,
-  });
+  const searchingSettings = { ...settings, shared, searchesAll: true, onlyChunks: true };
+  const searching = new ExchangeContext(context, here, searchingSettings);
   const failed = await fetchChunks(
     replica,
     () => missingChunkHashes(replica.blobs, refs),

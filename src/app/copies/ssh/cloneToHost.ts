@@ -14,7 +14,7 @@ import { isWnUrl, parseAddressOfKind, type SshAddress } from '../../remotes/conn
 import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
 import { decidingRemoteOf } from '../../remotes/decidingStorage.js';
 import { endpointOf } from '../../remotes/endpoint.js';
-import { exchangeWithRemotes, type ExchangeResult } from '../../remotes/exchangeAll.js';
+import { exchangeOrThrow } from '../../remotes/exchangeAll.js';
 import { deleteRemoteState, putRemote } from '../../remotes/remotes.js';
 import { partlyIfUnseeded } from '../../remotes/seedingState.js';
 import { countWithNoun } from '../../results/counted.js';
@@ -212,24 +212,16 @@ async function fillCopy(
 ): Promise<Outcome<HostCloneResult>> {
   const { replica, work } = repository;
   const { remote } = login;
-  const sync = async (): Promise<ExchangeResult> => {
-    const result = await exchangeWithRemotes(context, repository, [remote], 'sync');
-    if (result.ends[0]?.error) throw result.ends[0].error;
-    return result;
-  };
-  await sync();
-  const { request: _request, ...files } = await receiveOnHost(
-    context,
-    repository,
-    login,
-    '--finish',
-  );
+  await exchangeOrThrow(context, repository, remote);
+  const finished = await receiveOnHost(context, repository, login, '--finish');
+  const { request: _request, ...files } = finished;
   // Fetches the commit with the host's name.
-  const { refusedCommits, gaps = [], notes: syncNotes } = await sync();
+  const synced = await exchangeOrThrow(context, repository, remote);
+  const { refusedCommits, gaps = [] } = synced;
   const { length: uncommitted } = (await work.status()).changes;
   const notes = [
     ...hostNotes,
-    ...withoutGapNotes(syncNotes, gaps),
+    ...withoutGapNotes(synced.notes, gaps),
     ...(await admitToDecidingStorage(context, repository)),
     ...(uncommitted > 0
       ? [`that copy lacks ${countWithNoun(uncommitted, 'uncommitted change')}`]
