@@ -392,7 +392,7 @@ export async function removeAnchor(
   const sshVoter = decidingSshRemoteOf(group.repository, before);
   if (sshVoter?.name === who || sshVoter?.url === who) throw onlyVoterError();
   // Starting a voter adds an entry to the log, so a lone voter checks the argument first.
-  if (storage !== null || (await group.isCurrent())) removable(replica, before, who);
+  if (storage !== null || (await group.route.local.isCurrent())) removable(replica, before, who);
   const { removed, voters } = await group.whileVoting(async () => {
     await group.refresh(timeoutMs);
     // An earlier command may have been killed or timed out, and its change ends only now.

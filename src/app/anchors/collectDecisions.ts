@@ -24,8 +24,8 @@ export async function collectDecisions(
   timeoutMs: number,
 ): Promise<readonly DroppedDecisions[]> {
   const { strong } = group.repository.replica;
-  await group.collect(timeoutMs);
-  const pulls = (await group.places()).map(async (place) => {
+  await group.route.remote.collect(timeoutMs);
+  const pulls = (await group.route.carrier.sources()).map(async (place) => {
     const trusted: StorageRemote = { ...place, inPlaceOf: strong.storage?.address };
     return { place, ...(await group.exchange(trusted, 'pull', timeoutMs)) };
   });

@@ -13,7 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { SharedReplica } from '../../sync/shared.js';
-import { syncWithMember, type MemberAddress } from '../group/syncWithMember.js';
+import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
 

@@ -2,7 +2,7 @@
  * Lets a storage decide, and takes the decisions back from it. Both are one entry, a move, so claims
  * and tokens stay. Between a storage and anchors, the way leads over this repository.
  */
-import { recordsOfRun, runForMove } from '../../consensus/ledger/appender.js';
+import { runForMove } from '../../consensus/ledger/appender.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { CertifiedRun } from '../../consensus/ledger/stagedAppend.js';
 import { STRONG_ADDRESS_BYTES_MAX } from '../../consensus/limits.js';
@@ -15,7 +15,7 @@ import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
-import { giveUpSeat, readOrMakeSeat, SEAT_BYTES } from '../../repo/strong/api.js';
+import { readOrMakeSeat, SEAT_BYTES } from '../../repo/strong/api.js';
 import { beginSlotLog } from '../../sync/storage/beginSlots.js';
 import { loadStorageState } from '../../sync/storage/memory.js';
 import { slotWriterName } from '../../sync/storage/names.js';
@@ -41,6 +41,7 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { collectDecisions } from './collectDecisions.js';
 import { saveLastCopies } from './lastCopies.js';
+import { handOver, isAcceptedMove } from './seatCall.js';
 import { checkNoOtherRepositoryVotes, takeOver } from './takeOver.js';
 import { adminOf } from './votingRight.js';
 
@@ -73,7 +74,7 @@ export async function letStorageDecide(
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
   await exchangeOrThrow(context, repository, remote);
   const notes: string[] = [];
-  if (!isSame || !(await group.storage.takesThisClock(timeoutMs))) {
+  if (!isSame || !(await group.route.storage.takesThisClock(timeoutMs))) {
     const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
     const open = () => openStorage(context, storage, repository, remote.name, { isCached: false });
     await beginSlotLog(open, remote.name, seat, await slotSealingInputs(repository, remote));
@@ -233,18 +234,10 @@ export async function moveFromHere(
   to: Omit<Member, 'id'>,
   admin: EntitledSigner,
 ): Promise<void> {
-  const { replica } = group.repository;
-  const isMoved = await group.local.asLoneVoter(async (ledger, voter) => {
-    await ledger.take(
-      ledger.head().index,
-      recordsOfRun(accepted(runForMove(ledger.state, to, admin, voter))),
-    );
-  });
-  const ledger = await group.ledger();
+  const isMoved = await handOver(group, (state, voter) =>
+    accepted(runForMove(state, to, admin, voter)),
+  );
   if (!isMoved) throw changedMeanwhile();
-  // A backup from before the move must not decide beside the new voter.
-  noteDecided(replica, ledger, { hasDecidedAlone: true });
-  await giveUpSeat(replica.ports);
 }
 
 async function moveFromStorage(
@@ -256,7 +249,7 @@ async function moveFromStorage(
 ): Promise<void> {
   const { replica } = group.repository;
   const isMoved = ({ state }: Ledger): boolean => state.configuration.voters[0]?.seat === to.seat;
-  await group.storage.append(
+  await group.route.storage.append(
     async ({ state }, now) =>
       accepted(runForMove(state, to, admin, { ...admin, ...(await now()) })),
     isMoved,
@@ -276,7 +269,7 @@ function changedMeanwhile(): WnError {
 
 /** Throws if the right isn't valid at the entry's time, which may not be this machine's. */
 function accepted(run: CertifiedRun): CertifiedRun {
-  if (run.evaluated[0]?.evaluation.outcome.outcome === 'accepted') return run;
+  if (isAcceptedMove(run)) return run;
   throw refusalFor('capability');
 }
 

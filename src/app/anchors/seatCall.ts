@@ -8,9 +8,11 @@
  *   answered = [seat]                            the caller learns the move's outcome by a sync
  */
 import { RIGHT_BITS } from '../../caps/acts.js';
-import { recordsOfRun, runForSignedMove } from '../../consensus/ledger/appender.js';
+import { recordsOfRun, runForSignedMove, type LoneVoter } from '../../consensus/ledger/appender.js';
+import type { CertifiedRun } from '../../consensus/ledger/stagedAppend.js';
 import { STRONG_ENTRY_BYTES_MAX, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { decodeMoveOrNull } from '../../consensus/strong/move.js';
+import type { StrongState } from '../../consensus/strong/state.js';
 import type { Member } from '../../consensus/strong/types.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, id, nullable, record } from '../../core/encoding/codec.js';
@@ -82,17 +84,32 @@ async function takeMove(group: ConsensusClient, data: Uint8Array): Promise<void>
   if (move === null) throw new WnError('invalid', 'a move that can’t be read');
   // The evaluation checks the signature and the right, but can't see revocations.
   checkIsAdmin(replica, move.by.device);
-  let isMoved = false;
   await group.ledger();
-  await group.local.asLoneVoter(async (ledger, voter) => {
-    const run = runForSignedMove(ledger.state, data, voter);
-    isMoved = run.evaluated[0]?.evaluation.outcome.outcome === 'accepted';
+  await handOver(group, (state, voter) => runForSignedMove(state, data, voter));
+}
+
+/** Certifies a move as the only voter, and gives up the seat. False unless the move has counted. */
+export async function handOver(
+  group: ConsensusClient,
+  makeRun: (state: StrongState, voter: LoneVoter) => CertifiedRun,
+): Promise<boolean> {
+  const { replica } = group.repository;
+  let isMoved = false;
+  await group.route.local.asLoneVoter(async (ledger, voter) => {
+    const run = makeRun(ledger.state, voter);
+    isMoved = isAcceptedMove(run);
     if (isMoved) await ledger.take(ledger.head().index, recordsOfRun(run));
   });
-  if (!isMoved) return;
+  const ledger = await group.ledger();
+  if (!isMoved) return false;
   // A backup from before the move must not decide beside the new voter.
-  noteDecided(replica, await group.ledger(), { hasDecidedAlone: true });
+  noteDecided(replica, ledger, { hasDecidedAlone: true });
   await giveUpSeat(replica.ports);
+  return true;
+}
+
+export function isAcceptedMove({ evaluated }: CertifiedRun): boolean {
+  return evaluated[0]?.evaluation.outcome.outcome === 'accepted';
 }
 
 function checkIsAdmin(replica: Replica, device: DeviceId): void {

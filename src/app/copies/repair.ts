@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { incompleteCommits } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { syncWithMember } from '../group/syncWithMember.js';
+import { syncWithMember } from '../group/callMember.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';

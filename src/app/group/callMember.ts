@@ -1,29 +1,40 @@
-/** Calls another member of the group at its address in the ledger. */
+/** Calls another member of the group at its address in the ledger: to vote, to ask or to sync. */
+import { STRONG_SILENCE_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
 import { DISK_FAILED_TEXT } from '../../consensus/driver/rpcMessages.js';
 import type { GroupStatus } from '../../consensus/driver/decider.js';
 import type { Member } from '../../consensus/strong/types.js';
+import { sleep } from '../../core/retry.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Replica } from '../../repo/replica.js';
+import { runSync, type SyncOptions, type SyncReport } from '../../sync/driver.js';
 import type { ChannelPurpose } from '../../sync/session/frames.js';
 import { DISK_HANGS_TEXT } from '../../sync/session/refusal.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
+import type { SyncStore } from '../../sync/session/store.js';
+import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import { firstConnection } from '../../core/firstConnection.js';
 import type { SessionOptions } from '../remotes/connect/linkPool.js';
+import { logDebug } from '../workspace/debugLog.js';
+import { rethrowIfBug } from '../workspace/failure.js';
 
 /** Timeout for the greeting on a connection to a member. */
 const GREETING_TIMEOUT_MS = 5_000;
+/** The pause while the member waits for this replica's chunks from another session. */
+const AWAITED_MS = 500;
+
+export type MemberAddress = Pick<Member, 'device' | 'address'>;
 
 /** Throws `unreachable` or `denied`. */
 export async function connectToMember(
   context: Context,
   replica: Replica,
-  { address: url, device }: Pick<Member, 'address' | 'device'>,
+  { address: url, device }: MemberAddress,
   purpose: ChannelPurpose,
   dialOptions: DialOptions = {},
 ): Promise<SecureChannel> {
@@ -45,7 +56,7 @@ export async function connectToMember(
 export function connectAtAnyAddress(
   context: Context,
   replica: Replica,
-  member: Pick<Member, 'address' | 'device'>,
+  member: MemberAddress,
 ): Promise<SecureChannel> {
   return atAnyAddress(context, replica, member, (address, signal) =>
     connectToMember(context, replica, { ...member, address }, 'member', { signal }),
@@ -53,10 +64,10 @@ export function connectAtAnyAddress(
 }
 
 /** Like `connectAtAnyAddress`, but sends no greeting, so that a sync session can follow. */
-export function openAtAnyAddress(
+function openAtAnyAddress(
   context: Context,
   replica: Replica,
-  member: Pick<Member, 'address' | 'device'>,
+  member: MemberAddress,
   options: SessionOptions,
 ): Promise<SecureChannel> {
   const open = async (url: string, signal: AbortSignal): Promise<SecureChannel> =>
@@ -77,7 +88,7 @@ function memberEndpoint(context: Context, url: string): Endpoint {
 async function atAnyAddress(
   context: Context,
   replica: Replica,
-  { address, device }: Pick<Member, 'address' | 'device'>,
+  { address, device }: MemberAddress,
   connect: (url: string, signal: AbortSignal) => Promise<SecureChannel>,
   signal?: AbortSignal,
 ): Promise<SecureChannel> {
@@ -111,7 +122,7 @@ export interface ProbeOptions extends DialOptions {
 export async function probeMember(
   context: Context,
   replica: Replica,
-  member: Pick<Member, 'address' | 'device'>,
+  member: MemberAddress,
   timeoutMs: number,
   { onBadDisk, ...dialOptions }: ProbeOptions = {},
 ): Promise<GroupStatus | 'voteless' | null> {
@@ -132,4 +143,57 @@ export async function probeMember(
     if (badDisk !== undefined) onBadDisk?.(badDisk);
     return error.code === 'no_quorum' && badDisk === undefined ? 'voteless' : null;
   }
+}
+
+interface MemberSyncOptions extends Pick<
+  SyncOptions,
+  'mode' | 'withoutStrongLog' | 'idleMs' | 'live' | 'feedsAnchor'
+> {
+  readonly signal: AbortSignal;
+  /** The time for the connection, and again for the greeting. */
+  readonly connectMs?: number;
+  /** True to leave no link open after the session. */
+  readonly isSingle?: boolean;
+  /** Default: that of the replica. */
+  readonly store?: SyncStore;
+}
+
+/**
+ * Runs one sync session with a member of the group, which needn't be a remote of this copy. Returns
+ * the error if the session failed. The replica keeps what has arrived until then.
+ */
+export async function syncWithMember(
+  context: Context,
+  shared: SharedReplica,
+  member: MemberAddress,
+  {
+    connectMs = STRONG_SILENCE_TIMEOUT_MS,
+    store = shared.store(),
+    isSingle = false,
+    ...options
+  }: MemberSyncOptions,
+): Promise<SyncReport | WnError> {
+  // A signal of its own, because Node.js warns of more than ten listeners on one.
+  const signal = AbortSignal.any([options.signal]);
+  const run = async (): Promise<SyncReport | WnError> => {
+    const channel = await openAtAnyAddress(context, shared.replica, member, {
+      connectMs,
+      signal,
+      isSingle,
+    });
+    const session = { ...options, signal, expected: member.device, admissionMs: connectMs };
+    const report = await shared.read(() =>
+      runSync(store, shared.channel(channel), context, session),
+    );
+    if (report.received + report.blobsReceived > 0) shared.announce();
+    return report.error ?? report;
+  };
+  let result = await run().catch(rethrowIfBug);
+  while (!(result instanceof WnError) && result.peerAwaitsChunks) {
+    await sleep(context.clock, AWAITED_MS, signal);
+    result = await run().catch(rethrowIfBug);
+  }
+  const end = result instanceof WnError ? result.message : 'ok';
+  logDebug(context, 'exchange', () => `with member ${member.address}: ${end}`);
+  return result;
 }

@@ -14,7 +14,6 @@ import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { requestId } from '../../consensus/strong/request.js';
 import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
 import type { MaterialiseResult } from '../../tree/write/materialise.js';
-import type { Remote } from '../../repo/config/api.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
@@ -29,7 +28,8 @@ import { routeOf, type Route, type RouteOptions } from './route.js';
 export class ConsensusClient {
   /** Every request and read of this client goes here. */
   readonly decider: Decider;
-  protected readonly route: Route;
+  /** For the commands that move or recover the decisions, which need single deciders. */
+  readonly route: Route;
 
   constructor(
     protected readonly context: Context,
@@ -38,15 +38,6 @@ export class ConsensusClient {
   ) {
     this.route = routeOf(context, repository, options);
     this.decider = this.route.decider;
-  }
-
-  /** The two deciders that can move the decisions. */
-  get local(): Route['local'] {
-    return this.route.local;
-  }
-
-  get storage(): Route['storage'] {
-    return this.route.storage;
   }
 
   /**
@@ -126,19 +117,9 @@ export class ConsensusClient {
     return this.route.carrier.fetch(null, isDone, idleMs);
   }
 
-  /** The voters or the storage that decides, then the other remotes. */
-  places(): Promise<readonly Remote[]> {
-    return this.route.carrier.sources();
-  }
-
   /** Runs one sync session with a voter, which ends after `idleMs` of silence. */
   exchange(...session: Parameters<CommitCarrier['exchange']>): Promise<RemoteOutcome> {
     return this.route.carrier.exchange(...session);
-  }
-
-  /** True if this repository is the only voter, and `refresh` has nothing to do. Takes no lock. */
-  isCurrent(): Promise<boolean> {
-    return this.route.local.isCurrent();
   }
 
   /**
@@ -193,11 +174,6 @@ export class ConsensusClient {
    */
   async follow(timeoutMs: number): Promise<void> {
     if (!this.route.voter.isRunning) await this.refresh(timeoutMs);
-  }
-
-  /** Fetches the entries of every member and remote within reach, for a recovery. */
-  collect(timeoutMs: number): Promise<void> {
-    return this.route.remote.collect(timeoutMs);
   }
 }
 

@@ -50,25 +50,18 @@ export interface PendingRequest {
  */
 export async function storeAndSettleRequest(
   group: ConsensusClient,
-  {
-    purpose,
-    signed,
-    message,
-    overrules = false,
-    reported = [],
-    isAfterCommit = false,
-  }: PendingRequest,
+  { purpose, signed, message, ...more }: PendingRequest,
   timeoutMs: number,
 ): Promise<SettledEntry> {
-  const { storage } = group.repository.replica.ports;
+  const { storage, clock } = group.repository.replica.ports;
   const path = `${PENDING_REQUESTS_FOLDER}/${requestId(signed.bytes)}`;
   const content: Canonical = [
     purpose,
     encodeSignedRequest(signed),
     message,
-    overrules,
-    reported,
-    isAfterCommit,
+    more.overrules ?? false,
+    more.reported ?? [],
+    more.isAfterCommit ?? false,
   ];
   const isNew = await storage.create(path, encodeCanonical(content));
   if (!isNew && (await wasForLostGroup(group, signed))) {
@@ -77,7 +70,6 @@ export async function storeAndSettleRequest(
       hint: 'the request is void; if your files don’t hold its changes, run the command again',
     });
   }
-  const { clock } = group.repository.replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
   try {
     const settled = await settleRequest(group, signed, timeoutMs).catch((error: unknown) => {

@@ -18,7 +18,7 @@ import { contextAsDeviceOf, type Repository } from '../workspace/repository.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { CommitCarrier, type CarrierOptions } from './commitCarrier.js';
 import { isFolderVisited } from './contacts.js';
-import { FolderGateway, Gateway } from './gateway.js';
+import { FolderGateway } from './gateway.js';
 import { GuestDecider } from './guest.js';
 import { LedgerCopy, type ExclusiveWriteRunner } from './ledgerCopy.js';
 import { LocalDecider } from './local.js';
@@ -74,14 +74,4 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
   const guard = new RollbackGuard(copy, local, () => remote.collect(STRONG_TIMEOUT_MS), pull);
   const decider = hostDecider === null ? guard : new GuestDecider(replica, hostDecider);
   return { decider, copy, carrier, guard, local, storage, voter, remote };
-}
-
-/** The decider with which a server of this repository answers other devices. */
-export function createGateway(
-  context: Context,
-  repository: Repository,
-  shared: SharedReplica,
-  write: ExclusiveWriteRunner,
-): Decider {
-  return new Gateway(repository, routeOf(context, repository, { write, shared }).guard);
 }

@@ -4,24 +4,23 @@
  */
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
-import type { Action, Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
+import type { Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { retry } from '../../core/retry.js';
 import type { ConsensusClient } from './client.js';
 import { storeAndSettleRequest, settleRequest, type PendingRequest } from './pendingRequests.js';
 import { effectsOrThrow } from './requests/refusals.js';
-import { newNonce, signProposal, type Placeholder } from './requests/requests.js';
+import { newNonce, signProposal, type Proposal } from './requests/requests.js';
 import { requestId } from '../../consensus/strong/request.js';
 
-export interface StrongRequestOptions {
-  readonly actions: readonly Action[];
+export interface StrongRequestOptions extends Pick<
+  Proposal,
+  'actions' | 'handsIn' | 'placeholders'
+> {
   /** The group refuses all actions if one of these is false. */
   readonly expects?: readonly Expectation[];
   /** The request's 16 random bytes, if the ids of new worknodes were already derived from them. */
   readonly nonce?: Uint8Array;
-  /** Makes a renewal hand in this copy's commits. Requests that change something always do. */
-  readonly handsIn?: boolean;
-  readonly placeholders?: readonly Placeholder[];
   /** What the request is about, such as a path. The error message of a rejection begins with it. */
   readonly about: string | ((settled: SettledEntry, signed: SignedRequest) => string);
   /**
@@ -42,19 +41,11 @@ export interface AcceptedRequest {
 /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
 export async function sendStrongRequest(
   group: ConsensusClient,
-  {
-    actions,
-    expects = [],
-    nonce,
-    handsIn = false,
-    placeholders = [],
-    about,
-    stored,
-    resendMs = 0,
-  }: StrongRequestOptions,
+  { about, stored, resendMs = 0, ...request }: StrongRequestOptions,
   timeoutMs: number,
 ): Promise<AcceptedRequest> {
   const { replica, signer, hostDecider } = group.repository;
+  const { actions, expects = [], handsIn = false, placeholders = [], nonce } = request;
   const options = { actions, expects, handsIn, placeholders, nonce: nonce ?? newNonce(replica) };
   const signed = signProposal(replica, await group.ledger(), await signer(), options);
   const retryIf = ({ code }: WnError): boolean => code === 'unknown_outcome';

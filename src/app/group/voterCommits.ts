@@ -13,7 +13,7 @@ import { frontierOfLogHeads } from '../../repo/runs.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
-import { syncWithMember } from './syncWithMember.js';
+import { syncWithMember } from './callMember.js';
 
 /** The sessions with one other voter. They run one at a time. */
 interface Peer {

@@ -11,7 +11,7 @@ import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/
 import { metricLabel, type ReplicationGauges } from '../../node/net/metrics.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
-import type { MemberAddress } from '../group/syncWithMember.js';
+import type { MemberAddress } from '../group/callMember.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf, openLedger } from '../workspace/ledger.js';

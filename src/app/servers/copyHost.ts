@@ -8,6 +8,8 @@ import type { SecureChannel } from '../../core/ports.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
+import { Gateway } from '../group/gateway.js';
+import type { ExclusiveWriteRunner } from '../group/ledgerCopy.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
 import { refusedCommitsText, refusedHere } from '../results/refusedCommits.js';
 import { updateFilesAfterReceive } from '../remotes/overFolder.js';
@@ -26,7 +28,7 @@ import {
 } from './sessionServer.js';
 import { WorkspacePool, type AcquiredWorkspace } from './workspacePool.js';
 import { confirmOfferedEntries } from '../remotes/confirmEntries.js';
-import { createGateway } from '../group/route.js';
+import { routeOf } from '../group/route.js';
 import { checkForDamage, SCRUB_BYTES_MAX } from '../workspace/healing.js';
 
 interface OpenCopy {
@@ -167,15 +169,17 @@ export async function collectMailInto(
 
 /** This copy decides, or passes the requests on to a member that does. */
 export async function deciderOfCopy(live: LiveWorkspace): Promise<Decider> {
-  const { replica } = live.repository;
+  const { context, repository, shared } = live;
+  const { replica } = repository;
   let known = replica.strong.index;
-  return createGateway(live.context, live.repository, live.shared, async (work) => {
+  const write: ExclusiveWriteRunner = async (work) => {
     const result = await live.write(work);
     // The session that fetched the entries' commits may have brought the entries, too.
     if (replica.strong.index !== known) onReceived(live);
     known = replica.strong.index;
     return result;
-  });
+  };
+  return new Gateway(repository, routeOf(context, repository, { write, shared }).guard);
 }
 
 /** Passes new data on to the followers and to the files. */

@@ -10,7 +10,7 @@ import type { FollowHooks } from '../../sync/driver.js';
 import { FEW_CHUNKS } from '../../sync/session/chunkReservations.js';
 import { OPEN_CONFIRMS_MAX, type Confirmation } from '../../sync/session/vouching.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { syncWithMember, type MemberAddress } from '../group/syncWithMember.js';
+import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import type { Context } from '../workspace/context.js';
 
 const HEARTBEAT_MS = 1_000;

@@ -12,7 +12,7 @@ import { countCommitsBeyond, type Frontier } from '../../repo/history/api.js';
 import { advertisedLogHeads, frontierOfLogHeads } from '../../repo/runs.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { syncWithMember, type MemberAddress } from '../group/syncWithMember.js';
+import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import type { Context } from '../workspace/context.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
 import type { DamageState } from '../../repo/damage/record.js';

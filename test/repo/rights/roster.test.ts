@@ -1,23 +1,22 @@
 /** The roster between whole replicas: which commits count, in any order of arrival, and who is admitted. */
 import assert from 'node:assert/strict';
 import { commitCut } from '../../../src/app/group/roster/cut.js';
-import {
-  capForRosterRequest,
-  keyWithItsRights,
-  previewRosterChanges,
-} from '../../../src/app/group/roster/plan.js';
+import { capForRosterRequest, previewRosterChanges } from '../../../src/app/group/roster/plan.js';
 import type { Repository } from '../../../src/app/workspace/repository.js';
 import { parseRights } from '../../../src/caps/acts.js';
+import { leafOf } from '../../../src/caps/attenuate.js';
 import { encodeSignedCap, type SignedCap } from '../../../src/caps/cap.js';
 import type { MemberRole } from '../../../src/caps/enrolment.js';
-import { newKey, type RosterChange } from '../../../src/caps/roster/changes.js';
+import { newKey, type RosterChange, type NewKey } from '../../../src/caps/roster/changes.js';
 import { planRosterChanges } from '../../../src/caps/roster/rules.js';
 import { ROLE_RIGHTS, type MemberTerms } from '../../../src/caps/roster/terms.js';
 import { fromHex, toHex } from '../../../src/core/bytes.js';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
+import type { DeviceId } from '../../../src/core/model/ids.js';
 import { FORMAT_FOR_TEAMS } from '../../../src/core/model/op.js';
 import { createEmptyReplica } from '../../../src/repo/create.js';
 import { frontierNow, type Frontier } from '../../../src/repo/history/frontier.js';
+import type { Replica } from '../../../src/repo/replica.js';
 import { advertisedLogHeads, ingestRuns, runsMissingFromPeer } from '../../../src/repo/runs.js';
 import type { RosterEntry } from '../../../src/repo/strong/strongLog.js';
 import { syncStores } from '../../../src/sync/inProcess.js';
@@ -333,3 +332,17 @@ describe('the roster between replicas', () => {
     assert.equal(await namesIn(cid), 'cid');
   });
 });
+
+/** A device or ticket with the rights that it has today, so that they no longer depend on their granter. */
+function keyWithItsRights(
+  { authority, ports }: Replica,
+  kind: 'device' | 'ticket',
+  key: DeviceId,
+): NewKey {
+  const adopted = authority
+    .capsInForce(key, ports.clock.wallMs())
+    .map(({ id }) => leafOf(authority.chainOf(id)!))
+    .filter(({ sig, enrolment }) => sig !== null && enrolment === undefined)
+    .map(encodeSignedCap);
+  return newKey(kind, key, { label: authority.deviceOf(key).name ?? '', adopted });
+}

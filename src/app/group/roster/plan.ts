@@ -1,7 +1,6 @@
 /** Works out what changes of the roster would do, from this copy alone. Changes nothing. */
-import { leafOf } from '../../../caps/attenuate.js';
-import { encodeSignedCap, type SignedCap } from '../../../caps/cap.js';
-import { newKey, type NewKey, type RosterChange } from '../../../caps/roster/changes.js';
+import type { SignedCap } from '../../../caps/cap.js';
+import type { RosterChange } from '../../../caps/roster/changes.js';
 import type { RosterRequest } from '../../../caps/roster/draft.js';
 import { capOfEnrolment, type Roster } from '../../../caps/roster/roster.js';
 import { planRosterChanges, type RosterPlan } from '../../../caps/roster/rules.js';
@@ -79,18 +78,4 @@ function whyNoCap(roster: Roster, author: DeviceId): readonly [message: string, 
     default:
       return ['the membership of this device has ended', ask];
   }
-}
-
-/** A device or ticket with the rights that it has today, so that they no longer depend on their granter. */
-export function keyWithItsRights(
-  { authority, ports }: Replica,
-  kind: 'device' | 'ticket',
-  key: DeviceId,
-): NewKey {
-  const adopted = authority
-    .capsInForce(key, ports.clock.wallMs())
-    .map(({ id }) => leafOf(authority.chainOf(id)!))
-    .filter(({ sig, enrolment }) => sig !== null && enrolment === undefined)
-    .map(encodeSignedCap);
-  return newKey(kind, key, { label: authority.deviceOf(key).name ?? '', adopted });
 }

@@ -41,14 +41,15 @@ export function openStorage(
   const pause = cacheFile(here.replica.ports.storage, remoteStatePath(remote, 'pause'));
   // An overtaking exchange must not begin the download that it overtakes once more.
   const onlySlots = needsOnlySlots || (isOvertaking && existsSync(downloads));
-  return openWith(context, address, here, {
+  const options: AdapterOptions = {
     cache: cache && isOvertaking ? { ...cache, save: () => Promise.resolve() } : cache,
     downloads: isOvertaking || onlySlots ? undefined : downloads,
     isFetched: onlySlots ? (folder) => folder.split('/').some(isSlotWriter) : undefined,
     defersLargeFiles: omitsFolders(here.replica.config),
     workspaceFolder: workspaceFolderName(here.replica.ws),
     pause: new RequestPause(pause, waitMsMax),
-  });
+  };
+  return openAdapter(context, address, options, here);
 }
 
 /**
@@ -61,7 +62,7 @@ export class OpenedStorage {
 
   constructor(context: Context, address: StorageAddress, defersLargeFiles = false) {
     const name = createHash('sha256').update(JSON.stringify(address)).digest('hex').slice(0, 32);
-    this.storage = openWith(context, address, undefined, {
+    this.storage = openAdapter(context, address, {
       cache: { load: async () => null, save: async (bytes) => this.cache?.save(bytes) },
       // A clone that fails leaves no folder, so its download waits in the device's home.
       downloads: join(deviceHomeFolder(context.env), 'downloads', name),
@@ -81,23 +82,16 @@ export class OpenedStorage {
   }
 }
 
-export function openStorageWithoutCopy(
-  context: Context,
-  address: StorageAddress,
-  options: AdapterOptions,
-): FileStorage {
-  return openWith(context, address, undefined, options);
-}
-
 function cacheOf({ replica }: Copy, remote: string): CacheFile {
   return cacheFile(replica.ports.storage, remoteStatePath(remote, 'stored'));
 }
 
-function openWith(
+/** Without `here`, for a caller that has no copy. */
+export function openAdapter(
   context: Context,
   address: StorageAddress,
-  here: Copy | undefined,
   options: AdapterOptions,
+  here?: Copy,
 ): FileStorage {
   const { env, interactive } = context;
   const folder = here?.location.root ?? context.cwd;

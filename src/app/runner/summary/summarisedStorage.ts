@@ -30,7 +30,7 @@ import { summaryFolderName } from '../../../sync/storage/startingPoints.js';
 import { likelyCatalogues, readCatalogue } from '../../../sync/storage/storedChunks.js';
 import { withoutSupersededSegments } from '../../../sync/storage/survey.js';
 import { mergeSegments } from '../../../sync/storage/writing.js';
-import { openStorageWithoutCopy } from '../../remotes/connect/openStorage.js';
+import { openAdapter } from '../../remotes/connect/openStorage.js';
 import { impatient } from '../../remotes/overStorage.js';
 import { SecondAddress } from '../../remotes/secondAddress.js';
 import { leadsToStorage } from '../../remotes/decidingStorage.js';
@@ -86,7 +86,7 @@ export class SummarisedStorage {
       isFetched: (name: string) => name.startsWith(`${folder}/`) || name.endsWith(id),
     };
     this.opened ??= impatient(
-      openStorageWithoutCopy(context, this.address, options),
+      openAdapter(context, this.address, options),
       context.clock,
       this.requestMs,
     );
