@@ -9,7 +9,7 @@ import {
   RELAY_RECORD_KIND,
   SIGNATURE_BYTES,
   TOKEN_BYTES,
-  type RelayRefusalCode,
+  type RELAY_REFUSAL,
 } from './wire.js';
 import type { StreamReader } from '../../core/recordStream.js';
 
@@ -100,7 +100,7 @@ const LENGTHS: ReadonlyMap<number, number> = new Map([
 /** Ends a connection, with a code for the client and a reason for the log. */
 export class RelayRefusal extends Error {
   constructor(
-    readonly code: RelayRefusalCode,
+    readonly reason: keyof typeof RELAY_REFUSAL,
     readonly why: string,
   ) {
     super(why);

@@ -106,8 +106,7 @@ export class RelayHub {
     this.connections.set(id, connection);
     this.perSource.add(source);
     this.pending.add(source);
-    if (why !== null && refused !== null)
-      this.refuse(refused, new RelayRefusal(RELAY_REFUSAL.tooMuch, why));
+    if (why !== null && refused !== null) this.refuse(refused, 'tooMuch', why);
   }
 
   /** It gives way to a new connection, so that silent callers can't block others at their address. */
@@ -133,10 +132,9 @@ export class RelayHub {
         else this.onRecord(connection, record, nowMs);
       }
     } catch (error) {
-      if (error instanceof RelayRefusal) this.refuse(connection, error);
-      else if (error instanceof WnError) {
-        this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.malformed, error.message));
-      } else throw error;
+      if (error instanceof RelayRefusal) this.refuse(connection, error.reason, error.why);
+      else if (error instanceof WnError) this.refuse(connection, 'malformed', error.message);
+      else throw error;
     }
   }
 
@@ -163,7 +161,7 @@ export class RelayHub {
     } else if (kind === RELAY_RECORD_KIND.box && at === 'unproven')
       this.onBox(connection, body, nowMs);
     else if (at === 'box') this.onRequest(connection, record, nowMs);
-    else throw new RelayRefusal(RELAY_REFUSAL.malformed, `record ${kind} while ${at}`);
+    else throw new RelayRefusal('malformed', `record ${kind} while ${at}`);
   }
 
   private onListen(connection: HubConnection, body: Uint8Array, nowMs: number): void {
@@ -172,8 +170,7 @@ export class RelayHub {
     const name = listenerName(toHex(key));
     const before = this.listeners.get(name);
     // The earlier connection may be dead without the relay knowing, so the new one replaces it.
-    if (before !== undefined)
-      this.refuse(before, new RelayRefusal(RELAY_REFUSAL.replaced, 'replaced'));
+    if (before !== undefined) this.refuse(before, 'replaced', 'replaced');
     this.pending.remove(connection.source);
     connection.state = { at: 'listening', name };
     connection.deadlineMs = nowMs + RELAY_IDLE_MS;
@@ -189,12 +186,12 @@ export class RelayHub {
     checkProof(connection, RELAY_RECORD_KIND.connect, key, signature, target);
     const [caller, name] = [toHex(key), toHex(target)];
     if (this.sessions.of(caller) >= RELAY_SESSIONS_PER_KEY_MAX) {
-      throw new RelayRefusal(RELAY_REFUSAL.tooMuch, 'sessions of a key');
+      throw new RelayRefusal('tooMuch', 'sessions of a key');
     }
     const listener = this.listeners.get(name);
-    if (listener === undefined) throw new RelayRefusal(RELAY_REFUSAL.unavailable, 'nobody listens');
+    if (listener === undefined) throw new RelayRefusal('unavailable', 'nobody listens');
     if (this.sessions.of(name) >= RELAY_SESSIONS_PER_LISTENER_MAX) {
-      throw new RelayRefusal(RELAY_REFUSAL.unavailable, 'sessions of a listener');
+      throw new RelayRefusal('unavailable', 'sessions of a listener');
     }
     const tokens = [this.rng.bytes(TOKEN_BYTES), this.rng.bytes(TOKEN_BYTES)] as const;
     const [forCaller, forListener] = tokens;
@@ -218,7 +215,7 @@ export class RelayHub {
   /** A one-time key can be used only once, even if the call then fails. */
   private onJoin(connection: HubConnection, token: string): void {
     const pair = this.tokens.get(token);
-    if (pair === undefined) throw new RelayRefusal(RELAY_REFUSAL.unavailable, 'no such token');
+    if (pair === undefined) throw new RelayRefusal('unavailable', 'no such token');
     this.tokens.delete(token);
     pair.joined[pair.tokens.indexOf(token)] = connection;
     connection.state = { at: 'joining', pair };
@@ -227,7 +224,7 @@ export class RelayHub {
     if (!caller || !listener) return;
     const hasty = [caller, listener].find((end) => end.reader.partial);
     if (hasty !== undefined) {
-      this.refuse(hasty, new RelayRefusal(RELAY_REFUSAL.malformed, 'bytes before the pipe'));
+      this.refuse(hasty, 'malformed', 'bytes before the pipe');
       return;
     }
     for (const end of [caller, listener]) {
@@ -243,8 +240,7 @@ export class RelayHub {
   private onBox(connection: HubConnection, body: Uint8Array, nowMs: number): void {
     const key = body.subarray(0, KEY_BYTES);
     checkProof(connection, RELAY_RECORD_KIND.box, key, body.subarray(KEY_BYTES));
-    if (this.boxes >= MAILBOX_CONNECTIONS_MAX)
-      throw new RelayRefusal(RELAY_REFUSAL.tooMuch, 'mailboxes open');
+    if (this.boxes >= MAILBOX_CONNECTIONS_MAX) throw new RelayRefusal('tooMuch', 'mailboxes open');
     this.boxes += 1;
     this.pending.remove(connection.source);
     connection.state = { at: 'box', key, box: mailboxIdOf(toHex(key)), busy: false };
@@ -257,8 +253,7 @@ export class RelayHub {
     const { id, state, source } = connection;
     assert(state.at === 'box', () => `got a mailbox request on a connection in state ${state.at}`);
     const request = decodeMailRequest(record);
-    if (request === null || state.busy)
-      throw new RelayRefusal(RELAY_REFUSAL.malformed, 'out of turn');
+    if (request === null || state.busy) throw new RelayRefusal('malformed', 'out of turn');
     if (request.type === 'ack') {
       const item = record.body.subarray(0, ITEM_ID_BYTES);
       checkProof(
@@ -283,7 +278,7 @@ export class RelayHub {
       this.put = new KeyedCounter();
     }
     if (this.put.of(source) + bytes > MAILBOX_BYTES_PER_ADDRESS_PER_DAY) {
-      throw new RelayRefusal(RELAY_REFUSAL.full, 'mailbox bytes of an address');
+      throw new RelayRefusal('full', 'mailbox bytes of an address');
     }
     this.put.add(source, bytes);
   }
@@ -292,11 +287,9 @@ export class RelayHub {
     const { id, state } = connection;
     if (state.at !== 'box') return;
     state.busy = false;
-    if (answer.type === 'full')
-      this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.full, 'mailbox full'));
-    else if (answer.type === 'failed') {
-      this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.failed, 'the disk failed'));
-    } else {
+    if (answer.type === 'full') this.refuse(connection, 'full', 'mailbox full');
+    else if (answer.type === 'failed') this.refuse(connection, 'failed', 'the disk failed');
+    else {
       connection.deadlineMs = nowMs + MAILBOX_REQUEST_MS;
       this.effects.push({ type: 'send', id, bytes: encodeMailAnswer(answer) });
     }
@@ -306,15 +299,9 @@ export class RelayHub {
     for (const connection of this.connections.values()) {
       if (connection.deadlineMs > nowMs) continue;
       const { at } = connection.state;
-      if (at === 'unproven')
-        this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.tooSlow, 'no proof in time'));
-      else if (at === 'listening' || at === 'box') {
-        this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.tooSlow, 'idle'));
-      } else
-        this.refuse(
-          connection,
-          new RelayRefusal(RELAY_REFUSAL.unavailable, 'nobody joined in time'),
-        );
+      if (at === 'unproven') this.refuse(connection, 'tooSlow', 'no proof in time');
+      else if (at === 'listening' || at === 'box') this.refuse(connection, 'tooSlow', 'idle');
+      else this.refuse(connection, 'unavailable', 'nobody joined in time');
     }
     for (const pair of new Set(this.tokens.values())) if (pair.expiresMs <= nowMs) this.drop(pair);
   }
@@ -323,7 +310,7 @@ export class RelayHub {
     this.draining = true;
     for (const connection of this.connections.values()) {
       if (connection.state.at === 'piped') continue;
-      this.refuse(connection, new RelayRefusal(RELAY_REFUSAL.draining, 'draining'));
+      this.refuse(connection, 'draining', 'draining');
     }
   }
 
@@ -333,14 +320,14 @@ export class RelayHub {
     this.perSource.remove(connection.source);
   }
 
-  private refuse(connection: HubConnection, { code, why }: RelayRefusal): void {
+  private refuse(connection: HubConnection, reason: RelayRefusal['reason'], why: string): void {
     if (connection.state.at === 'closing') return;
     this.log('refused', connection, { why });
     this.leave(connection);
     if (!connection.greeted) {
       this.effects.push({ type: 'send', id: connection.id, bytes: RELAY_MAGIC });
     }
-    this.send(connection, RELAY_RECORD_KIND.no, Uint8Array.of(code));
+    this.send(connection, RELAY_RECORD_KIND.no, Uint8Array.of(RELAY_REFUSAL[reason]));
     this.effects.push({ type: 'close', id: connection.id });
   }
 
@@ -372,8 +359,7 @@ export class RelayHub {
     this.endSession(pair);
     for (const token of pair.tokens) this.tokens.delete(token);
     for (const end of pair.joined) {
-      if (end)
-        this.refuse(end, new RelayRefusal(RELAY_REFUSAL.unavailable, 'the other side never came'));
+      if (end) this.refuse(end, 'unavailable', 'the other side never came');
     }
   }
 
@@ -404,6 +390,6 @@ function checkProof(
   ...fields: readonly Uint8Array[]
 ): void {
   if (!verifyRelayProof(key, signature, kind, channel, ...fields)) {
-    throw new RelayRefusal(RELAY_REFUSAL.proof, 'bad proof');
+    throw new RelayRefusal('proof', 'bad proof');
   }
 }

@@ -3,12 +3,7 @@ import { fromHex, toHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { MAILBOX_ITEM_BYTES_MAX, MAILBOX_ITEMS_MAX } from '../../core/limits.js';
 import type { MailItemInfo } from './boxes.js';
-import {
-  readRelayRecord,
-  notARelayError,
-  type GreetedConnection,
-  type RelayConnection,
-} from './client.js';
+import { readRelayRecord, notARelayError, type GreetedConnection } from './client.js';
 import { decodeMailItemList, ITEM_INFO_BYTES } from './mail.js';
 import { signRelayProof } from './proof.js';
 import type { MailboxKeys } from './seal.js';
@@ -52,65 +47,38 @@ export async function listItemsAndPruneUseless({
   return lying;
 }
 
+/** The record that answers each request. */
+const ANSWERS = {
+  box: { kind: 'ok', bytesMax: 0 },
+  put: { kind: 'stored', bytesMax: ITEM_ID_BYTES },
+  list: { kind: 'items', bytesMax: MAILBOX_ITEMS_MAX * ITEM_INFO_BYTES },
+  get: { kind: 'item', bytesMax: MAILBOX_ITEM_BYTES_MAX },
+  ack: { kind: 'ok', bytesMax: 0 },
+} as const;
+
 /** Proves the mailbox's key to the relay, and returns a client for it. Throws `unreachable`. */
 export async function openMailbox(
   { connection, channel }: GreetedConnection,
   key: Signer,
 ): Promise<MailboxClient> {
-  const proof = signRelayProof(key, RELAY_RECORD_KIND.box, channel);
-  await ask(
-    connection,
-    RELAY_RECORD_KIND.ok,
-    0,
-    RELAY_RECORD_KIND.box,
-    fromHex(key.publicKey),
-    proof,
-  );
+  const ask = async (request: keyof typeof ANSWERS, ...parts: readonly Uint8Array[]) => {
+    const { kind, bytesMax } = ANSWERS[request];
+    connection.send(encodeRecord(RELAY_RECORD_KIND[request], ...parts));
+    const record = await readRelayRecord(connection, Math.max(bytesMax, 1));
+    if (record.kind === RELAY_RECORD_KIND[kind]) return record.body;
+    throw notARelayError();
+  };
+  await ask('box', fromHex(key.publicKey), signRelayProof(key, RELAY_RECORD_KIND.box, channel));
   return {
-    async put(item) {
-      return toHex(
-        await ask(connection, RELAY_RECORD_KIND.stored, ITEM_ID_BYTES, RELAY_RECORD_KIND.put, item),
-      );
-    },
-    async list() {
-      const body = await ask(
-        connection,
-        RELAY_RECORD_KIND.items,
-        MAILBOX_ITEMS_MAX * ITEM_INFO_BYTES,
-        RELAY_RECORD_KIND.list,
-      );
-      return decodeMailItemList(body);
-    },
+    put: async (item) => toHex(await ask('put', item)),
+    list: async () => decodeMailItemList(await ask('list')),
     async get(id) {
-      const body = await ask(
-        connection,
-        RELAY_RECORD_KIND.item,
-        MAILBOX_ITEM_BYTES_MAX,
-        RELAY_RECORD_KIND.get,
-        fromHex(id),
-      );
+      const body = await ask('get', fromHex(id));
       return body.byteLength === 0 ? null : body;
     },
     async acknowledge(id) {
       const signed = signRelayProof(key, RELAY_RECORD_KIND.ack, channel, fromHex(id));
-      await ask(connection, RELAY_RECORD_KIND.ok, 0, RELAY_RECORD_KIND.ack, fromHex(id), signed);
+      await ask('ack', fromHex(id), signed);
     },
   };
-}
-
-/**
- * Sends a request and returns the body of its answer, which must have this kind and at most
- * `bytesMax` bytes.
- */
-async function ask(
-  connection: RelayConnection,
-  kind: number,
-  bytesMax: number,
-  request: number,
-  ...parts: readonly Uint8Array[]
-): Promise<Uint8Array> {
-  connection.send(encodeRecord(request, ...parts));
-  const record = await readRelayRecord(connection, Math.max(bytesMax, 1));
-  if (record.kind === kind) return record.body;
-  throw notARelayError();
 }

@@ -77,8 +77,6 @@ export const RELAY_REFUSAL = {
   failed: 9,
 } as const;
 
-export type RelayRefusalCode = (typeof RELAY_REFUSAL)[keyof typeof RELAY_REFUSAL];
-
 export function encodeRecord(kind: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const body = concat(parts);
   assert(
