@@ -1,8 +1,6 @@
 /** `wn serve`: answers devices that sync with this copy. */
 import { Args, Flags, ServerCommand, WnError } from '../cli/command.js';
-import { serveOnPort, serveStdio } from '../app/servers/serve.js';
-import { serveLan } from '../app/servers/serveLan.js';
-import { serveRelayed } from '../app/servers/serveRelay.js';
+import { serveOnPort, serveStdio, serveLan, serveRelayed } from '../app/servers/serve.js';
 
 export default class Serve extends ServerCommand<typeof Serve> {
   static override readonly summary = 'Let other members sync with this copy';

@@ -1,15 +1,30 @@
-/** `wn serve`: one session over standard input and output, or all callers on a port. */
+/**
+ * `wn serve`: one session over standard input and output, or all callers on a port, in the local
+ * network or through a relay.
+ */
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
+import type { CallerHandlers } from '../../node/net/acceptedCallers.js';
 import { FramedChannel } from '../../node/net/framing.js';
-import type { ListenOptions } from '../../node/net/tcp.js';
 import { readConfig } from '../../repo/config/api.js';
-import { showWnAddress } from '../remotes/connect/address.js';
+import { lanKeyOf } from '../../sync/lan/announcement.js';
+import {
+  showWnAddress,
+  showLanAddress,
+  parseRelayLocation,
+  showRelayAddress,
+} from '../remotes/connect/address.js';
+import { isLoopbackHost, listenInLan } from '../remotes/connect/lanListener.js';
+import { RelayListener } from '../remotes/connect/relayListener.js';
 import type { Context } from '../workspace/context.js';
-import { findRepository, repositoryLocationAt } from '../workspace/location.js';
-import { deviceKey, createDiskPorts } from '../workspace/repository.js';
+import {
+  findRepository,
+  repositoryLocationAt,
+  type RepositoryLocation,
+} from '../workspace/location.js';
+import { deviceKey, createDiskPorts, withRepositoryAt } from '../workspace/repository.js';
 import { WorkingCopyHost } from './copyHost.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 
@@ -30,24 +45,88 @@ export async function serveOnPort(
   ready: (address: string) => Promise<void>,
 ): Promise<void> {
   const host = createCopyHost(context, folder);
-  const { workspace } = await readConfig(createDiskPorts(context, host.location).storage);
-  const { seed, publicKey } = await deviceKey(context);
-  const listener = await context.network.listen({
-    place: parseListenAddress(listen),
-    seed,
-    ...listenerCallbacks(host),
-  });
-  await ready(
-    showWnAddress({ kind: 'wn', ...listener.place, device: toHex(publicKey), workspace }),
-  );
+  const { seed, device, workspace } = await identityOf(context, host);
+  const place = parseListenAddress(listen);
+  const listener = await context.network.listen({ place, seed, ...handlersOf(host) });
+  await ready(showWnAddress({ kind: 'wn', ...listener.place, device, workspace }));
   await untilStopped(context);
   await listener.close(SERVE_DRAIN_MS);
 }
 
 /**
+ * `wn serve --lan`: answers members in the local network, and announces itself there. `ready`
+ * receives the address for members. Throws `usage`, or `unreachable` without a network.
+ */
+export async function serveLan(
+  context: Context,
+  folder: string | undefined,
+  listen: string,
+  ready: (address: string) => Promise<void>,
+): Promise<void> {
+  const place = parseListenAddress(listen);
+  if (isLoopbackHost(place.host)) {
+    throw new WnError('usage', `the local network can’t reach ${place.host}`, {
+      hint: 'nothing is served; give --listen an address of a network, or :PORT',
+    });
+  }
+  const host = createCopyHost(context, folder);
+  const key = await readLanKey(context, host.location);
+  const { seed, device } = await identityOf(context, host);
+  const listener = await listenInLan(context, { key, device, place, seed, ...handlersOf(host) });
+  try {
+    await listener.announce();
+    await ready(showLanAddress(device));
+    await untilStopped(context);
+  } finally {
+    await listener.close();
+  }
+}
+
+async function readLanKey(context: Context, location: RepositoryLocation): Promise<Uint8Array> {
+  const key = await withRepositoryAt(context, location, async ({ replica }) => lanKeyOf(replica));
+  if (key !== null) return key;
+  throw new WnError('unreachable', 'this copy has no history yet', {
+    hint: 'members recognise each other by shared history; first fetch it: wn pull',
+  });
+}
+
+/**
+ * `wn serve --relay`: answers callers through a relay, and collects the mail that waits there.
+ * Throws `unreachable` if the first connection to the relay fails. Retries later ones.
+ */
+export async function serveRelayed(
+  context: Context,
+  folder: string | undefined,
+  address: string,
+  ready: (address: string) => Promise<void>,
+): Promise<void> {
+  const relay = parseRelayLocation(address);
+  const host = createCopyHost(context, folder);
+  const { seed, device, workspace } = await identityOf(context, host);
+  const listener = new RelayListener(context, {
+    ...{ relay, device, workspace, seed },
+    backOff: { firstMs: 500, maxMs: 60_000 },
+    async answer(channel) {
+      const error = await host.answer(channel, 'the relay');
+      if (error !== null) throw error;
+    },
+    onError: host.onError,
+    collectMail: () => host.collectMail(relay),
+    onLost: ({ message }, retryMs) =>
+      void context.stderr.write(`${message}; trying again in ${retryMs} ms\n`).catch(host.onError),
+  });
+  await listener.register();
+  await host.collectMail(relay);
+  await ready(showRelayAddress({ kind: 'relay', ...relay, device, workspace }));
+  listener.start();
+  await untilStopped(context);
+  await listener.close();
+}
+
+/**
  * Hosts the copy in `folder`, by default the one around the current folder. Throws `no_repository`.
  */
-export function createCopyHost(context: Context, folder: string | undefined): WorkingCopyHost {
+function createCopyHost(context: Context, folder: string | undefined): WorkingCopyHost {
   if (folder === undefined)
     return new WorkingCopyHost(context, findRepository(context.cwd, context.env));
   const location = repositoryLocationAt(resolve(context.cwd, folder));
@@ -58,9 +137,7 @@ export function createCopyHost(context: Context, folder: string | undefined): Wo
 }
 
 /** Serves all callers, and reports refused ones with the reason. */
-export function listenerCallbacks(
-  host: WorkingCopyHost,
-): Pick<ListenOptions, 'serve' | 'failed' | 'refused'> {
+function handlersOf(host: WorkingCopyHost): CallerHandlers {
   const refused = (from: string, why: string): void => host.onError(`refused ${from}: ${why}`);
   return {
     async serve(channel, from) {
@@ -70,4 +147,10 @@ export function listenerCallbacks(
     failed: host.onError,
     refused,
   };
+}
+
+async function identityOf(context: Context, { location }: WorkingCopyHost) {
+  const { workspace } = await readConfig(createDiskPorts(context, location).storage);
+  const { seed, publicKey } = await deviceKey(context);
+  return { seed, device: toHex(publicKey), workspace };
 }
