@@ -1,11 +1,11 @@
 /**
- * Opens a channel for purposes other than a sync. Both sides greet and are admitted as in a
- * session, in one round trip. The dialler sends nothing else to a device that it hasn't admitted.
+ * Greetings outside of a sync session. Both sides greet and are admitted as in a session, in one
+ * round trip. The dialler sends nothing else to a device that it hasn't admitted.
  */
 import { WnError } from '../core/errors.js';
-import type { DeviceId } from '../core/model/ids.js';
+import type { DeviceId, WorkspaceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
-import type { Rng, SecureChannel } from '../core/ports.js';
+import type { Rng, SecureChannel, Clock } from '../core/ports.js';
 import type { SyncClockAndRng } from './driver.js';
 import {
   decodeMessage,
@@ -13,6 +13,7 @@ import {
   NONCE_BYTES,
   SYNC_VERSIONS,
   type HelloMessage,
+  ANY_WORKSPACE,
 } from './session/frames.js';
 import { channelWithReplay, sendErrorAndClose, type Greeting } from './session/readHello.js';
 import {
@@ -48,19 +49,37 @@ export async function greetForPurpose(
   }: { readonly timeoutMs: number; readonly expected?: DeviceId | null },
 ): Promise<AdmittedChannel> {
   const config = greetingConfig(store, channel, rng.bytes(NONCE_BYTES), expected);
-  const cancel = clock.after(timeoutMs, () => void channel.close());
-  const frames = channel.frames()[Symbol.asyncIterator]();
   try {
-    await channel.send(encodeMessage(makeHello(config, purpose)));
-    const first = await frames.next();
-    if (first.done === true) throw connectionLostError(null);
-    const device = answererOf(first.value, config, purpose);
-    return { channel: channelWithReplay(channel, [], frames), device };
+    const answer = await sendAndRead(
+      channel,
+      [encodeMessage(makeHello(config, purpose))],
+      clock,
+      timeoutMs,
+    );
+    const device = answererOf(answer.frame, config, purpose);
+    return { channel: channelWithReplay(channel, [], answer.rest), device };
   } catch (error) {
     if (error instanceof WnError && error.code === 'invalid')
       await sendErrorAndClose(channel, error);
     else await channel.close();
     throw error;
+  }
+}
+
+/** Reads one frame after sending some. Hangs up after `timeoutMs`. Throws `unreachable`. */
+export async function sendAndRead(
+  channel: SecureChannel,
+  frames: readonly Uint8Array[],
+  clock: Pick<Clock, 'after'>,
+  timeoutMs: number,
+): Promise<{ readonly frame: Uint8Array; readonly rest: AsyncIterator<Uint8Array> }> {
+  const cancel = clock.after(timeoutMs, () => void channel.close());
+  const rest = channel.frames()[Symbol.asyncIterator]();
+  try {
+    for (const frame of frames) await channel.send(frame);
+    const first = await rest.next();
+    if (first.done === true) throw connectionLostError(null);
+    return { frame: first.value, rest };
   } finally {
     cancel();
   }
@@ -151,4 +170,53 @@ function greetingConfig(
   expected: DeviceId | null,
 ): GreetingConfig<GreetingStore> {
   return { store, peer, expected, likely: null, nonce, versions: SYNC_VERSIONS };
+}
+
+interface DiscoveredWorkspace {
+  readonly workspace: WorkspaceId;
+  /** The HELLO message (mode `pull`) that was sent already. The session must not send it again. */
+  readonly hello: Uint8Array;
+  /** The channel for the sync session. It replays the peer's HELLO, which was read here. */
+  readonly channel: SecureChannel;
+}
+
+/**
+ * Asks which workspace is at the other end, for a member that wants another copy and knows only the
+ * address. Only admitted callers get an answer. The sync that fills the copy reuses the channel, so
+ * no second login is needed. Throws `denied`, `unreachable` or `invalid`, after closing the
+ * channel.
+ */
+export async function discoverWorkspace(
+  channel: SecureChannel,
+  device: DeviceId,
+  { clock, rng }: SyncClockAndRng,
+  timeoutMs: number,
+): Promise<DiscoveredWorkspace> {
+  const hello = encodeMessage({
+    type: 'hello',
+    versions: SYNC_VERSIONS,
+    workspace: ANY_WORKSPACE,
+    device,
+    mode: 'pull',
+    credential: encodeCanonical([]),
+    nonce: rng.bytes(NONCE_BYTES),
+  });
+  try {
+    const { frame, rest } = await sendAndRead(channel, [hello], clock, timeoutMs);
+    return {
+      workspace: workspaceIn(frame),
+      hello,
+      channel: channelWithReplay(channel, [frame], rest),
+    };
+  } catch (error) {
+    await channel.close();
+    throw error;
+  }
+}
+
+function workspaceIn(answer: Uint8Array): WorkspaceId {
+  const message = decodeMessage(answer, SYNC_UNPROVEN_FRAME_BYTES);
+  if (message?.type === 'hello') return message.workspace;
+  if (message?.type === 'error') throw refusedByPeerError(message.code, message.text);
+  throw new WnError('invalid', 'a message before the greeting');
 }

@@ -1,7 +1,7 @@
 /** Tests how a member asks for the workspace at the other end. */
 import assert from 'node:assert/strict';
-import { discoverWorkspace } from '../../src/sync/askWorkspace.js';
 import { runSync } from '../../src/sync/driver.js';
+import { discoverWorkspace } from '../../src/sync/handover.js';
 import { inMemoryChannelPair } from '../../src/sync/inProcess.js';
 import { rejects } from '../conform/expect.js';
 import { seededRng, TestClock } from './channels.js';

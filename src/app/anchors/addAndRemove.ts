@@ -9,8 +9,7 @@ import type { CapChain } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
-import { NONCE_BYTES, SYNC_VERSIONS } from '../../sync/session/frames.js';
-import { makeHello } from '../../sync/session/hello.js';
+import { greetingFrame } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { membersOf, STORAGE_DEVICE, isMajorityOf } from '../../consensus/strong/configuration.js';
 import type {
@@ -257,12 +256,9 @@ async function requestHosting(
 ): Promise<Seat> {
   const { ports, config } = replica;
   const { channel } = await endpointOf(address.url, context.cwd).open(context, config);
-  const greeting = {
-    ...{ store: new ReplicaStore(replica), peer: channel.peer, expected: address.device },
-    ...{ likely: null, nonce: ports.rng.bytes(NONCE_BYTES), versions: SYNC_VERSIONS },
-  };
+  const hello = greetingFrame('host', new ReplicaStore(replica), ports.rng);
   const brought = { workspace: replica.ws, name: config.name, caps };
-  return askToHost(channel, makeHello(greeting, 'host'), brought, ports.clock);
+  return askToHost(channel, hello, brought, ports.clock);
 }
 
 /** Sends the history to the anchor, and adds it as a remote. Throws if the history can't arrive. */

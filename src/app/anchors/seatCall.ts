@@ -14,7 +14,7 @@ import { STRONG_ENTRY_BYTES_MAX, STRONG_TIMEOUT_MS } from '../../consensus/limit
 import { decodeMoveOrNull } from '../../consensus/strong/move.js';
 import type { StrongState } from '../../consensus/strong/state.js';
 import type { Member } from '../../consensus/strong/types.js';
-import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
+import { decodeCanonical, encodeCanonical, type Canonical } from '../../core/encoding/canonical.js';
 import { bytes, id, nullable, record } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
@@ -23,9 +23,8 @@ import type { Clock, SecureChannel } from '../../core/ports.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat, readOrMakeSeat, SEAT_BYTES, seatOf } from '../../repo/strong/api.js';
-import { greetForPurpose } from '../../sync/handover.js';
+import { greetForPurpose, sendAndRead } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import { connectionLostError } from '../../sync/session/refusal.js';
 import type { ConsensusClient } from '../group/client.js';
 import { missingHistoryError } from '../group/ledgerCopy.js';
 import { workspaceWideCapFilter } from '../group/requests/rights.js';
@@ -119,16 +118,7 @@ function checkIsAdmin(replica: Replica, device: DeviceId): void {
     throw new WnError('denied', 'that device lacks the right to change who decides');
 }
 
-async function readMessage(
-  channel: SecureChannel,
-  clock: Clock,
-): Promise<ReturnType<typeof decodeCanonical>> {
-  const cancel = clock.after(SSH_LOGIN_MS + STRONG_TIMEOUT_MS, () => void channel.close());
-  try {
-    for await (const frame of channel.frames())
-      return decodeCanonical(frame, STRONG_ENTRY_BYTES_MAX);
-    throw connectionLostError(null);
-  } finally {
-    cancel();
-  }
+async function readMessage(channel: SecureChannel, clock: Clock): Promise<Canonical> {
+  const { frame } = await sendAndRead(channel, [], clock, SSH_LOGIN_MS + STRONG_TIMEOUT_MS);
+  return decodeCanonical(frame, STRONG_ENTRY_BYTES_MAX);
 }

@@ -23,8 +23,8 @@ import {
   type JoinCredentials,
   type Remote,
 } from '../../repo/config/api.js';
+import { discoverWorkspace } from '../../sync/handover.js';
 import { beginReconcilingFiles } from '../../tree/commit/adoptFiles.js';
-import { discoverWorkspace } from '../../sync/askWorkspace.js';
 import { saveStorageState } from '../../sync/storage/memory.js';
 import {
   defaultFolderName,

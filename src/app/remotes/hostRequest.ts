@@ -23,10 +23,11 @@ import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
 import { isSignedByIssuer } from '../../caps/attenuate.js';
 import type { Seat } from '../../consensus/strong/types.js';
-import { decodeMessage, encodeMessage, type HelloMessage } from '../../sync/session/frames.js';
+import { sendAndRead } from '../../sync/handover.js';
+import { decodeMessage } from '../../sync/session/frames.js';
 import { sendErrorAndClose, type Greeting } from '../../sync/session/readHello.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
-import { connectionLostError, refusedByPeerError } from '../../sync/session/refusal.js';
+import { refusedByPeerError } from '../../sync/session/refusal.js';
 
 /** A workspace for an anchor to host, with the capability for it. */
 export interface HostingRequest {
@@ -39,19 +40,15 @@ export interface HostingRequest {
 /** Asks an anchor to host a workspace. Throws `denied` or `unreachable`. */
 export async function askToHost(
   channel: SecureChannel,
-  hello: HelloMessage,
+  hello: Uint8Array,
   { name, caps }: HostingRequest,
   clock: Pick<Clock, 'after'>,
 ): Promise<Seat> {
-  const cancel = clock.after(STRONG_TIMEOUT_MS, () => void channel.close());
+  const chain = caps.map(({ cap, sig }) => [encodeCap(cap), sig ?? new Uint8Array()]);
+  const frames = [hello, encodeCanonical([name, chain])];
   try {
-    await channel.send(encodeMessage(hello));
-    const chain = caps.map(({ cap, sig }) => [encodeCap(cap), sig ?? new Uint8Array()]);
-    await channel.send(encodeCanonical([name, chain]));
-    for await (const frame of channel.frames()) return decodeSeat(frame);
-    throw connectionLostError(null);
+    return decodeSeat((await sendAndRead(channel, frames, clock, STRONG_TIMEOUT_MS)).frame);
   } finally {
-    cancel();
     await channel.close();
   }
 }
