@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { WayName } from '../../src/app/live/followSessions.js';
 import type { Way, WayHost } from '../../src/app/up/ways/way.js';
-import { OrderedWays } from '../../src/app/up/ways/ways.js';
+import { Ways } from '../../src/app/up/ways/ways.js';
 import { WnError } from '../../src/core/errors.js';
 import { sleep } from '../../src/core/retry.js';
 import { dialError, silentDhtError } from '../../src/node/dht/dhtErrors.js';
@@ -49,7 +49,7 @@ function waysOf(dialsByWay: Partial<Record<WayName, Dials>>) {
   const { signal } = new AbortController();
   const context = { clock, env: {}, rng: { bytes: () => Uint8Array.of(0) } };
   const host = { context, live: { signal, fail: assert.ifError } } as unknown as WayHost;
-  const ordered = new OrderedWays(host, ways, { ways: [], close: async () => undefined });
+  const ordered = new Ways(host, ways, { ways: [], close: async () => undefined });
   return { clock, events, dial: () => finish(clock, ordered.dial(DEVICE, signal)) };
 }
 

@@ -8,6 +8,7 @@ import { LIST_READY_TIMEOUT_MS } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
 import { queryUsesReadiness, parseQuery } from '../../tree/query/query.js';
 import { hasExpiredClaim } from '../../tree/tasks/readiness.js';
+import { activeClaims } from '../group/requests/claimsHere.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
@@ -63,11 +64,8 @@ async function searchUpToDate(
  * one clock was ahead, later claims get that future time too. Only the group then knows when their
  * leases end.
  */
-function isAnyClaimAhead({ index, view }: Replica, nowMs: number): boolean {
-  for (const node of index.claimedNodes()) {
-    if ((view.record(node).strong?.claim?.sinceMs ?? 0) > nowMs) return true;
-  }
-  return false;
+function isAnyClaimAhead(replica: Replica, nowMs: number): boolean {
+  return [...activeClaims(replica)].some(({ claim }) => claim.sinceMs > nowMs);
 }
 
 async function askGroup(context: Context, repository: Repository): Promise<void> {

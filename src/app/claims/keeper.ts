@@ -6,6 +6,8 @@
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import type { Clock } from '../../core/ports.js';
+import { every } from '../../core/retry.js';
 import { notice, type Context } from '../workspace/context.js';
 import { toWnError } from '../workspace/failure.js';
 import { renewClaim, type ClaimResult, type LeaseOptions } from './claims.js';
@@ -13,7 +15,6 @@ import { entryOfToken } from '../group/requests/claimsHere.js';
 import type { ConsensusClient } from '../group/client.js';
 import { wasClaimEndedByThisDevice } from '../group/events.js';
 import { pushAndReleaseClaim } from './handIn.js';
-import { watchMachineSleep } from './machineSleep.js';
 
 const RENEWALS_PER_LEASE = 3;
 /** The time for the group to confirm a claim that may have expired while this machine slept. */
@@ -233,4 +234,22 @@ export class LeaseKeeper {
       cause: this.fault,
     });
   }
+}
+
+const SLEEP_CHECK_MS = 1_000;
+const SLEEP_MS_MIN = 1_000;
+
+/**
+ * On Linux, timers and the monotonic clock stand still while the machine sleeps. The wall clock
+ * doesn't. Calls `woke` with the time that the monotonic clock has missed. A wall clock that was
+ * set forward looks the same. Returns a function that stops the watch.
+ */
+function watchMachineSleep(clock: Clock, woke: (sleptMs: number) => void): () => void {
+  const offsetMs = (): number => clock.wallMs() - clock.monotonicMs();
+  let lastOffsetMs = offsetMs();
+  return every(clock, SLEEP_CHECK_MS, () => {
+    const sleptMs = offsetMs() - lastOffsetMs;
+    lastOffsetMs += sleptMs;
+    if (sleptMs >= SLEEP_MS_MIN) woke(sleptMs);
+  });
 }

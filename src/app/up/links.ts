@@ -24,7 +24,8 @@ import { GroupView } from './mesh/groupView.js';
 import { LATELY_MS, LinkPlan, REDIAL, REDIAL_ABSENT } from './mesh/linkPlan.js';
 import { LINK_FLAGS } from './mesh/rings.js';
 import type { PeerTable } from './peers.js';
-import type { DialledConnection, Ways } from './ways/way.js';
+import type { DialledConnection } from './ways/way.js';
+import type { Ways } from './ways/ways.js';
 
 /** A connection that lasted this long has worked, so the next dial follows without a pause. */
 const STEADY_MS = 10_000;

@@ -7,7 +7,7 @@ import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { backOffMs, retry, type BackOff } from '../../core/retry.js';
+import { backOffMs, type BackOff } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import type { Listener } from '../../node/net/tcp.js';
 import { interfaceAddresses } from '../../node/net/interfaces.js';
@@ -31,6 +31,7 @@ import {
   type OpeningResult,
   type Registration,
   type StoredFailure,
+  lockForUp,
 } from './registry.js';
 import { limitServiceLog, untilUpgrade, withLoginVariables } from './service.js';
 import { UpWorkspace } from './upWorkspace.js';
@@ -43,8 +44,6 @@ const SLEPT_MS = 5_000;
 /** The list of workspaces is read after each notification, and at this interval. */
 const READ_REGISTRY_MS = 60_000;
 const REOPEN: BackOff = { firstMs: 1_000, maxMs: 30_000 };
-/** Commands take the process's lock for a moment, to see whether it runs. */
-const LOCK_RETRY = { backOff: { firstMs: 20, maxMs: 200 }, retryIf: () => true, forMs: 1_000 };
 
 export interface UpProcessOptions {
   /** The workspace to register first. Null for the service. */
@@ -72,13 +71,10 @@ interface Slot {
  */
 export async function runUpProcess(context: Context, options: UpProcessOptions): Promise<void> {
   const registry = new UpRegistry(context);
-  const unlock = await retry(context, LOCK_RETRY, async () => {
-    const release = await registry.lock();
-    if (release !== null) return release;
-    throw new WnError('busy', 'wn up runs already for this device', {
-      hint: 'to add this workspace to that process, run: wn up',
-    });
+  const taken = new WnError('busy', 'wn up runs already for this device', {
+    hint: 'to add this workspace to that process, run: wn up',
   });
+  const unlock = await lockForUp(context, () => registry.lock(), taken);
   const limited = { ...context, bandwidth: bandwidthOfUp(context) };
   await new UpProcess(limited, registry, options).run().finally(unlock);
 }

@@ -6,7 +6,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { toHex, utf8 } from '../../core/bytes.js';
-import type { ErrorCode } from '../../core/errors.js';
+import type { ErrorCode, WnError } from '../../core/errors.js';
+import { retry } from '../../core/retry.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { realPathOrNull } from '../../node/disk/nativePaths.js';
 import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
@@ -114,4 +115,15 @@ function pathOf({ root }: Registration): string {
 
 function realPathOf(folder: string): string {
   return realPathOrNull(folder) ?? folder;
+}
+
+const LOCK_RETRY = { backOff: { firstMs: 20, maxMs: 200 }, retryIf: () => true, forMs: 1_000 };
+
+/** Commands take the locks of `wn up` for a moment, to see whether it runs. So this tries a while. */
+export function lockForUp(
+  context: Context,
+  lock: () => Promise<(() => void) | null>,
+  taken: WnError,
+): Promise<() => void> {
+  return retry(context, LOCK_RETRY, async () => (await lock()) ?? Promise.reject(taken));
 }

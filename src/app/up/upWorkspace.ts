@@ -3,7 +3,6 @@ import { statSync } from 'node:fs';
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { retry } from '../../core/retry.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { WayName } from '../live/followSessions.js';
@@ -12,7 +11,6 @@ import { problemText } from '../live/problems.js';
 import { BackgroundRemoteSync } from '../live/remoteSync.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
 import { watchDamage } from '../trouble/watchDamage.js';
-import { watchPurges } from './watchPurges.js';
 import { pushUnsentCommits } from '../remotes/catchUp.js';
 import { listenForCommands, UP_LOCK_PATH, type LinkPort } from '../remotes/connect/upLinks.js';
 import { tryIntroduceDevice } from '../remotes/exchangeAll.js';
@@ -24,13 +22,12 @@ import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { checkWorkspaceIsThere, type RepositoryLocation } from '../workspace/location.js';
 import { deviceKey, openRepositoryAt, type Repository } from '../workspace/repository.js';
-import { isolationProblem } from './isolation.js';
-import { leaveStartingPoints } from './leaveStartingPoints.js';
+import { isolationProblem, watchPurges, leaveStartingPoints } from './chores.js';
 import { PeerLinks } from './links.js';
 import { PeerTable } from './peers.js';
 import { UP_STATE_PATH, type UpState } from '../live/upState.js';
-import type { Ways } from './ways/way.js';
-import { openWays } from './ways/ways.js';
+import { lockForUp } from './registry.js';
+import { openWays, type Ways } from './ways/ways.js';
 import { allowAllFiles } from './allFiles.js';
 import { linkPoolOf } from '../remotes/connect/linkPool.js';
 
@@ -40,8 +37,6 @@ const STATE_DELAY_MS = 100;
 const STATE_DELAY_MS_PER_LOG = 0.25;
 /** The time for sending the last changes to remotes when the workspace closes. */
 const LAST_PUSH_MS = 1_000;
-/** Commands take the workspace's lock for a moment, to see whether a process has it. */
-const LOCK_RETRY = { backOff: { firstMs: 20, maxMs: 200 }, retryIf: () => true, forMs: 1_000 };
 
 export interface UpWorkspaceOptions {
   readonly listen: HostPort | null;
@@ -285,11 +280,12 @@ export class UpWorkspace {
 }
 
 function lockWorkspace(context: Context, { replica, location }: Repository): Promise<() => void> {
-  return retry(context, LOCK_RETRY, async () => {
-    const unlock = await replica.ports.storage.lock(UP_LOCK_PATH);
-    if (unlock !== null) return unlock;
-    throw new WnError('busy', `wn up of another WN_HOME or user syncs ${location.root} already`, {
+  const taken = new WnError(
+    'busy',
+    `wn up of another WN_HOME or user syncs ${location.root} already`,
+    {
       hint: 'to sync it from here instead, first run wn down there',
-    });
-  });
+    },
+  );
+  return lockForUp(context, () => replica.ports.storage.lock(UP_LOCK_PATH), taken);
 }

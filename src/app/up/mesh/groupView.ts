@@ -11,7 +11,7 @@ import { endpointOrNull } from '../../remotes/endpoint.js';
 import { lastWrites } from '../../results/authorship.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
 import { ledgerStoreOf } from '../../workspace/ledger.js';
-import type { Ways } from '../ways/way.js';
+import type { Ways } from '../ways/ways.js';
 import { isSmallGroup, type LinkNeeds, type PlannedMember } from './linkPlan.js';
 import { LINK_FLAGS } from './rings.js';
 

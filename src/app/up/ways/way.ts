@@ -48,20 +48,3 @@ export interface DialledConnection {
   /** Resolves if a direct way succeeds later, while this connection is open. Never rejects. */
   readonly better?: Promise<DialledConnection | null>;
 }
-
-/** All ways of a workspace. */
-export interface Ways {
-  /**
-   * Throws `unreachable`, with a message that `wn status` shows as the reason. Its cause is the error
-   * at the device's `wn://` address.
-   */
-  dial(device: DeviceId, signal: AbortSignal): Promise<DialledConnection>;
-  /** Tries the direct ways with growing pauses. Returns null once `signal` is aborted. */
-  findDirect(device: DeviceId, signal: AbortSignal): Promise<DialledConnection | null>;
-  has(name: WayName): boolean;
-  /** False if the device can be reached only once it announces itself, or calls. */
-  mayReach(device: DeviceId): boolean;
-  setMembers(members: readonly DeviceId[]): void;
-  networkChanged(): void;
-  close(): Promise<void>;
-}

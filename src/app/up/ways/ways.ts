@@ -5,15 +5,16 @@
 import { WnError } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
 import { backOffMs, sleep, waitAtMost, type BackOff } from '../../../core/retry.js';
+import { USE_A_RELAY } from '../../../node/dht/dhtErrors.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { WayName } from '../../live/followSessions.js';
+import { NO_INTERNET_HINT } from '../../remotes/connect/discovery.js';
 import { logDebug } from '../../workspace/debugLog.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
 import { InternetWays } from './internetWays.js';
 import { openLanWays } from './lanWays.js';
 import { remoteWay } from './remoteWay.js';
-import type { DialledConnection, Way, WayHost, Ways } from './way.js';
-import { whyNotReached, type WayFailure } from './whyNot.js';
+import type { DialledConnection, Way, WayHost } from './way.js';
 import { closeConnection, firstConnection } from '../../../core/firstConnection.js';
 
 const RELAY_DELAY_MS = 2_000;
@@ -30,10 +31,11 @@ export async function openWays(host: WayHost): Promise<Ways> {
   const fixed = [remoteWay(host), ...(await openLanWays(host))];
   const internet = new InternetWays(host);
   await internet.start();
-  return new OrderedWays(host, fixed, internet);
+  return new Ways(host, fixed, internet);
 }
 
-export class OrderedWays implements Ways {
+/** All ways of a workspace. */
+export class Ways {
   constructor(
     private readonly host: WayHost,
     /** The ways that no setting turns on or off. */
@@ -41,6 +43,10 @@ export class OrderedWays implements Ways {
     private readonly internet: Pick<InternetWays, 'ways' | 'close'>,
   ) {}
 
+  /**
+   * Throws `unreachable`, with a message that `wn status` shows as the reason. Its cause is the error
+   * at the device's `wn://` address.
+   */
   async dial(device: DeviceId, signal: AbortSignal): Promise<DialledConnection> {
     const { live } = this.host;
     const stopRelays = new AbortController();
@@ -68,6 +74,7 @@ export class OrderedWays implements Ways {
     return { ...dialled, better };
   }
 
+  /** Tries the direct ways with growing pauses. Returns null once `signal` is aborted. */
   async findDirect(device: DeviceId, signal: AbortSignal): Promise<DialledConnection | null> {
     const { clock, rng } = this.host.context;
     for (let tries = 1; ; tries++) {
@@ -83,6 +90,7 @@ export class OrderedWays implements Ways {
     return this.all.some((way) => way.name === name);
   }
 
+  /** False if the device can be reached only once it announces itself, or calls. */
   mayReach(device: DeviceId): boolean {
     return this.all.some((way) => way.knows?.(device) ?? true);
   }
@@ -153,4 +161,42 @@ export class OrderedWays implements Ways {
     if (result instanceof WnError) throw result;
     return result;
   }
+}
+
+interface WayFailure {
+  readonly way: WayName;
+  readonly error: WnError;
+}
+
+/** Reasons that mean that the way itself works, and the device isn't there. */
+const ABSENT: ReadonlySet<unknown> = new Set(['not_found', 'unavailable']);
+
+/**
+ * Picks the one reason to show for a device that no way has reached. The message says what to do
+ * too, because `wn status` shows no hint for a device.
+ */
+export function whyNotReached(failures: readonly WayFailure[]): WnError {
+  const far = failures.filter(({ way }) => way === 'dht' || way === 'relay');
+  const reasonOf = ({ error }: WayFailure): unknown => error.details['reason'];
+  const hasRelay = far.some(({ way }) => way === 'relay');
+  const withRemedy = ({ error }: WayFailure): WnError =>
+    unreachable(hasRelay ? error.message : `${error.message}; ${USE_A_RELAY}`);
+  // The device is known to be online, which says more than any silence.
+  const blocked = far.find((failure) => reasonOf(failure) === 'no_path');
+  if (blocked !== undefined) return withRemedy(blocked);
+  if (far.some((failure) => ABSENT.has(reasonOf(failure)))) return unreachable('no answer');
+  const forbidden = failures.find((failure) => reasonOf(failure) === 'no_consent');
+  if (forbidden !== undefined) return forbidden.error;
+  const [broken] = far;
+  if (broken?.way === 'dht') return withRemedy(broken);
+  if (broken !== undefined) return unreachable(`the relay can’t be used: ${broken.error.message}`);
+  const given = failures.find((each) => each.way === 'address' && !ABSENT.has(reasonOf(each)));
+  if (given !== undefined) return given.error;
+  const hasSearched = failures.some(({ way }) => way === 'lan');
+  const where = hasSearched ? 'not found in the local network' : 'no address is known';
+  return unreachable(`${where}; ${NO_INTERNET_HINT}`);
+}
+
+function unreachable(message: string): WnError {
+  return new WnError('unreachable', message, { details: { reason: 'no_connection' } });
 }
