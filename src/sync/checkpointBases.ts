@@ -6,12 +6,18 @@
  * A base never changes, so several processes can use it. Only the newest bases stay.
  */
 import { toHex, utf8 } from '../core/bytes.js';
-import { orNull } from '../core/errors.js';
+import { orNull, WnError } from '../core/errors.js';
 import { SYNC_CHECKPOINT_FILE_BYTES_MAX } from '../core/limits.js';
 import { semaphore } from '../core/pool.js';
 import type { Path, Storage } from '../core/ports.js';
-import { decodeHeadsJson, encodeHeadsJson, readJsonObject } from './checkpointJson.js';
-import { vectorDifference, vectorHash, type HeadsVector } from './session/have.js';
+import {
+  vectorDifference,
+  vectorHash,
+  type HeadsVector,
+  vectorEntries,
+  vectorOf,
+} from './session/have.js';
+import type { AdvertisedLogHead } from './session/store.js';
 
 /** A checkpoint lists at most this many logs. With more, it needs a newer base. */
 export const CHECKPOINT_LOGS_MAX = 64;
@@ -112,4 +118,36 @@ function shortHash(vector: HeadsVector): string {
 
 function pathOf(name: string): Path {
   return `${FOLDER}/${name}`;
+}
+
+/** Throws `invalid`. */
+export function readJsonObject(bytes: Uint8Array): Record<string, unknown> {
+  try {
+    return (JSON.parse(Buffer.from(bytes).toString('utf8')) ?? {}) as Record<string, unknown>;
+  } catch (cause) {
+    throw new WnError('invalid', 'a checkpoint that is no JSON', { cause });
+  }
+}
+
+export function encodeHeadsJson(vector: HeadsVector): unknown {
+  return vectorEntries(vector).map(({ dev, epoch, seq, head }) => [dev, epoch, seq, head]);
+}
+
+/** Throws `invalid`. */
+export function decodeHeadsJson(value: unknown): HeadsVector {
+  if (!Array.isArray(value)) throw new WnError('invalid', 'a checkpoint without heads');
+  return vectorOf(value.map(entryOf));
+}
+
+function entryOf(value: unknown): AdvertisedLogHead {
+  const [dev, epoch, seq, head] = Array.isArray(value) ? (value as unknown[]) : [];
+  if (!isHex(dev, 64) || !isHex(epoch, 16) || !isHex(head) || !Number.isSafeInteger(seq)) {
+    throw new WnError('invalid', 'an entry of a checkpoint');
+  }
+  return { dev, epoch, seq: seq as number, head };
+}
+
+export function isHex(value: unknown, chars?: number): value is string {
+  if (typeof value !== 'string' || value.length % 2 !== 0 || /[^0-9a-f]/.test(value)) return false;
+  return chars === undefined || value.length === chars;
 }

@@ -8,8 +8,15 @@ import { orNull, WnError } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
 import { SYNC_CHECKPOINT_FILE_BYTES_MAX } from '../core/limits.js';
 import type { Path } from '../core/ports.js';
-import { CHECKPOINT_LOGS_MAX, checkpointBasesOf, type BaseStorage } from './checkpointBases.js';
-import { decodeHeadsJson, encodeHeadsJson, isHex, readJsonObject } from './checkpointJson.js';
+import {
+  CHECKPOINT_LOGS_MAX,
+  checkpointBasesOf,
+  type BaseStorage,
+  encodeHeadsJson,
+  decodeHeadsJson,
+  readJsonObject,
+  isHex,
+} from './checkpointBases.js';
 import {
   applyDifference,
   EMPTY_VECTOR,

@@ -22,7 +22,7 @@ export interface SyncOptions extends Omit<RoutingConfig, 'fetching'> {
   readonly expected?: DeviceId;
   /** The device that answered at this remote last time. Another device may answer now. */
   readonly likely?: DeviceId | null;
-  /** The HELLO message, if the peer has received it already (see `askWorkspace.ts`). */
+  /** The HELLO message, if the peer has received it already (see `handover.ts`). */
   readonly hello?: Uint8Array;
   /** If false, chunks of large files are fetched only when needed. */
   readonly wantsBlobs?: boolean;

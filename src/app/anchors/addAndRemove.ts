@@ -166,7 +166,7 @@ async function addServer(
   // Commits the grant only after the anchor has agreed to host, so that an anchor that refuses or
   // is unreachable gets no right.
   const anchor = { device: address.device, seat, address: address.url };
-  const chain = await grantRightToVote(group, right, { ...anchor, timeoutMs });
+  const chain = await grantRightToVote(group, right, anchor, timeoutMs);
   const remote = await push(context, repository, anchor.address);
   const before = await placesInUse(group);
   if (decidingRemoteOf(repository) !== null) {

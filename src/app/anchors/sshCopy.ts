@@ -74,7 +74,7 @@ export async function letSshCopyDecide(
   const right = await rightToVote(repository, device);
   const former = await placesInUse(group);
   const notes = [...(await gatherDecisionsHere(context, group, timeoutMs))];
-  await grantRightToVote(group, right, { device, address: remote.url, timeoutMs });
+  await grantRightToVote(group, right, { device, address: remote.url }, timeoutMs);
   // The copy must have all commits that earlier decisions rest on.
   await exchangeOrThrow(context, repository, remote);
   await noteDecidingSshRemote(repository, remote);

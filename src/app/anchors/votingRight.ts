@@ -1,5 +1,5 @@
-/** The right to change who decides, and the right that a new voter gets. */
-import { RIGHT_BITS } from '../../caps/acts.js';
+/** The right to change who decides, and the right and the membership that a new voter gets. */
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import {
   delegateCap,
   leafOf,
@@ -8,14 +8,20 @@ import {
   type CapChain,
 } from '../../caps/attenuate.js';
 import { encodeSignedCap, type Cap, type SignedCap } from '../../caps/cap.js';
+import { managesRole } from '../../caps/enrolment.js';
+import { newKey, type RosterChange } from '../../caps/roster/changes.js';
+import { ANCHOR_RIGHTS } from '../../caps/roster/terms.js';
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import type { MemberAddress } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
 import { entitledSigner, workspaceWideCapFilter } from '../group/requests/rights.js';
+import { changeRoster } from '../group/roster/changeRoster.js';
 import { grantEnd, type GrantEnd } from '../results/grantEnd.js';
+import { freeMemberName } from '../results/memberNames.js';
 import type { Repository } from '../workspace/repository.js';
-import { addAnchorMember, mayAddAnchorMember } from './anchorMember.js';
 
 interface RightToVote {
   readonly chain: CapChain;
@@ -76,15 +82,14 @@ export function endOfVote({ replica }: Repository, device: DeviceId): GrantEnd {
 export async function grantRightToVote(
   group: ConsensusClient,
   { chain, isNew }: RightToVote,
-  {
-    device,
-    address,
-    timeoutMs,
-  }: { readonly device: DeviceId; readonly address: string; readonly timeoutMs: number },
+  { device, address }: MemberAddress,
+  timeoutMs: number,
 ): Promise<CapChain> {
   const { repository } = group;
   if (mayAddAnchorMember(repository.replica)) {
-    await addAnchorMember(group, device, address, timeoutMs);
+    // As a member, the voter keeps its right when that of the admin who adds it ends.
+    const change = membershipOfAnchor(repository.replica, device, address);
+    if (change !== null) await changeRoster(group, [change], { about: 'add an anchor', timeoutMs });
     return (await rightToVote(repository, device)).chain;
   }
   if (isNew)
@@ -109,4 +114,39 @@ export async function adminOf({ replica, signer }: Repository): Promise<Entitled
   throw new WnError('denied', 'this device lacks the right to change who decides', {
     hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin',
   });
+}
+
+/** False without a list of members, and for an administrator who is no member. */
+function mayAddAnchorMember({ authority: { roster }, device }: Replica): boolean {
+  const own = roster.key(device);
+  const member = own?.endedMs === null ? roster.member(own.member) : null;
+  return member !== null && managesRole(member.terms.role, 'writer');
+}
+
+/** Null if the device is a member that may vote. A copy on a server keeps its right to write. */
+function membershipOfAnchor(
+  replica: Replica,
+  device: DeviceId,
+  address: string,
+): RosterChange | null {
+  const { authority, ports, root } = replica;
+  const { roster } = authority;
+  const key = roster.key(device);
+  const member = key?.endedMs === null ? roster.member(key.member) : null;
+  if (member !== null) {
+    const { name, terms } = member;
+    if (hasRights(terms.act, RIGHT_BITS.vote)) return null;
+    return { change: 'set', name, terms: { ...terms, act: terms.act | RIGHT_BITS.vote } };
+  }
+  const held = authority.actingCap(device, ports.clock.wallMs())?.cap;
+  const isPlain = held?.scope.length === 1 && held.fields === null && held.exp === null;
+  const act = (ANCHOR_RIGHTS | (isPlain ? held.act : 0)) & ~RIGHT_BITS.admin;
+  const host = /@([^/]+?)(?::\d+)?(?:\/|$)/.exec(address)?.[1];
+  const name = freeMemberName(
+    authority.deviceOf(device).name ?? host ?? 'anchor',
+    (taken) => roster.memberNamed(taken)?.removedMs === null,
+  );
+  const role = hasRights(act, RIGHT_BITS.write) ? 'writer' : 'reader';
+  const terms = { role, act, scope: [root], exp: null } as const;
+  return { change: 'add', name, kind: 'anchor', terms, keys: [newKey('device', device)] };
 }

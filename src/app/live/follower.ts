@@ -38,7 +38,12 @@ import {
   leaveMailIfOffline,
   collectMailBeforeSession,
 } from '../remotes/mailbox.js';
-import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from '../remotes/remotes.js';
+import {
+  saveRelayPeerVector,
+  saveRefusedByRemote,
+  saveRemoteState,
+  saveSyncFailure,
+} from '../remotes/remotes.js';
 import { isRefusedLogin, loginPauseMs } from '../remotes/connect/logins.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { logDebug } from '../workspace/debugLog.js';
@@ -52,7 +57,6 @@ import {
   type RefusedCommits,
 } from '../results/refusedCommits.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
-import { saveSyncFailure } from '../remotes/syncFailure.js';
 import { omitsFolders } from '../../repo/omittedFolders.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
 

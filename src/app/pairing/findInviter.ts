@@ -1,16 +1,21 @@
 /** The joiner's search: all ways side by side, and one try with each device that answers. */
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { sleep } from '../../core/retry.js';
+import { createFileIfAbsent } from '../../node/disk/durable.js';
+import { readText } from '../../node/disk/readFile.js';
+import { deviceHomeFolder } from '../../node/home.js';
 import { PairingChannel } from '../../sync/pairing/channel.js';
-import { tryWords } from '../../sync/pairing/handshake.js';
+import { tryWords, PAIRING_TRIES_MAX } from '../../sync/pairing/handshake.js';
 import { meetingPlaceOf, type PairingWords } from '../../sync/pairing/words.js';
 import { NO_INTERNET_HINT } from '../remotes/connect/discovery.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import { triesLeftText } from './invite.js';
-import { countJoinerTry } from './joinerTries.js';
 import { wayFailureText, type MeetingSearch, type MeetingWay } from './meetingWays.js';
 
 /** After wrong words, the search goes on for this long: a stranger may have answered first. */
@@ -164,5 +169,30 @@ function notFoundError(failures: readonly string[], ways: readonly MeetingWay[])
   const further = ways.every(({ name }) => name === 'lan') ? `; ${NO_INTERNET_HINT}` : '';
   return new WnError('unreachable', `found no device that waits with these words${why}`, {
     hint: `nothing was changed; check the first two words, and that wn pair still runs on the other device${further}`,
+  });
+}
+
+const TRY_KEPT_MS = 86_400_000;
+
+/**
+ * Counts this device's tries at each meeting place, across commands. A false inviter can test one
+ * guess at each try, so a script that repeats `wn join` would otherwise give the words away.
+ * Records a try, and returns the number of those left. Throws `denied` if none is left. Each try is
+ * a file with its time, so that commands at the same time count correctly without a lock.
+ */
+async function countJoinerTry({ env, clock }: Context, place: string): Promise<number> {
+  const folder = join(deviceHomeFolder(env), 'pairing');
+  const nowMs = clock.wallMs();
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  for (const name of readdirSync(folder)) {
+    const file = join(folder, name);
+    if (parseInt(readText(file) ?? '') < nowMs - TRY_KEPT_MS) rmSync(file, { force: true });
+  }
+  for (let count = 1; count <= PAIRING_TRIES_MAX; count++) {
+    const isFree = await createFileIfAbsent(join(folder, `${place}-${count}`), utf8(`${nowMs}\n`));
+    if (isFree) return PAIRING_TRIES_MAX - count;
+  }
+  throw new WnError('denied', 'this device has used its three tries for these words', {
+    hint: 'nothing was changed; for new words, run wn pair again on the other device',
   });
 }

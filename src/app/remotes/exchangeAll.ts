@@ -25,10 +25,9 @@ import {
   type OpenedConnection,
 } from './exchangeContext.js';
 import { fetchTaggedBlobs } from './oldVersions.js';
-import { exchangeOne } from './exchangeOne.js';
+import { exchangeOne, confirmOfferedEntries } from './exchangeOne.js';
 import { seedNewRemotes } from './seeding.js';
 import { isWnUrl } from './connect/address.js';
-import { confirmOfferedEntries } from './confirmEntries.js';
 import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
 import { entryWaitWarnings } from '../results/entryWait.js';

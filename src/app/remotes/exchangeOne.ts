@@ -22,6 +22,7 @@ import { logDebug } from '../workspace/debugLog.js';
 import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
 import { forkOrRollbackWarning } from './advice.js';
 import { checkLoginPause, recordRefusedLogin } from './connect/logins.js';
+import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOf, type Endpoint } from './endpoint.js';
 import {
   sumRemoteOutcomes,
@@ -33,9 +34,13 @@ import { judgeFailure } from './failover.js';
 import { savePeerFileTrouble } from './fileTrouble.js';
 import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox.js';
 import { explainDenial, isRefusedByRemote } from './refusals.js';
-import { saveRelayPeerVector, saveRefusedByRemote, saveRemoteState } from './remotes.js';
+import {
+  saveRelayPeerVector,
+  saveRefusedByRemote,
+  saveRemoteState,
+  saveSyncFailure,
+} from './remotes.js';
 import { updateSeedingState } from './seedingState.js';
-import { saveSyncFailure } from './syncFailure.js';
 import { exchangeAndRepairForks } from './forkRounds.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
 
@@ -243,4 +248,25 @@ async function exchangeWithNewMember(
   const report = await exchangeAndRepairForks(exchange, endpoint, mode);
   const [received, bytes] = [pulled.received + report.received, pulled.bytes + report.bytes];
   return { ...report, received, bytes, blobsReceived: pulled.blobsReceived + report.blobsReceived };
+}
+
+/**
+ * A copy takes a storage's decisions only from that storage. So a peer's offer is a cue to ask it.
+ * A failure is a warning. Does nothing if the storage is one of the user's own remotes that were
+ * just `asked`, because its failure is an error then.
+ */
+export async function confirmOfferedEntries(
+  exchange: ExchangeContext,
+  asked: readonly Remote[] = [],
+): Promise<void> {
+  const { strong } = exchange.here.replica;
+  const remote = strong.hasUnconfirmed ? decidingRemoteOf(exchange.here) : null;
+  strong.hasUnconfirmed = false;
+  if (remote === null || asked.some(({ name, learned }) => name === remote.name && !learned))
+    return;
+  const { error } = await exchangeOne(exchange, remote, 'pull');
+  if (error === null) return;
+  exchange.warnings.push(
+    `new claims and strong commits come only from ${remote.url}, which wasn’t reached: ${error.message}`,
+  );
 }

@@ -7,9 +7,8 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
 import { showLanAddress } from './connect/address.js';
 import type { LanDiscovery } from './connect/lanMembers.js';
-import { saveRemoteState } from './remotes.js';
+import { saveRemoteState, saveSyncFailure } from './remotes.js';
 import { NOTHING_EXCHANGED, type ExchangeContext, type RemoteOutcome } from './exchangeContext.js';
-import { saveSyncFailure } from './syncFailure.js';
 import type { Replica } from '../../repo/replica.js';
 import { isUpRunning } from './connect/upLinks.js';
 

@@ -12,8 +12,14 @@ import { isRunner, isSilentRunner } from '../../repo/introduction.js';
 import { omitsFolders } from '../../repo/omittedFolders.js';
 import { countEndings } from '../../repo/startingPoint/api.js';
 import type { SyncReport } from '../../sync/driver.js';
+import { remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { syncWithStorage, type UnusableFileCounts } from '../../sync/storage/exchangeFiles.js';
+import {
+  syncWithStorage,
+  type UnusableFileCounts,
+  type StorageSyncOutcome,
+} from '../../sync/storage/exchangeFiles.js';
+import type { HealingOptions } from '../../sync/storage/heal.js';
 import { loadStorageState } from '../../sync/storage/memory.js';
 import { isSlotName } from '../../sync/storage/names.js';
 import type { SlotOptions } from '../../sync/storage/slots.js';
@@ -24,6 +30,9 @@ import { SilenceTimer } from '../../core/silenceTimer.js';
 import type { SlotSealingInputs } from '../../sync/storage/beginSlots.js';
 import { currentKey } from '../../sync/storage/keys.js';
 import { countWithNoun } from '../results/counted.js';
+import { damageText, storageDamage } from '../results/damage.js';
+import { rethrowIfBug } from '../workspace/failure.js';
+import { SCRUB_BYTES_MAX } from '../workspace/healing.js';
 import { deviceKey, type Repository } from '../workspace/repository.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { ExchangeContext } from './exchangeContext.js';
@@ -33,7 +42,6 @@ import { gapsOfStorage } from './gaps.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { changeRemotes, saveMissingKeyState } from './remotes.js';
 import { SecondAddress } from './secondAddress.js';
-import { healingOptions, reportHealing } from './storageHealing.js';
 import { stateForTurn, takeStorageTurn, type StorageTurn } from './storageTurn.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 
@@ -310,4 +318,44 @@ function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): rea
       `${locked === 1 ? 'is' : 'are'} sealed with a key that this device lacks; ${MISSING_KEY_HINT}`,
     ),
   ];
+}
+
+/** Reading this much of a folder takes a few milliseconds. */
+const WHOLE_FOLDER_BYTES_MAX = 2 * 1024 * 1024;
+
+/** How an exchange heals each kind of storage, and what it says about that (`sync/storage/heal.ts`). */
+function healingOptions(
+  { context, here, settings: { samples, acceptsLoss = false } }: ExchangeContext,
+  { kind }: StorageAddress,
+): HealingOptions {
+  const isFolder = kind === 'folder';
+  // Nobody should wait for a download that they didn't ask for, and a pipeline pays for each request.
+  const reads =
+    samples !== undefined && !isRunner(here.replica) && (isFolder || !context.interactive);
+  const sample = {
+    bytesMax: SCRUB_BYTES_MAX[context.interactive ? 'attended' : 'unattended'],
+    wholeBytesMax: isFolder && samples === 'sync' ? WHOLE_FOLDER_BYTES_MAX : 0,
+  };
+  const hostChecksFiles = kind === 'git-https' || kind === 'git-ssh';
+  return { isCarried: isFolder, hostChecksFiles, acceptsLoss, ...(reads && { sample }) };
+}
+
+/** Records what was healed, so that the next sync or `wn up` says it once. The rest is a finding. */
+async function reportHealing(
+  { shared, warnings, givenUp }: ExchangeContext,
+  remote: string,
+  { healed, deleted, lost }: StorageSyncOutcome,
+): Promise<void> {
+  const { replica } = shared;
+  if (deleted > 0) givenUp.push(`deleted ${countWithNoun(deleted, 'damaged file')} in ${remote}`);
+  if (lost > 0) warnings.push(damageText(storageDamage(remote, lost)));
+  const [{ storage }, record] = [replica.ports, remoteStatePath(remote, 'damaged')];
+  // An error of this disk must not hide the result of the exchange.
+  await (lost > 0 ? writeJsonCache(storage, record, { lost }) : storage.remove(record)).catch(
+    rethrowIfBug,
+  );
+  if (healed === 0) return;
+  const note = (): Promise<void> => replica.knownDamage.noteHealedStorage(remote, healed);
+  // The storage is healed also if this copy is too busy to note that.
+  await shared.write(() => replica.transact(note)).catch(rethrowIfBug);
 }

@@ -2,7 +2,7 @@
  * Configured remotes, with their state after the last exchange. `wn status` compares that with this
  * copy, without asking the remotes.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, type ErrorCode } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { utf8 } from '../../core/bytes.js';
@@ -25,7 +25,6 @@ import { isOrderLog } from '../../repo/purge/api.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import type { ReplicaStatePorts } from '../../repo/replicaState.js';
 import { saveSeedingState } from './seedingState.js';
-import type { SyncFailure } from './syncFailure.js';
 
 export interface RemoteStatus {
   readonly name: string;
@@ -139,9 +138,7 @@ export async function saveMissingKeyState(
 
 /** Reads `RemoteStatus.lockedAt`. Null if it is absent, or was cut off by a power cut. */
 export async function loadMissingKeySince(storage: Storage, name: string): Promise<string | null> {
-  const time = Buffer.from((await storage.read(remoteStatePath(name, 'locked'))) ?? []).toString(
-    'utf8',
-  );
+  const time = (await readFirstTime(storage, remoteStatePath(name, 'locked'))) ?? '';
   return Number.isNaN(Date.parse(time)) ? null : time;
 }
 
@@ -153,7 +150,12 @@ export async function noteGapsSince(ports: Ports, hasGaps: boolean): Promise<num
   const noting = hasGaps ? noteFirstTime(ports, GAPS_SINCE_PATH) : storage.remove(GAPS_SINCE_PATH);
   // A copy on a full disk can still send.
   if ((await noting.catch(rethrowIfBug)) instanceof WnError || !hasGaps) return null;
-  return Date.parse(Buffer.from((await storage.read(GAPS_SINCE_PATH)) ?? []).toString('utf8'));
+  return Date.parse((await readFirstTime(storage, GAPS_SINCE_PATH)) ?? '');
+}
+
+async function readFirstTime(storage: Storage, file: Path): Promise<string | null> {
+  const bytes = await storage.read(file);
+  return bytes && Buffer.from(bytes).toString('utf8');
 }
 
 async function noteFirstTime({ storage, clock }: Ports, file: Path): Promise<void> {
@@ -168,12 +170,9 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
   for (const { name, url, learned } of replica.config.remotes) {
     const memory = await loadRemoteState(replica.ports.storage, name);
     const theirs = memory?.have ?? [];
-    const refused = await replica.ports.storage.read(remoteStatePath(name, 'refused'));
+    const refusedAt = await readFirstTime(replica.ports.storage, remoteStatePath(name, 'refused'));
     const lockedAt = await loadMissingKeySince(replica.ports.storage, name);
-    const failure = await readJsonCache<SyncFailure>(
-      replica.ports.storage,
-      remoteStatePath(name, 'failed'),
-    );
+    const failure = await loadSyncFailure(replica.ports.storage, name);
     statuses.push({
       name,
       url,
@@ -181,7 +180,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
       ahead: countMissingCommits(replica, ours, theirs),
       behind: countMissingCommits(replica, theirs, ours),
       lastOkAt: memory?.lastOkAt ?? null,
-      ...(refused !== null && { refusedAt: Buffer.from(refused).toString('utf8') }),
+      ...(refusedAt !== null && { refusedAt }),
       ...(lockedAt !== null && { lockedAt }),
       ...(failure !== null && { failure }),
     });
@@ -292,4 +291,44 @@ export async function changeRemotes(
   await replica.transact(async () => {
     await replica.configure((config) => ({ ...config, remotes: change(config.remotes) }));
   });
+}
+
+export interface SyncFailure {
+  readonly at: string;
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly hint?: string;
+  /** Present if the remote has answered, and refused this device, its login or its commits. */
+  readonly refusal?: true;
+}
+
+/**
+ * Keeps the error of the last exchange with each remote, for `wn status` and `wn doctor`. Stores
+ * the error of an exchange. With null, removes an earlier one.
+ */
+export async function saveSyncFailure(
+  { config, ports: { storage, clock } }: Replica,
+  remote: string,
+  error: WnError | null,
+  isRefusal = false,
+): Promise<void> {
+  // The user has ended the exchange, or another process is doing it.
+  if (error?.code === 'interrupted' || error?.code === 'busy') return;
+  if (!config.remotes.some(({ name }) => name === remote)) return;
+  const path = remoteStatePath(remote, 'failed');
+  const failure: SyncFailure | null = error && {
+    at: showTime(hlcFromMs(clock.wallMs())),
+    code: error.code,
+    message: error.message,
+    ...(error.hint !== undefined && { hint: error.hint }),
+    ...(isRefusal && { refusal: true }),
+  };
+  // An error of this disk must not hide the result of the exchange.
+  await (failure ? writeJsonCache(storage, path, failure) : storage.remove(path)).catch(
+    rethrowIfBug,
+  );
+}
+
+export function loadSyncFailure(storage: Storage, remote: string): Promise<SyncFailure | null> {
+  return readJsonCache(storage, remoteStatePath(remote, 'failed'));
 }

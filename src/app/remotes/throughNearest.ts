@@ -9,7 +9,7 @@ import { isUnanswered } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
-import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
+import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import type { Vouch } from '../../sync/session/vouching.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -18,9 +18,14 @@ import { endpointOf, endpointOrNull } from './endpoint.js';
 import { NOTHING_EXCHANGED, type ExchangeContext, type RemoteOutcome } from './exchangeContext.js';
 import { GRACE_MS } from './failover.js';
 import { anchorsAmong, dialNearest, type AnchorRemote } from './nearestAnchor.js';
-import { countMissingCommits, loadRemoteState, saveRemoteState } from './remotes.js';
+import {
+  countMissingCommits,
+  loadRemoteState,
+  saveRemoteState,
+  saveSyncFailure,
+  loadSyncFailure,
+} from './remotes.js';
 import { loadSeedingState } from './seedingState.js';
-import { saveSyncFailure, type SyncFailure } from './syncFailure.js';
 
 /** The next anchor gets its turn if the nearest has logged in, but doesn't greet in this time. */
 const GREETING_MS = 700;
@@ -232,9 +237,6 @@ class AnchorExchange {
 
 /** Only the anchor itself can show that it no longer refuses, or that it has all old versions. */
 async function needsOwnExchange(replica: Replica, name: string): Promise<boolean> {
-  const failure = await readJsonCache<SyncFailure>(
-    replica.ports.storage,
-    remoteStatePath(name, 'failed'),
-  );
+  const failure = await loadSyncFailure(replica.ports.storage, name);
   return failure?.refusal === true || (await loadSeedingState(replica, name)) !== null;
 }

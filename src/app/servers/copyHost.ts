@@ -11,6 +11,7 @@ import { notAdmittedError } from '../../sync/session/hello.js';
 import { Gateway } from '../group/gateway.js';
 import type { ExclusiveWriteRunner } from '../group/ledgerCopy.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
+import { confirmOfferedEntries } from '../remotes/exchangeOne.js';
 import { refusedCommitsText, refusedHere } from '../results/refusedCommits.js';
 import { updateFilesAfterReceive } from '../remotes/overFolder.js';
 import { POLL_MIN_MS } from '../remotes/pace.js';
@@ -27,7 +28,6 @@ import {
   type SessionResult,
 } from './sessionServer.js';
 import { WorkspacePool, type AcquiredWorkspace } from './workspacePool.js';
-import { confirmOfferedEntries } from '../remotes/confirmEntries.js';
 import { routeOf } from '../group/route.js';
 import { checkForDamage, SCRUB_BYTES_MAX } from '../workspace/healing.js';
 

@@ -100,7 +100,7 @@ export function admitAndPickVersion(
   }
   const verdict = store.admit(hello.device, hello.credential);
   const meant = [peer, expected].every((device) => device === null || device === hello.device);
-  // A member that wants another copy may not know the workspace's id (see `askWorkspace.ts`).
+  // A member that wants another copy may not know the workspace's id (see `handover.ts`).
   const same = hello.workspace === store.workspace || hello.workspace === ANY_WORKSPACE;
   if (!meant || !same || !(verdict.ok || verdict.mayBeMember)) throw notAdmittedError();
   if (!verdict.ok) onUnknownMember();
