@@ -10,7 +10,7 @@ const [KIB, MIB] = [1024, 1024 * 1024];
 // Encoding (format)
 export const CBOR_DEPTH_MAX = 16;
 /** Size of the encoding buffer that stays allocated. A larger value gets a temporary one. */
-export const CBOR_BUFFER_BYTES_KEPT = 64 * KIB;
+export const CBOR_BUFFER_BYTES_KEPT = 256 * KIB;
 export const CBOR_BYTES_MAX = 8 * MIB;
 
 // Commits (format)

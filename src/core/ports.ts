@@ -95,7 +95,8 @@ export interface Storage {
 export interface Spool {
   /** Returns the offset of the bytes. The caller may reuse their buffer. */
   add(bytes: Uint8Array): number;
-  read(offset: number, length: number): Uint8Array;
+  /** With `room`, the result is a view of that buffer. */
+  read(offset: number, length: number, room?: ArrayBuffer): Uint8Array;
   close(): void;
 }
 

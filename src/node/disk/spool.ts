@@ -32,10 +32,10 @@ export class FileSpool implements Spool {
     return this.fd;
   }
 
-  read(offset: number, length: number): Buffer {
+  read(offset: number, length: number, room?: ArrayBuffer): Buffer {
     const { fd } = this;
     assert(fd !== null, 'only an open spool with content can be read');
-    return bufferOf(withFileErrors(this.folder, () => readBytes(fd, offset, length)));
+    return bufferOf(withFileErrors(this.folder, () => readBytes(fd, offset, length, room && (() => room))));
   }
 
   close(): void {

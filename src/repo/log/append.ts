@@ -16,6 +16,7 @@ import type { FileAppend, Spool } from '../../core/ports.js';
 import {
   encodeSegmentHeader,
   segmentPath,
+  SEGMENT_STREAM_BYTES_MAX,
   type LogKey,
   type LogOffset,
   type RecordPosition,
@@ -43,6 +44,8 @@ const SEGMENT_ROOM_BYTES = SEGMENT_BYTES_MAX + LARGE_ROOM_BYTES;
 export class AppendBuffer {
   /** In order. Only the last one grows. */
   private readonly parts: Part[] = [];
+  /** Takes each spooled segment in turn. New buffers would pile up before the next collection. */
+  private unspooled = new ArrayBuffer(0);
 
   /**
    * `end` is the position of the first record; offset 0 starts a new segment. `room` is a buffer
@@ -115,12 +118,14 @@ export class AppendBuffer {
     return this.parts.length === 0;
   }
 
-  /** The oldest data that isn't written yet. Null if everything is written. */
+  /** The oldest data that isn't written yet, valid until the next call. Null if everything is written. */
   next(): FileAppend | null {
     const part = this.parts[0];
     if (part === undefined) return null;
     const path = segmentPath(this.log, part.segment, 'tail');
-    return { path, bytes: this.bytesOf(part, 0, part.used) };
+    if (part.spooledAt === undefined) return { path, bytes: part.room.subarray(0, part.used) };
+    if (this.unspooled.byteLength < part.used) this.unspooled = new ArrayBuffer(SEGMENT_STREAM_BYTES_MAX);
+    return { path, bytes: this.spool!.read(part.spooledAt, part.used, this.unspooled) };
   }
 
   /** Call this once the data from `next` is on disk. Returns its buffer for reuse. */

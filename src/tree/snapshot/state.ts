@@ -18,6 +18,7 @@ import { bufferOf, equalBytes, fromHex, toHex, utf8 } from '../../core/bytes.js'
 import {
   asArray,
   decodeCanonical,
+  decodeCanonicalNoCopy,
   encodeCanonical,
   type Canonical,
 } from '../../core/encoding/canonical.js';
@@ -62,7 +63,9 @@ const SNAPSHOT_END_BYTES_MAX = 64;
 /** Each command reads both files, and a byte of the journal takes about this many times as long. */
 const JOURNAL_COST = 128;
 const LARGE_ENTRY_BYTES = 250;
-const ENTRIES_PER_RECORD = 4_096;
+const UNPACKED_ENTRIES_MAX = 4_096;
+/** A much longer record would outgrow the encoder's buffer, and leave several copies as garbage. */
+const PACKED_ENTRIES_PER_RECORD = 512;
 
 /** Forgets which files wn wrote, so that they can be compared with the workspace's again. */
 export async function removeTreeState(storage: Storage): Promise<void> {
@@ -221,14 +224,20 @@ export class TreeState {
 
   /** Like `record`, but keeps many new files packed, which takes a fifth of the memory. */
   records({ put, removed }: TreeStateChanges, commit: CommitId | null): readonly FileAppend[] {
-    if (put.length <= ENTRIES_PER_RECORD) return [this.record({ put, removed }, commit)];
+    if (put.length <= UNPACKED_ENTRIES_MAX) return [this.record({ put, removed }, commit)];
     const records = [this.record({ put: [], removed }, commit)];
     const isNew = ({ type, path, node }: TreeEntry): boolean =>
       type === 'file' && !this.entries.has(path) && this.pathOf(node) === null;
     const [added, others] = [put.filter(isNew), put.filter((entry) => !isNew(entry))];
-    const packed = added.map(packEntry);
-    for (const part of batches(packed, () => 1, ENTRIES_PER_RECORD))
-      records.push(this.journaled([0, commit === null ? null : fromHex(commit), [], part]));
+    const packed: Buffer[] = [];
+    const id = commit === null ? null : fromHex(commit);
+    for (const part of batches(added, () => 1, PACKED_ENTRIES_PER_RECORD)) {
+      const record = this.journaled([0, id, [], part.map(packEntry)]);
+      records.push(record);
+      // Views of the record, so that the entries are in memory only once.
+      const [, , , views] = asArray(decodeCanonicalNoCopy(record.bytes.subarray(RECORD_HEAD_BYTES), TREE_RECORD_BYTES_MAX), 'tree record');
+      packed.push(...(views as readonly Uint8Array[]).map(bufferOf));
+    }
     this.entries.unlist(added.map(({ path }) => path));
     records.push(this.record({ put: others, removed: [] }, commit));
     // Packed entries can't have two paths for one worknode.
