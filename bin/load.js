@@ -20,7 +20,7 @@ const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
 const OFFSET_DIGITS = 7;
 
 /**
- * Flags for a large `wn clone` or `wn join`, each with its default. V8 would spend a third of that
+ * Flags for a large commit, clone or join, each with its default. V8 would spend a third of that
  * time to optimise code that soon ends, and to collect a small heap again and again. Flags differ
  * between versions, and these are measured for Node.js 20.
  */

@@ -20,6 +20,7 @@ const STALE_MS = 1_000;
 /** A command that was interrupted may still commit the last saves, if that is quick. */
 const LAST_WORK_MS = 500;
 const NEW_COPY_GARBAGE_BYTES = 32_000_000;
+const IMPORT_FILES_MIN = 2_000;
 const BAR_CHARS = 24;
 const CLEAR_LINE = '\r\u001b[2K';
 
@@ -57,8 +58,10 @@ export class CommandProgress implements ProgressPort {
   async step(label: string, done: number, total?: number): Promise<void> {
     this.show(label, done, total);
     if (await this.#isInterrupted()) throw interruptedError();
+    const isImport =
+      label === 'reading' && this.stopsSynchronousWork && (total ?? 0) >= IMPORT_FILES_MIN;
     // `bin/load.js` then tunes V8.
-    if (this.makesCopy && label === 'receiving')
+    if (isImport || (this.makesCopy && label === 'receiving'))
       (process as NodeJS.EventEmitter).emit('wn:long-work');
     await trimCommandMemory(this.makesCopy ? NEW_COPY_GARBAGE_BYTES : undefined);
   }

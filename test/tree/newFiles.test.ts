@@ -117,6 +117,8 @@ describe('tree, with new files', () => {
     ann.files.save('wn.yaml', SCHEMA);
     for (const name of ['a', 'b', 'c', 'd'])
       ann.files.save(`${name}.txt`, 'Long.\n'.repeat(40_000));
+    ann.files.save('small.lock', 'Whole.\n');
+    ann.files.save('large.lock', 'Whole.\n'.repeat(5_000));
     for (const [path, text] of files) {
       const saved = random.pick([text, text, text, text.replaceAll('\n', '\r\n'), `\ufeff${text}`]);
       ann.files.save(path, saved);

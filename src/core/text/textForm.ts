@@ -5,6 +5,7 @@
  * files are text.
  */
 import { tryOr } from '../errors.js';
+import { bufferOf } from '../bytes.js';
 import { TEXT_BYTES_MAX } from '../limits.js';
 
 /**
@@ -30,7 +31,7 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function decodeText(bytes: Uint8Array): DecodedText {
   if (bytes.byteLength > TEXT_BYTES_MAX) return { ok: false, why: 'too-large' };
-  if (bytes.includes(0)) return { ok: false, why: 'binary' };
+  if (bufferOf(bytes).includes(0)) return { ok: false, why: 'binary' };
   let text = tryOr(null, () => UTF8.decode(bytes));
   if (text === null) return { ok: false, why: 'invalid-utf8' };
   const bom = text.startsWith(BOM);

@@ -35,7 +35,9 @@ export class FileSpool implements Spool {
   read(offset: number, length: number, room?: ArrayBuffer): Buffer {
     const { fd } = this;
     assert(fd !== null, 'only an open spool with content can be read');
-    return bufferOf(withFileErrors(this.folder, () => readBytes(fd, offset, length, room && (() => room))));
+    return bufferOf(
+      withFileErrors(this.folder, () => readBytes(fd, offset, length, room && (() => room))),
+    );
   }
 
   close(): void {

@@ -124,7 +124,8 @@ export class AppendBuffer {
     if (part === undefined) return null;
     const path = segmentPath(this.log, part.segment, 'tail');
     if (part.spooledAt === undefined) return { path, bytes: part.room.subarray(0, part.used) };
-    if (this.unspooled.byteLength < part.used) this.unspooled = new ArrayBuffer(SEGMENT_STREAM_BYTES_MAX);
+    if (this.unspooled.byteLength < part.used)
+      this.unspooled = new ArrayBuffer(SEGMENT_STREAM_BYTES_MAX);
     return { path, bytes: this.spool!.read(part.spooledAt, part.used, this.unspooled) };
   }
 

@@ -416,6 +416,7 @@ function writeContent(
       setAttribute(recording, node, ATTRIBUTE.encoded, true);
     }
     keep(recording, item, node, null, filesWithInvalidFields(dir, [item.path], schema).length > 0);
+    if (from === null && !affectsOtherFiles(item.path)) recording.onDisk.add(node);
   } else if (from !== null || !writeNewText(recording, node, item, content)) {
     writeText(recording, node, item, content, from);
   }

@@ -42,6 +42,14 @@ const CONTENTS: readonly SecretPattern[] = [
   [/:_(?:authToken|password|auth)=(?!\$\{)[^\s]{8}/, 'an npm token'],
 ];
 
+/** Matches wherever a case-sensitive pattern does, in one pass. It is faster without their anchors. */
+const ANY_CONTENT = new RegExp(
+  CONTENTS.flatMap(([{ source, ignoreCase }]) =>
+    ignoreCase ? [] : source.replace(/^(?:\\b|\^)/, ''),
+  ).join('|'),
+  'm',
+);
+
 /**
  * Describes a suspicious file, to complete "looks like …"; null for an ordinary one. Checks the
  * name and the first `SECRET_SCAN_BYTES` of `content`.
@@ -50,6 +58,8 @@ export function describeLikelySecret(path: string, content: Uint8Array): string 
   const name = path.slice(path.lastIndexOf('/') + 1);
   for (const [pattern, what] of NAMES) if (pattern.test(name)) return what;
   const text = bufferOf(content).toString('latin1', 0, SECRET_SCAN_BYTES);
-  for (const [pattern, what] of CONTENTS) if (pattern.test(text)) return what;
+  const mayMatch = ANY_CONTENT.test(text);
+  for (const [pattern, what] of CONTENTS)
+    if ((mayMatch || pattern.ignoreCase) && pattern.test(text)) return what;
   return null;
 }

@@ -235,7 +235,10 @@ export class TreeState {
       const record = this.journaled([0, id, [], part.map(packEntry)]);
       records.push(record);
       // Views of the record, so that the entries are in memory only once.
-      const [, , , views] = asArray(decodeCanonicalNoCopy(record.bytes.subarray(RECORD_HEAD_BYTES), TREE_RECORD_BYTES_MAX), 'tree record');
+      const [, , , views] = asArray(
+        decodeCanonicalNoCopy(record.bytes.subarray(RECORD_HEAD_BYTES), TREE_RECORD_BYTES_MAX),
+        'tree record',
+      );
       packed.push(...(views as readonly Uint8Array[]).map(bufferOf));
     }
     this.entries.unlist(added.map(({ path }) => path));

@@ -4,6 +4,7 @@
  * first bytes count. A tracked file keeps its kind, so that a growing line never changes how the
  * file merges.
  */
+import { bufferOf } from '../../core/bytes.js';
 import { HANDWRITTEN_LINE_BYTES_MAX, TEXT_BYTES_MAX } from '../../core/limits.js';
 import { baseName } from '../paths/names.js';
 
@@ -46,11 +47,11 @@ export function classifyContent(
   head: Uint8Array,
   merge?: 'text' | 'whole',
 ): ContentKind {
-  if (size > TEXT_BYTES_MAX || !looksUtf8(head, head.byteLength < size)) return 'blob';
+  if (size > TEXT_BYTES_MAX || !looksUtf8(bufferOf(head), head.byteLength < size)) return 'blob';
   if (merge !== undefined) return merge;
   const name = baseName(path).toLowerCase();
   if (WHOLE_NAMES.has(name) || WHOLE_ENDING.test(name)) return 'whole';
-  return !isProse(name) && looksGenerated(head) ? 'whole' : 'text';
+  return !isProse(name) && looksGenerated(bufferOf(head)) ? 'whole' : 'text';
 }
 
 export function isProse(path: string): boolean {
@@ -61,25 +62,25 @@ const strictDecoder = () => new TextDecoder('utf-8', { fatal: true });
 let sharedDecoder: ReturnType<typeof strictDecoder> | undefined;
 
 /** Valid UTF-8 without NUL; when the head was cut, its last character may be cut too. */
-function looksUtf8(head: Uint8Array, cut: boolean): boolean {
+function looksUtf8(head: Buffer, cut: boolean): boolean {
   if (head.includes(0)) return false;
+  const isStream = cut && head.at(-1)! >= 0x80;
   try {
-    // A decoder keeps a cut character for its next call, so only uncut heads share one.
-    const decoder = cut ? strictDecoder() : (sharedDecoder ??= strictDecoder());
-    decoder.decode(head, { stream: cut });
+    // A decoder keeps a cut character for its next call, so only the other heads share one.
+    const decoder = isStream ? strictDecoder() : (sharedDecoder ??= strictDecoder());
+    decoder.decode(head, { stream: isStream });
     return true;
   } catch {
     return false;
   }
 }
 
-function looksGenerated(head: Uint8Array): boolean {
-  let lineStart = 0;
-  while (lineStart < head.byteLength) {
-    const newline = head.indexOf(0x0a, lineStart);
-    const lineEnd = newline < 0 ? head.byteLength : newline;
-    if (lineEnd - lineStart > HANDWRITTEN_LINE_BYTES_MAX) return true;
-    lineStart = lineEnd + 1;
+function looksGenerated(head: Buffer): boolean {
+  // Jumps to the last line end in reach, since a search for each would take long.
+  for (let start = 0; head.length - start > HANDWRITTEN_LINE_BYTES_MAX;) {
+    const newline = head.lastIndexOf(0x0a, start + HANDWRITTEN_LINE_BYTES_MAX);
+    if (newline < start) return true;
+    start = newline + 1;
   }
-  return GENERATED_MARK.test(Buffer.from(head.subarray(0, GENERATED_MARK_BYTES)).toString('utf8'));
+  return GENERATED_MARK.test(head.toString('utf8', 0, GENERATED_MARK_BYTES));
 }
