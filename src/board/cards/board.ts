@@ -11,14 +11,9 @@ import { QueryableFile } from '../../app/results/listing.js';
 import { schemaOrEmpty } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { foldText } from '../common/search.js';
+import { fillColumns, ORDER_FIELD, SHARED_WITH_NOTES, valuesOf } from '../common/fields.js';
 import { claimOwners } from './cardClaims.js';
-import {
-  declaredFields,
-  groupableFieldNames,
-  LABEL_FIELDS,
-  ORDER_FIELD,
-  OWNER_FIELDS,
-} from './fieldInfo.js';
+import { declaredFields, groupableFieldNames } from './fieldInfo.js';
 import type { FileSummary } from './fileSummary.js';
 import { filterCards, type FilterableCard } from './filterCards.js';
 import type { Author, Board, CardSummary, Json } from './types.js';
@@ -32,10 +27,7 @@ export function isTask(schema: Schema, { entry: { path }, hasStatus }: FileSumma
   return hasStatus || (supportsFields(path) && schema.fieldOf(path, null, STATUS) !== null);
 }
 
-/**
- * Loads the cards that match `filter`, in one column for each value of the field `by`. A card with
- * a list, such as labels, is in the column of each item.
- */
+/** Loads the cards that match `filter`, in one column for each value of the field `by`. */
 export function loadBoard(
   repository: Repository,
   files: readonly FileSummary[],
@@ -50,24 +42,8 @@ export function loadBoard(
     nowMs,
   );
 
-  const columns = new Map(
-    board.columns.map(({ value }) => [
-      JSON.stringify(value),
-      { value, cards: [] as CardSummary[] },
-    ]),
-  );
   const summaries = found.map(({ file }) => cards.summarise(file));
-  summaries.sort((a, b) => (a.order < b.order ? -1 : a.order > b.order ? 1 : 0));
-  for (const card of summaries) {
-    const values = valuesOf(card.fields, by);
-    for (const value of values.length === 0 ? [null] : values)
-      columns.get(JSON.stringify(value))?.cards.push(card);
-  }
-  return {
-    ...board,
-    columns: [...columns.values()],
-    ...remarks,
-  };
+  return { ...board, columns: fillColumns(board, summaries), ...remarks };
 }
 
 /** A board without cards for each field that can make columns. */
@@ -82,15 +58,13 @@ function layOut(
   files: readonly FileSummary[],
   by: string,
 ): { readonly all: readonly FileSummary[]; readonly board: Board } {
-  const undeclarable = [...OWNER_FIELDS, ...LABEL_FIELDS];
-  // Many notes have tags or an owner, which doesn't make them cards.
   const hasOwnColumns = (file: FileSummary): boolean =>
-    !undeclarable.includes(by) &&
+    !SHARED_WITH_NOTES.includes(by) &&
     supportsFields(file.entry.path) &&
-    (valuesOf(file.fields, by).length > 0 || schema.fieldOf(file.entry.path, null, by) !== null);
+    (valuesOf(file, by).length > 0 || schema.fieldOf(file.entry.path, null, by) !== null);
   const all = files.filter((file) => isTask(schema, file) || hasOwnColumns(file));
-  const inUse = undeclarable.filter((name) =>
-    all.some(({ fields }) => valuesOf(fields, name).length > 0),
+  const inUse = SHARED_WITH_NOTES.filter((name) =>
+    all.some((file) => valuesOf(file, name).length > 0),
   );
   const declaresCards = schema.types.some(({ fields }) => fields.has(STATUS));
   const hasNotes = files.some(({ entry }) => supportsFields(entry.path));
@@ -104,17 +78,10 @@ function layOut(
   return { all, board };
 }
 
-function valuesOf(fields: FileSummary['fields'], name: string): readonly Json[] {
-  const value = Object.hasOwn(fields, name) ? (fields[name] ?? null) : null;
-  return [...new Set(Array.isArray(value) ? (value as Json[]) : [value])].filter(
-    (one) => one !== null,
-  );
-}
-
 /** Comes from all cards, so that the columns stay in place while somebody types a filter. */
 function columnValues(schema: Schema, files: readonly FileSummary[], by: string): readonly Json[] {
   const declared = declaredFields(schema).find(({ name }) => name === by)?.values ?? [];
-  const lists = files.map(({ fields }) => valuesOf(fields, by));
+  const lists = files.map((file) => valuesOf(file, by));
   const used = [...new Set(lists.flat().map((value) => JSON.stringify(value)))]
     .sort((a, b) => (foldText(a) < foldText(b) ? -1 : 1))
     .map((text) => JSON.parse(text) as Json);

@@ -3,14 +3,9 @@ import { isMap, isScalar, toJson, type FieldValue } from '../../tree/fields/fiel
 import type { FieldSpec } from '../../tree/fields/fieldSpec.js';
 import type { Schema } from '../../tree/fields/schema.js';
 import { STATUS } from '../../tree/fields/taskRules.js';
+import { DUE_FIELDS, ORDER_FIELD, OWNER_FIELDS } from '../common/fields.js';
 import type { FieldInfo, Json } from './types.js';
 
-/** Holds a card's place in its column, once somebody has arranged the card by hand. */
-export const ORDER_FIELD = 'board_order';
-/** These fields can make columns without a declaration. */
-export const OWNER_FIELDS = ['assignee', 'owner', 'assigned_to', 'assigned'];
-const DUE_FIELDS = ['due', 'deadline'];
-export const LABEL_FIELDS = ['labels', 'tags'];
 /** The columns of a workspace whose `wn.yaml` declares no `status`. */
 const STATUSES = ['todo', 'doing', 'done'];
 

@@ -9,7 +9,8 @@ import { readFields } from '../../tree/text/readFields.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { isPrivateNode, textHeadsOf } from '../../tree/text/renderFile.js';
 import { foldText } from '../common/search.js';
-import { fieldValueAsJson, ORDER_FIELD } from './fieldInfo.js';
+import { ORDER_FIELD, wordsOf } from '../common/fields.js';
+import { fieldValueAsJson } from './fieldInfo.js';
 import { WordDictionary, type PackedWords } from './searchWords.js';
 import type { Json } from './types.js';
 
@@ -68,7 +69,7 @@ export function summariseFile(
   const [title, fields] = JSON.parse(
     JSON.stringify([found ?? (supportsFields(path) ? name.replace(/\.\w+$/, '') : name), read]),
   ) as [string, FileSummary['fields']];
-  const shown = values.filter(([key]) => key !== ORDER_FIELD).map(([, value]) => textOf(value));
+  const shown = values.filter(([key]) => key !== ORDER_FIELD).map(([, value]) => wordsOf(value));
   const { created, strong } = replica.view.record(node);
   return {
     entry,
@@ -111,9 +112,4 @@ export function readBody(
   if (!supportsFields(path)) return { body: content.text, isBroken: false };
   const { text, matter } = readWithHandles(content.text);
   return { body: text.slice((matter.ok && matter.block?.bodyStart) || 0), isBroken: !matter.ok };
-}
-
-function textOf(value: Json): string {
-  if (value === null) return '';
-  return typeof value === 'object' ? Object.values(value).map(textOf).join(' ') : String(value);
 }

@@ -1,7 +1,7 @@
 /** Says in people's words what the operations of a change did: “moved it to done”. */
 import { STATUS } from '../../tree/fields/taskRules.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
-import { LABEL_FIELDS, ORDER_FIELD, OWNER_FIELDS } from './fieldInfo.js';
+import { LABEL_FIELDS, ORDER_FIELD, OWNER_FIELDS } from '../common/fields.js';
 import type { ChangePhrase } from './types.js';
 
 const VALUE_CHARS_MAX = 80;

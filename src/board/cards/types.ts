@@ -3,9 +3,9 @@
  * `id` never changes, so a rename doesn't break an open card. Times are in ISO 8601. All strings
  * are plain text, and the page must not treat them as HTML.
  */
+import type { Json } from '../common/fields.js';
 
-export type Json =
-  null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
+export type { Json };
 
 export interface Author {
   /** `did:key:…` */

@@ -1,6 +1,6 @@
 /** Arranges the cards in columns: applies edits that aren't saved yet, and sorts the cards. */
 import type { Board, CardSummary, Column, FieldInfo, Json } from '../../api.js';
-import { DUE_FIELDS, valuesOf } from '../data/fieldNames.js';
+import { compareOrder, DUE_FIELDS, valuesOf } from '../../common/fields.js';
 import { showValue } from '../data/format.js';
 import {
   cardWithPendingEdits,
@@ -25,10 +25,7 @@ export function boardWithPendingEdits(board: Board, edits: readonly PendingEdit[
   const columns = board.columns.map((column) => {
     const others = column.cards.filter(({ id }) => !ids.has(id));
     const cards = [...others, ...[...edited.values()].filter((card) => belongsIn(card, column))];
-    return {
-      ...column,
-      cards: cards.sort((a, b) => (a.order < b.order ? -1 : Number(a.order > b.order))),
-    };
+    return { ...column, cards: cards.sort(compareOrder) };
   });
   return { ...board, columns };
 }

@@ -2,7 +2,7 @@
 import type { Board, CardSummary, Column, Json } from '../../api.js';
 import { deleteFile } from '../data/actions.js';
 import { queueCardEdit } from '../data/edits.js';
-import { LABEL_FIELDS, ORDER_FIELD, valuesOf } from '../data/fieldNames.js';
+import { LABEL_FIELDS, ORDER_FIELD, valuesOf } from '../../common/fields.js';
 import { isEqualJson } from '../data/pending.js';
 import type { MenuItem } from '../parts/menu.js';
 import { orderBetween } from './cardOrder.js';

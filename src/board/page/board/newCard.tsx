@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import type { Board, Column as Cards } from '../../api.js';
 import { queueNewCard } from '../data/edits.js';
-import { LABEL_FIELDS } from '../data/fieldNames.js';
+import { LABEL_FIELDS } from '../../common/fields.js';
 import { useStore } from '../data/store.js';
 import { NEW_CARD_DRAFT_PREFIX, storeTyped, typedValues } from '../data/typedStorage.js';
 

@@ -7,7 +7,7 @@ import {
   OWNER_FIELDS,
   PRIORITY_FIELDS,
   valuesOf,
-} from '../data/fieldNames.js';
+} from '../../common/fields.js';
 import { cardTitleByPath } from '../data/knownCards.js';
 import { Icon } from '../parts/icons.js';
 import { Avatar } from '../parts/person.js';

@@ -8,7 +8,7 @@ import type {
 } from '../../api.js';
 import { notifyUndoable, postAndRefresh } from '../data/actions.js';
 import { linkTo } from '../data/address.js';
-import { ORDER_FIELD } from '../data/fieldNames.js';
+import { ORDER_FIELD } from '../../common/fields.js';
 import { concernsFiles, useQuery } from '../data/query.js';
 import { askFirst } from '../data/questions.js';
 import { showTimeAgo, useNow } from '../parts/time.js';

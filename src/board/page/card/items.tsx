@@ -3,7 +3,7 @@ import type { Card, FieldInfo, Json } from '../../api.js';
 import { linkTo } from '../data/address.js';
 import { knownCards, suggestCards, cardTitleByPath } from '../data/knownCards.js';
 import { useStore } from '../data/store.js';
-import { LABEL_FIELDS } from '../data/fieldNames.js';
+import { LABEL_FIELDS } from '../../common/fields.js';
 import { fileNameWithoutMd, hueOf, showValue } from '../data/format.js';
 import { IconButton } from '../parts/icons.js';
 import { useTextDraft } from './useTextDraft.js';

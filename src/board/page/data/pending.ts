@@ -9,7 +9,7 @@ import {
   NEW_CARD_PREFIX,
   type EditVersion,
 } from '../../common/editVersion.js';
-import { ORDER_FIELD } from './fieldNames.js';
+import { ORDER_FIELD } from '../../common/fields.js';
 import type { CheckboxTick } from './ticks.js';
 
 /** A change of fields on a card that has no `version`, as in a column. `seen` has the old values. */

@@ -130,3 +130,7 @@ export function useLastData<T>({ data }: QueryState<T>): T | undefined {
 export function concernsFiles(event: BoardEvent): boolean {
   return 'cards' in event;
 }
+
+export function concernsFile(id: string): (event: BoardEvent) => boolean {
+  return (event) => 'cards' in event && event.cards.includes(id);
+}

@@ -1,7 +1,7 @@
 /** Lists what the user has typed or added, and the server doesn't have, so that it can be copied. */
 import type { TextDraft } from './drafts.js';
 import { fieldLabel, showValue } from './format.js';
-import { ORDER_FIELD } from './fieldNames.js';
+import { ORDER_FIELD } from '../../common/fields.js';
 import type { PendingEdit, PendingFile } from './pending.js';
 import { storedEdits } from './queue.js';
 import { DRAFT_PREFIX, NEW_CARD_DRAFT_PREFIX, typedValues } from './typedStorage.js';

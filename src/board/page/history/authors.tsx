@@ -1,13 +1,13 @@
 /** A file's lines, each passage with the device that wrote it. */
 import type { AuthoredPassage } from '../../api.js';
 import { hueOf, showAuthor } from '../data/format.js';
-import { useQuery } from '../data/query.js';
+import { concernsFile, useQuery } from '../data/query.js';
 import { showDateAndTime, showTimeAgo } from '../parts/time.js';
 
 export function Authors({ file, nowMs }: { file: string; nowMs: number }) {
   const { data, refusal } = useQuery<readonly AuthoredPassage[]>(
     `cards/${file}/authors`,
-    (event) => 'cards' in event && event.cards.includes(file),
+    concernsFile(file),
   );
   if (data === undefined) return <p class="soft">{refusal?.message ?? 'Loading…'}</p>;
   if (data.length === 0) return <p class="soft">The file is empty.</p>;

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { DeletedFileList } from '../../api.js';
 import { fetchApi } from '../data/connection.js';
 import { notify, notifyError } from '../data/notices.js';
-import { useQuery } from '../data/query.js';
+import { concernsFiles, useQuery } from '../data/query.js';
 import { showTimeAgo, useNow } from '../parts/time.js';
 
 export function DeletedFiles({ mayRestore }: { mayRestore: boolean }) {
@@ -19,7 +19,7 @@ export function DeletedFiles({ mayRestore }: { mayRestore: boolean }) {
 
 function List({ mayRestore }: { mayRestore: boolean }) {
   const nowMs = useNow();
-  const { data, refusal } = useQuery<DeletedFileList>('deleted', (event) => 'cards' in event);
+  const { data, refusal } = useQuery<DeletedFileList>('deleted', concernsFiles);
   if (data === undefined) return <p>{refusal?.message}</p>;
   if (data.total === 0) return <p class="soft">No file is deleted.</p>;
   const restore = (id: string, path: string): void => {

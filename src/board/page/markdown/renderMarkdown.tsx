@@ -11,7 +11,7 @@ import type { Card, LinkedFile } from '../../api.js';
 import { linkTo, pageState } from '../data/address.js';
 import { contentUrl, isMarkdown, isPicture } from '../data/files.js';
 import { fieldLabel } from '../data/format.js';
-import { concernsFiles, useQuery } from '../data/query.js';
+import { concernsFile, concernsFiles, useQuery } from '../data/query.js';
 import { useStore } from '../data/store.js';
 import type { CheckboxTick } from '../data/ticks.js';
 import { Icon } from '../parts/icons.js';
@@ -332,10 +332,7 @@ class TokenRenderer {
 }
 
 function EmbeddedNote({ id, place }: { id: string; place: string }) {
-  const { data } = useQuery<Card>(
-    `cards/${id}`,
-    (event) => 'cards' in event && event.cards.includes(id),
-  );
+  const { data } = useQuery<Card>(`cards/${id}`, concernsFile(id));
   if (data === undefined) return null;
   return (
     <RenderedMarkdown file={id} text={data.body ?? ''} title={data.title} embeddedPlace={place} />

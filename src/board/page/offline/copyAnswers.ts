@@ -3,6 +3,7 @@ import type * as api from '../../api.js';
 import { sortFolderItems } from '../../common/folderOrder.js';
 import { LinkResolver } from '../../common/links.js';
 import { bestHits, excerptOf, foldText, typedWords } from '../../common/search.js';
+import { fillColumns, SHARED_WITH_NOTES, valuesOf, wordsOf } from '../../common/fields.js';
 import type { WorkspaceCopy } from './workspaceCopy.js';
 
 /** Either what the server would answer, or why the copy can't. */
@@ -27,8 +28,6 @@ const WHY_LEFT_OUT = {
   private: 'This file is private, so this browser doesn’t keep it. It needs a connection.',
   overLimit: 'This file is beyond the limit of what this browser keeps. It needs a connection.',
 };
-/** Many notes have these fields, which doesn't make them cards. */
-const SHARED_WITH_NOTES = /^(assignee|owner|assigned(_to)?|labels|tags)$/;
 const FIELD_TERM = /^([^=<>!~"()]+)(!?=|~)("[^"]*"|[^=<>!~"()]+)$/;
 const QUERY_OFFLINE = 'Offline, the filter takes only words and terms like owner=ann.';
 
@@ -71,26 +70,12 @@ export class CopyAnswers {
     const empty = overview.boards.find((board) => board.by === by);
     if (empty === undefined) return NEEDS_CONNECTION;
     const all = this.copy.files.filter(
-      (file) => file.isTask || (!SHARED_WITH_NOTES.test(by) && valuesOf(file, by).length > 0),
+      (file) => file.isTask || (!SHARED_WITH_NOTES.includes(by) && valuesOf(file, by).length > 0),
     );
     const found = filter.trim() === '' ? all : await this.filter(all, filter);
-    const columns = new Map(
-      empty.columns.map(({ value }) => [
-        JSON.stringify(value),
-        { value, cards: [] as api.CardSummary[] },
-      ]),
-    );
-    for (const card of found.sort((a, b) => (a.order < b.order ? -1 : Number(a.order > b.order)))) {
-      const values = valuesOf(card, by);
-      for (const value of values.length === 0 ? [null] : values) {
-        const key = JSON.stringify(value);
-        if (!columns.has(key)) columns.set(key, { value, cards: [] });
-        columns.get(key)!.cards.push(card);
-      }
-    }
     const isQuery = found.length === 0 && /[<>(]|\b(or|not|ready)\b/.test(filter);
     const remark = isQuery && { queryError: QUERY_OFFLINE };
-    return { data: { ...empty, columns: [...columns.values()], ...remark } };
+    return { data: { ...empty, columns: fillColumns(empty, found), ...remark } };
   }
 
   /** Knows words, folders, and comparisons of a field with a value. */
@@ -110,8 +95,8 @@ export class CopyAnswers {
       const wanted = foldText(value.replaceAll('"', ''));
       const matches = (item: api.Json): boolean =>
         operator === '~'
-          ? foldText(textOf(item)).includes(wanted)
-          : foldText(textOf(item)) === wanted;
+          ? foldText(wordsOf(item)).includes(wanted)
+          : foldText(wordsOf(item)) === wanted;
       return ({ summary }) => valuesOf(summary, name).some(matches) !== (operator === '!=');
     });
     const read = await this.searchedFiles(cards);
@@ -164,7 +149,7 @@ export class CopyAnswers {
       const { board_order: _, ...shown } = fields;
       const body = summary.body ?? '';
       const nameWords = foldText(`${path.replace(/.*\//, '')} ${title}`);
-      const words = foldText([path, textOf(shown), claimedBy?.name, body].join(' '));
+      const words = foldText([path, wordsOf(shown), claimedBy?.name, body].join(' '));
       const searched = { summary, body, nameWords, words };
       this.searched.set(summary, searched);
       return searched;
@@ -181,15 +166,4 @@ export class CopyAnswers {
       return file === undefined ? null : { id: file.id, path: file.path };
     });
   }
-}
-
-function valuesOf({ fields }: api.CardSummary, name: string): readonly api.Json[] {
-  const value = Object.hasOwn(fields, name) ? (fields[name] ?? null) : null;
-  const items = Array.isArray(value) ? (value as api.Json[]) : [value];
-  return [...new Set(items)].filter((item) => item !== null);
-}
-
-function textOf(value: api.Json): string {
-  if (value === null) return '';
-  return typeof value === 'object' ? Object.values(value).map(textOf).join(' ') : String(value);
 }
