@@ -1,7 +1,6 @@
 /** Makes the secrets with which a browser becomes a guest, and the addresses that carry them. */
 import { inviteDevice } from '../app/members/invitations.js';
 import { ownMember } from '../app/members/names.js';
-import { endOfOwnRights } from '../app/results/grantEnd.js';
 import { planDelegation, type DelegationOptions } from '../app/rights/delegation.js';
 import {
   commitTicketCap,
@@ -14,6 +13,7 @@ import type { Context } from '../app/workspace/context.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { WnError } from '../core/errors.js';
 import { showId } from '../core/model/ids.js';
+import { lastEnd } from '../app/results/grantEnd.js';
 import type { BoardSignInUrls } from './serveBoard.js';
 
 const INVITATION_TIMEOUT_MS = 10_000;
@@ -60,7 +60,10 @@ export async function createMemberSignInUrl(
     ...options,
     timeoutMs: INVITATION_TIMEOUT_MS,
   });
-  return { address: addressWith(invitation ?? ''), end: { expires: endOfOwnRights(replica) } };
+  return {
+    address: addressWith(invitation ?? ''),
+    end: { expires: lastEnd(replica.author.allHeld) },
+  };
 }
 
 export async function issueGuestTicket(

@@ -32,6 +32,7 @@ import {
   normaliseAddress,
   parseAddressOfKind,
 } from '../remotes/connect/address.js';
+import { lastEnd } from '../results/grantEnd.js';
 import {
   checkEmpty,
   emptyFolder,
@@ -48,7 +49,6 @@ import type { OpenedConnection } from '../remotes/exchangeContext.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
-import { endOfOwnRights } from '../results/grantEnd.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import { findWorkspaceInStorage, type WorkspaceInStorage } from './stored.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
@@ -526,7 +526,7 @@ async function finishCopy(
     commits: received,
     device,
     ...(isInvited && { member: memberResult(replica, ownMember(replica)!) }),
-    expires: endOfOwnRights(replica),
+    expires: lastEnd(replica.author.allHeld),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(unwritten.length > 0 && { unwritten }),
     ...(refusedCommits && { refusedCommits }),

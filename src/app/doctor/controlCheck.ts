@@ -2,17 +2,14 @@
  * The check of `wn doctor` for the control of a workspace: after the loss of one machine, could
  * somebody still remove a member or replace an anchor? It reports nothing if all is well.
  */
-import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
-import type { SignedCap } from '../../caps/cap.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { ownMember } from '../members/names.js';
-import { whyNotInForce } from '../results/capabilities.js';
 import { recoveryKeyLeftHere } from '../copies/recoveryKeyPlace.js';
-import { allCaps } from '../rights/chains.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import { rightsOfSuccessor } from '../rights/revoke.js';
 import type { Repository } from '../workspace/repository.js';
+import { capsInForce, holdersOf, isAdministrator } from '../rights/chains.js';
 import { warning, type Finding } from './finding.js';
 
 /** With so few devices and no anchor, the one that is left can simply begin a new workspace. */
@@ -21,10 +18,7 @@ const PERSONAL_DEVICES_MAX = 2;
 export function checkControl(repository: Repository): readonly Finding[] {
   const { replica } = repository;
   const holders = new CapHolderLookup(replica);
-  const rights = allCaps(replica).filter(
-    (signed) =>
-      holders.kindOf(signed.cap.aud) === 'device' && whyNotInForce(replica, signed) === null,
-  );
+  const rights = capsInForce(replica).filter(({ cap }) => holders.kindOf(cap.aud) === 'device');
   const devices = holdersOf(rights);
   // A device that is alone loses the files with the machine, too.
   if (devices.size < 2) return [];
@@ -74,12 +68,4 @@ function checkOwners(replica: Replica, devices: ReadonlySet<DeviceId>): readonly
       'make a key, and keep it elsewhere: wn member recovery-key --out FILE; or give each owner a second device (wn member invite), or have three owners',
     ),
   ];
-}
-
-function isAdministrator({ cap }: SignedCap): boolean {
-  return hasRights(cap.act, RIGHT_BITS.admin) && cap.scope.length === 1;
-}
-
-function holdersOf(rights: readonly SignedCap[]): ReadonlySet<DeviceId> {
-  return new Set(rights.map(({ cap }) => cap.aud));
 }

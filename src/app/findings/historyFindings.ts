@@ -2,7 +2,6 @@
  * What a copy's logs show: rights that end, commits that don't count, and requests without an
  * answer. Needs no files, so an anchor has these findings, too.
  */
-import type { SignedCap } from '../../caps/cap.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcFromMs, hlcMs, showTime } from '../../core/model/hlc.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
@@ -12,7 +11,6 @@ import { recentlyTakenOut } from '../../tree/history/takenOut.js';
 import { countPendingRequests, localGroupSummary, type GroupSummary } from '../group/summary.js';
 import { commitWaits, type CommitWait } from '../remotes/waitingCommits.js';
 import { shortTime } from '../results/authorship.js';
-import { showTimeOrNull } from '../results/capabilities.js';
 import { commitsWaitingForTime } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
 import { damageOfCopy, damageOfStorages } from '../results/damage.js';
@@ -25,6 +23,7 @@ import {
 import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
 import { rivalsText, tagResult } from '../results/tag.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
+import { lastEnd } from '../results/grantEnd.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
 
 /** The subject of findings about this device's own right. */
@@ -79,12 +78,6 @@ function waitingIn(replica: Replica): Pick<HistoryStatus, 'pending' | 'held' | '
     .map(({ text }) => text);
   const { remade } = commitsWaitingForTime(replica);
   return { pending: pending - remade, held, ...(early.length > 0 && { early }) };
-}
-
-/** The latest expiry of these capabilities. Null if one never expires, or the list is empty. */
-function lastEnd(rights: readonly SignedCap[]): string | null {
-  const ends = rights.map(({ cap }) => cap.exp ?? Infinity);
-  return ends.length === 0 ? null : showTimeOrNull(Math.max(...ends));
 }
 
 /** `showTimeAs` formats the times that people read. */

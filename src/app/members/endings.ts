@@ -9,22 +9,19 @@ import { WnError } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { countCommitsBeyond, frontierNow } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RosterPreview } from '../group/roster/plan.js';
-import { whyNotInForce } from '../results/capabilities.js';
 import { quarantineCountIfGrown } from '../results/quarantined.js';
-import { allCaps } from '../rights/chains.js';
 import { prepareCutoff } from '../rights/cutoff.js';
 import { adviceIfMajorityLost, removeVoters, votersLosingRight } from '../rights/effectsOnGroup.js';
-import { fetchBeforeEnding, isFormerMember, sendEnding } from '../rights/endingExchange.js';
-import { previewEnding, type PlannedEnding } from '../rights/endingPreview.js';
+import { fetchBeforeEnding, sendEnding, unsentRemotes } from '../rights/endingExchange.js';
+import { countNewCommits, previewEnding, type PlannedEnding } from '../rights/endingPreview.js';
 import type { RevokeResult } from '../rights/endRights.js';
-import { CapHolderLookup } from '../rights/holders.js';
 import { RevocationPlan } from '../rights/revocationPlan.js';
 import { allCapsOfDevice, devicesWithRight, type Ending } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
+import { capsInForce, holdersOf } from '../rights/chains.js';
 import {
   decide,
   preview,
@@ -120,9 +117,7 @@ export async function endInRoster(
   const gone = new Set([...before].filter((device) => !staying.has(device)));
   const voters = stillListed ? [] : await removeVoters(context, repository, gone);
   const sentTo = await sendEnding(context, repository, fetch);
-  const unsent = replica.config.remotes
-    .filter((remote) => !sentTo.includes(remote.name) && !isFormerMember(repository, remote))
-    .map(({ name }) => name);
+  const unsent = unsentRemotes(repository, sentTo);
   const quarantined = quarantineCountIfGrown(replica, voided);
   const result = {
     ...shown,
@@ -168,12 +163,7 @@ function planOlderRights(replica: Replica, { caps, since }: Ending): RevocationP
   const { roster } = replica.authority;
   const isOlder = ({ id }: SignedCap): boolean => roster.enrolment(id) === null;
   const own = caps.filter(isOlder);
-  const plan = new RevocationPlan(
-    replica,
-    new CapHolderLookup(replica),
-    own,
-    since?.frontier ?? null,
-  );
+  const plan = new RevocationPlan(replica, own, since?.frontier ?? null);
   // A device that leaves may still need its own rights, to ask the group.
   const leaves = caps.some(({ cap }) => cap.aud === replica.device);
   for (const signed of own) if (!leaves && plan.mayEnd(signed)) plan.add(signed, true);
@@ -188,7 +178,7 @@ function combine(
   older: RevocationPlan,
   { caps, since }: Ending,
 ): PlannedEnding {
-  const { authority, history } = replica;
+  const { authority } = replica;
   const renewed = new Set(after.issued.map(({ cap }) => cap.aud));
   const ends = (signed: SignedCap): boolean => {
     const enrolled = nearestEnrolled(authority.chainOf(signed.id) ?? []);
@@ -196,11 +186,8 @@ function combine(
       (after.ended.has(enrolled?.id ?? '') && !renewed.has(signed.cap.aud)) || older.ends(signed)
     );
   };
-  const inForce = allCaps(replica).filter(
-    (one) => ends(one) && whyNotInForce(replica, one) === null,
-  );
-  const holders = new Set([...caps, ...inForce].map(({ cap }) => cap.aud));
-  const theirs = [...frontierNow(history)].filter(([log]) => holders.has(history.log(log)!.dev));
+  const inForce = capsInForce(replica).filter(ends);
+  const holders = holdersOf([...caps, ...inForce]);
   // A device may have several rights, such as an old one and its member's. One line is enough.
   const isWidest = ({ id, cap }: SignedCap): boolean =>
     authority.roster.key(cap.aud)?.kind !== 'recovery' &&
@@ -209,7 +196,7 @@ function combine(
     ends,
     ended: inForce.filter(isWidest),
     kept: new Set(),
-    voids: since === null ? 0 : countCommitsBeyond(history, new Map(theirs), since.frontier),
+    voids: since === null ? 0 : countNewCommits(replica, holders, since.frontier),
     mayEnd: (signed) => ends(signed) || older.mayEnd(signed),
   };
 }

@@ -14,7 +14,7 @@ import { showDevice, showId } from '../../core/model/ids.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { shortTime } from '../results/authorship.js';
-import { rightText, showTimeOrNull, whyNotInForce } from '../results/capabilities.js';
+import { rightText, showTimeOrNull } from '../results/capabilities.js';
 import { memberBehind } from '../results/memberNames.js';
 import {
   compareKeys,
@@ -23,7 +23,7 @@ import {
   type PageOptions,
   type SortKey,
 } from '../results/paging.js';
-import { allCaps, type CapResult } from '../rights/chains.js';
+import { capsInForce, holdersOf, type CapResult } from '../rights/chains.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import { startedRoster } from './names.js';
 import { isKeyRevoked } from './revokedDevices.js';
@@ -101,13 +101,9 @@ function keyOf({ state, kind, role, name }: MemberResult): SortKey {
 
 function countOtherDevices(replica: Replica): number {
   const holders = new CapHolderLookup(replica);
-  const others = allCaps(replica).filter(
-    (signed) =>
-      holders.kindOf(signed.cap.aud) === 'device' &&
-      memberBehind(replica, signed.cap.aud) === null &&
-      whyNotInForce(replica, signed) === null,
-  );
-  return new Set(others.map(({ cap }) => cap.aud)).size;
+  return [...holdersOf(capsInForce(replica))].filter(
+    (key) => holders.kindOf(key) === 'device' && memberBehind(replica, key) === null,
+  ).length;
 }
 
 /** `roster` may be one with planned changes. */

@@ -20,7 +20,6 @@ import {
   type JoinOrCloneOptions,
 } from '../copies/adopt.js';
 import { isNonEmptyFolder } from '../copies/create.js';
-import { endOfOwnRights } from '../results/grantEnd.js';
 import { findExistingCopy, type JoinResult } from '../copies/renewal.js';
 import {
   normaliseAddress,
@@ -37,6 +36,7 @@ import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { findRepository, repositoryLocationAt } from '../workspace/location.js';
 import { deviceKey, withRepositoryAt, type Repository } from '../workspace/repository.js';
+import { lastEnd } from '../results/grantEnd.js';
 import { withInviter, type InviterConnection } from './findInviter.js';
 import type { MeetingWay } from './meetingWays.js';
 import { needsTakeOver, takeOverCopy } from '../copies/takeOver.js';
@@ -118,7 +118,11 @@ async function acceptOffer(
   return withRepositoryAt(context, findRepository(root, {}), async (repository) => {
     await keepWays(context, repository, offer, way);
     const { replica } = repository;
-    return { ...joined, expires: endOfOwnRights(replica), files: countFiles(replica.view, '') };
+    return {
+      ...joined,
+      expires: lastEnd(replica.author.allHeld),
+      files: countFiles(replica.view, ''),
+    };
   });
 }
 

@@ -1,5 +1,5 @@
 /** Says when a new right ends. No capability outlasts the one from which it comes. */
-import type { Replica } from '../../repo/replica.js';
+import type { SignedCap } from '../../caps/cap.js';
 import { shortTime } from './authorship.js';
 import { showTimeOrNull } from './capabilities.js';
 
@@ -21,9 +21,9 @@ export function grantEnd(endMs: number | null, askedMs: number | null): GrantEnd
   return { expires, endsEarly: { asked: showTimeOrNull(askedMs), why: WHY } };
 }
 
-/** The end of the last of this device's rights. Null if one has no end, or if there is none. */
-export function endOfOwnRights({ author }: Replica): string | null {
-  const ends = author.allHeld.map(({ cap }) => cap.exp ?? Infinity);
+/** The end of the last of these rights. Null if one has no end, or if there is none. */
+export function lastEnd(rights: readonly SignedCap[]): string | null {
+  const ends = rights.map(({ cap }) => cap.exp ?? Infinity);
   return ends.length === 0 ? null : showTimeOrNull(Math.max(...ends));
 }
 

@@ -1,13 +1,19 @@
 /** Shows capabilities with the chains that they depend on. */
 import type { SignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
-import { showId } from '../../core/model/ids.js';
+import { showId, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { isIdPrefix, requireUnambiguousMatch } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { sortedPage, type Page, type PageOptions, type SortKey } from '../results/paging.js';
-import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
+import {
+  rightResult,
+  whyNotInForce,
+  widestCapOf,
+  type RightResult,
+} from '../results/capabilities.js';
 import { matchesDevice } from '../results/deviceSearch.js';
+import { hasRights, RIGHT_BITS } from '../../caps/acts.js';
 import { CapHolderLookup, type CapHolder } from './holders.js';
 
 export interface CapResult extends CapHolder, RightResult {
@@ -68,6 +74,19 @@ export function allCaps({ authority, author, index }: Replica): readonly SignedC
     .flatMap(({ caps: ids }) => ids.map((id) => authority.signedCap(id)));
   const caps = [...authority.roots, ...stored, ...enrolled, ...(author.given?.caps ?? [])];
   return [...new Map(caps.flatMap((cap) => (cap === null ? [] : [[cap.id, cap]]))).values()];
+}
+
+export function capsInForce(replica: Replica): readonly SignedCap[] {
+  return allCaps(replica).filter((signed) => whyNotInForce(replica, signed) === null);
+}
+
+export function holdersOf(caps: readonly SignedCap[]): ReadonlySet<DeviceId> {
+  return new Set(caps.map(({ cap }) => cap.aud));
+}
+
+/** True for the right `admin` in the whole workspace. */
+export function isAdministrator({ cap }: SignedCap): boolean {
+  return hasRights(cap.act, RIGHT_BITS.admin) && cap.scope.length === 1;
 }
 
 /**

@@ -16,18 +16,13 @@ import {
   type PageOptions,
   type SortKey,
 } from '../results/paging.js';
-import {
-  rightResult,
-  whyNotInForce,
-  widestCapOf,
-  type RightResult,
-} from '../results/capabilities.js';
+import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
 import { matchesDevice } from '../results/deviceSearch.js';
 import { memberNameOf } from '../results/memberNames.js';
-import { allCaps } from './chains.js';
 import { CapHolderLookup, RECOVERY_KEY_NAME } from './holders.js';
 import { VERSION } from '../../core/version.js';
 import { loadPeerProgram } from '../../sync/about.js';
+import { capsInForce } from './chains.js';
 
 export interface DeviceResult {
   readonly device: string;
@@ -148,7 +143,7 @@ export async function renameDevice(
   if (name === holder.deviceName) return renamed;
   const isTaken = ({ cap }: SignedCap): boolean =>
     cap.aud !== replica.device && holders.nameOf(cap.aud) === name;
-  if (allCaps(replica).some((one) => isTaken(one) && whyNotInForce(replica, one) === null)) {
+  if (capsInForce(replica).some(isTaken)) {
     throw new WnError('exists', `another device here is called ${name}`, {
       hint: 'nothing was changed; take another name, or see whose it is: wn device list',
     });

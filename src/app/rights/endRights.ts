@@ -20,8 +20,8 @@ import {
 } from './effectsOnGroup.js';
 import {
   fetchBeforeEnding,
-  isFormerMember,
   sendEnding,
+  unsentRemotes,
   type FetchOutcome,
   type UnreachedRemote,
 } from './endingExchange.js';
@@ -97,9 +97,7 @@ export async function endRights(
   if (dryRun) return result;
   await host?.poll();
   const sentTo = await sendEnding(context, syncing, fetch, shared);
-  const unsent = syncing.replica.config.remotes
-    .filter((remote) => !sentTo.includes(remote.name) && !isFormerMember(syncing, remote))
-    .map(({ name }) => name);
+  const unsent = unsentRemotes(syncing, sentTo);
   const count = (): number => quarantineCountIfGrown(replica, voided);
   const quarantined = await (live?.read(count) ?? count());
   return {

@@ -86,8 +86,15 @@ export async function sendEnding(
   return sent.reached.map(({ name }) => name);
 }
 
+/** The names of the remotes that still need the revocation. */
+export function unsentRemotes(repository: Repository, sentTo: readonly string[]): string[] {
+  return repository.replica.config.remotes
+    .filter((remote) => !sentTo.includes(remote.name) && !isFormerMember(repository, remote))
+    .map(({ name }) => name);
+}
+
 /** True if the remote is a device without a right, which gets nothing from this copy. */
-export function isFormerMember({ replica, location }: Repository, remote: Remote): boolean {
+function isFormerMember({ replica, location }: Repository, remote: Remote): boolean {
   const { authority, ports } = replica;
   const device = endpointOrNull(remote, location.root)?.device ?? null;
   return device !== null && authority.actingCap(device, ports.clock.wallMs()) === null;

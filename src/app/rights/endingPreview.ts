@@ -6,9 +6,8 @@ import { countCommitsBeyond, frontierNow, type Frontier } from '../../repo/histo
 import type { Replica } from '../../repo/replica.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
-import { whyNotInForce } from '../results/capabilities.js';
 import type { Repository } from '../workspace/repository.js';
-import { allCaps, capResult, type CapResult } from './chains.js';
+import { allCaps, capResult, capsInForce, holdersOf, type CapResult } from './chains.js';
 import {
   claimsOfDevices,
   strongCommitsByDevicesSince,
@@ -68,9 +67,7 @@ export async function previewEnding(
   const show = (signed: SignedCap): CapResult => capResult(replica, holders, signed);
   const isDevice = ({ cap }: SignedCap): boolean => holders.kindOf(cap.aud) === 'device';
   const { ended, kept, voids } = plan;
-  const staying = allCaps(replica).filter(
-    (signed) => !plan.ends(signed) && whyNotInForce(replica, signed) === null,
-  );
+  const staying = capsInForce(replica).filter((signed) => !plan.ends(signed));
   const able = holdersOf(staying);
   const affected = holdersOf([...caps, ...ended].filter(isDevice));
   const gone = new Set([...affected].filter((device) => !able.has(device)));
@@ -128,11 +125,8 @@ export function loginsToRemove(repository: Repository): readonly RemoteLogin[] {
   });
 }
 
-function holdersOf(caps: readonly SignedCap[]): ReadonlySet<DeviceId> {
-  return new Set(caps.map(({ cap }) => cap.aud));
-}
-
-function countNewCommits(
+/** The commits of these devices beyond a frontier. */
+export function countNewCommits(
   { history }: Replica,
   devices: ReadonlySet<DeviceId>,
   before: Frontier,

@@ -8,6 +8,7 @@ import { leafOf, verifyChain, withExtraCaps, type CapChain } from '../../caps/at
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { revokesChain, whyMayNotRevoke, type Revocation } from '../../caps/revocation.js';
+import { groupBy } from '../../core/collections.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
 import type { LogPosition } from '../../core/model/op.js';
 import type { Draft } from '../../repo/draft.js';
@@ -16,28 +17,24 @@ import type { Replica } from '../../repo/replica.js';
 import type { RevokeOp } from '../../repo/rights/api.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from './chains.js';
-import type { CapHolderLookup } from './holders.js';
+import { CapHolderLookup } from './holders.js';
 
 export class RevocationPlan {
   private readonly made: RevokeOp[] = [];
   private readonly all: readonly SignedCap[];
-  private readonly givenBy = new Map<CapId, SignedCap[]>();
+  private readonly holders: CapHolderLookup;
+  private readonly givenBy: ReadonlyMap<CapId | null, readonly SignedCap[]>;
   private readonly named: ReadonlySet<CapId>;
   private readonly cut: readonly LogPosition[] | null;
 
   constructor(
     private readonly replica: Replica,
-    private readonly holders: CapHolderLookup,
     caps: readonly SignedCap[],
     private readonly since: Frontier | null,
   ) {
     this.all = allCaps(replica);
-    for (const one of this.all) {
-      const { prf } = one.cap;
-      if (prf === null) continue;
-      if (!this.givenBy.has(prf)) this.givenBy.set(prf, []);
-      this.givenBy.get(prf)?.push(one);
-    }
+    this.holders = new CapHolderLookup(replica);
+    this.givenBy = groupBy(this.all, ({ cap }) => cap.prf);
     this.named = new Set(caps.map(({ id }) => id));
     this.cut = since === null ? null : [...since].map(([log, seq]) => ({ log, seq }));
   }
@@ -78,10 +75,8 @@ export class RevocationPlan {
 
   /** Revokes a ticket. Devices that joined with it stay, unless their own right ends. */
   endTicket({ id }: SignedCap): void {
-    this.end(
-      id,
-      this.delegatedFrom(id).filter((one) => this.isSpared(one)),
-    );
+    const spared = this.delegatedFrom(id).filter((one) => this.isSpared(one));
+    this.end(id, spared);
   }
 
   /** Skips revocations that wouldn't change anything. */

@@ -3,7 +3,7 @@
  * checks that it is allowed and safe. The tickets that the holder made end, too, because the holder
  * could rejoin with one. Devices that it invited keep their rights by default.
  */
-import { RIGHT_BITS, ALL_RIGHTS, hasRights, formatRights, WRITE_RIGHTS } from '../../caps/acts.js';
+import { ALL_RIGHTS, hasRights, formatRights, WRITE_RIGHTS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { orNull, WnError } from '../../core/errors.js';
@@ -16,7 +16,7 @@ import { notice, type Context } from '../workspace/context.js';
 import { whyInvalidText, whyNotInForce, widestCapOf } from '../results/capabilities.js';
 import { firstFew } from '../results/counted.js';
 import { memberNameOf } from '../results/memberNames.js';
-import { allCaps } from './chains.js';
+import { allCaps, capsInForce, holdersOf, isAdministrator } from './chains.js';
 import { adviceIfMajorityLost, type LostMajorityAdvice } from './effectsOnGroup.js';
 import { RevocationPlan } from './revocationPlan.js';
 import { CapHolderLookup, holderText } from './holders.js';
@@ -60,12 +60,7 @@ export async function planRevocation(
   replica: Replica,
   { caps, what, ...options }: Ending,
 ): Promise<RevocationPlan> {
-  const ending = new RevocationPlan(
-    replica,
-    new CapHolderLookup(replica),
-    caps,
-    options.since?.frontier ?? null,
-  );
+  const ending = new RevocationPlan(replica, caps, options.since?.frontier ?? null);
   const left = unrevocableExpired(replica, ending, caps);
   const [first] = left;
   if (first !== undefined && left.length === caps.length) {
@@ -116,8 +111,7 @@ export function devicesWithRight(
   replica: Replica,
   isMeant: (signed: SignedCap) => boolean = () => true,
 ): ReadonlySet<DeviceId> {
-  const inForce = allCaps(replica).filter((signed) => whyNotInForce(replica, signed) === null);
-  return new Set(inForce.filter(isMeant).map(({ cap }) => cap.aud));
+  return holdersOf(capsInForce(replica).filter(isMeant));
 }
 
 function notAllowed(
@@ -127,11 +121,10 @@ function notAllowed(
   what: string,
 ): WnError {
   const holders = new CapHolderLookup(replica);
-  const able = allCaps(replica).filter(
+  const able = capsInForce(replica).filter(
     (by) =>
       by.cap.aud !== signed.cap.aud &&
       holders.kindOf(by.cap.aud) === 'device' &&
-      whyNotInForce(replica, by) === null &&
       ending.mayRevoke(signed, by),
   );
   const names = new Set(able.map(({ cap }) => holderText(holders.show(cap.aud))));
@@ -155,12 +148,8 @@ function checkAdminRemains(
   undecided: LostMajorityAdvice | null,
 ): void {
   const recovery = replica.authority.recoveryKey;
-  const administrators = allCaps(replica).filter(
-    (signed) =>
-      hasRights(signed.cap.act, RIGHT_BITS.admin) &&
-      signed.cap.scope.length === 1 &&
-      signed.cap.aud !== recovery &&
-      whyNotInForce(replica, signed) === null,
+  const administrators = capsInForce(replica).filter(
+    (signed) => isAdministrator(signed) && signed.cap.aud !== recovery,
   );
   if (administrators.length === 0 || !administrators.every((signed) => ending.ends(signed))) return;
   const who = recovery == null ? 'nobody' : 'only the recovery key';
@@ -204,7 +193,7 @@ export function allCapsOfDevice(replica: Replica, device: DeviceId): readonly Si
  * several.
  */
 export function findDeviceByNameOrId(replica: Replica, word: string): DeviceId {
-  const known = new Set(allCaps(replica).map(({ cap }) => cap.aud));
+  const known = holdersOf(allCaps(replica));
   const holders = new CapHolderLookup(replica);
   const devices = [...known].map((device) => ({ device, id: showDevice(device) }));
   const called = devices.filter(({ device }) => holders.nameOf(device) === word);

@@ -9,8 +9,7 @@ import { acceptInvitation } from '../../app/group/roster/invitations.js';
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { wouldAdmitTicket } from '../../app/rights/tickets.js';
 import { CapHolderLookup } from '../../app/rights/holders.js';
-import { allCaps } from '../../app/rights/chains.js';
-import { whyNotInForce } from '../../app/results/capabilities.js';
+import { allCaps, capsInForce } from '../../app/rights/chains.js';
 import { addGuest, guestsOf, openGuest, removeGuest } from '../../app/workspace/guest.js';
 import type { FileCatalog } from './catalog.js';
 import { BoardSession, type EventFeed } from './session.js';
@@ -113,8 +112,7 @@ export class GuestSessions {
   private freeName(name: string): string {
     const { replica } = this.live.repository;
     const holders = new CapHolderLookup(replica);
-    const inForce = allCaps(replica).filter((signed) => whyNotInForce(replica, signed) === null);
-    const taken = new Set(inForce.map(({ cap }) => holders.nameOf(cap.aud)));
+    const taken = new Set(capsInForce(replica).map(({ cap }) => holders.nameOf(cap.aud)));
     for (let number = 1; ; number++) {
       const free = number === 1 ? name : `${name}-${number}`;
       if (!taken.has(free)) return free;

@@ -1,6 +1,5 @@
 /** Lists and revokes the devices and open invitations of a workspace, for the board. */
 import { ALL_RIGHTS, countRights } from '../../caps/acts.js';
-import type { SignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
 import { parseDevice, showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -43,8 +42,9 @@ export async function loadDevicesAndInvitations(
   const { replica } = repository;
   const background = await backgroundStatus(repository);
   const remotes = (await remoteStatuses(replica)).map((remote) => remoteStatusText(remote, nowMs));
-  const holders = new CapHolderLookup(replica);
-  const mayEnd = endingCheck(replica, holders);
+
+  // A plan reads all capabilities, so one plan serves all devices.
+  const plan = new RevocationPlan(replica, [], null);
   const connections = new Map(background.devices.map((status) => [status.device, status]));
   const { items } = listDevices(replica, { limit: 0, after: undefined });
   const devices = items.map(({ device, name, member, self, right, by, byName, lastWriteAt }) => ({
@@ -60,9 +60,9 @@ export async function loadDevicesAndInvitations(
       !self &&
       right?.valid === true &&
       !isInRoster(replica, device) &&
-      mayEnd(allCapsOfDevice(replica, parseDevice(device))),
+      allCapsOfDevice(replica, parseDevice(device)).some((signed) => plan.mayEnd(signed)),
   }));
-  return { devices, pending: pendingIn(replica, holders, mayEnd), up: background.up, remotes };
+  return { devices, pending: pendingIn(replica, plan), up: background.up, remotes };
 }
 
 /** Such as `Can read everything, change files in tasks/ and claim tasks`. */
@@ -94,11 +94,8 @@ function listInWords(items: readonly string[]): string {
 }
 
 /** Tickets that are valid, and that nobody has joined with yet. */
-function pendingIn(
-  replica: Replica,
-  holders: CapHolderLookup,
-  mayEnd: EndingCheck,
-): readonly Invitation[] {
+function pendingIn(replica: Replica, plan: RevocationPlan): readonly Invitation[] {
+  const holders = new CapHolderLookup(replica);
   const all = allCaps(replica);
   const used = new Set(all.map(({ cap }) => cap.prf));
   return all
@@ -118,17 +115,9 @@ function pendingIn(
         right: rightInWords({ ...granted, act }),
         invitedBy: by && { device: by.device, name: by.deviceName },
         until: showTimeOrNull(signed.cap.exp),
-        revocable: mayEnd([signed]),
+        revocable: plan.mayEnd(signed),
       };
     });
-}
-
-type EndingCheck = (caps: readonly SignedCap[]) => boolean;
-
-/** A plan reads all capabilities, so one plan serves all devices. */
-function endingCheck(replica: Replica, holders: CapHolderLookup): EndingCheck {
-  const plan = new RevocationPlan(replica, holders, [], null);
-  return (caps) => caps.some((signed) => plan.mayEnd(signed));
 }
 
 /**
