@@ -1,13 +1,18 @@
-/** Raw deflate with zlib. Compresses on the thread pool, and limits the size of inflated data. */
+/** Raw deflate with zlib. Compresses large data on the thread pool, and limits the size of inflated data. */
+import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
+import { SEALED_BLOCK_BYTES } from '../core/limits.js';
 import type { Deflate } from '../core/ports.js';
 
 export const nodeDeflate: Deflate = {
   async deflateRaw(bytes, effort) {
-    // Looked up here, because that loads zlib, which most commands don't need.
     const usual = effort === 'fast' ? { level: 1 } : {};
+    // A block of a log takes a millisecond, and the way to a thread would add half as much.
+    if (effort === 'fast' && bytes.byteLength <= SEALED_BLOCK_BYTES)
+      return setImmediate(plain(zlib.deflateRawSync(bytes, usual)));
     const options = looksRandom(bytes) ? { level: 0, chunkSize: outputRoomFor(bytes) } : usual;
+    // Looked up here, because that loads zlib, which most commands don't need.
     return plain(await promisify(zlib.deflateRaw)(bytes, options));
   },
   inflateRaw(bytes, sizeMax) {

@@ -284,6 +284,9 @@ export async function foldReadyPendingCommits(replica: Replica): Promise<boolean
   }
 }
 
+/** Changes of the index. They take about 10 MB, which a batch of many small files would exceed. */
+const UNWRITTEN_CHANGES_MAX = 32_768;
+
 /** Verifies, judges, stores and folds received runs. Durable once resolved. `expected` are the sender's heads. */
 export function ingestRuns(
   replica: Replica,
@@ -317,6 +320,9 @@ export function ingestRuns(
         replica.intake.entryWait.giveUp();
         await flushAndSettle(replica);
         quota = new PendingCommitQuota(history, awaitsEntry);
+      } else if (replica.tables.changeCount > UNWRITTEN_CHANGES_MAX) {
+        await replica.flush(null);
+        await replica.progress.step('receiving', held + counts.added + counts.pending, total);
       }
       const fault =
         (await repairFork(replica, run)) ?? (await storeRun(replica, run, counts, quota));

@@ -129,6 +129,7 @@ class Drive {
       versions: options.versions ?? SYNC_VERSIONS,
       wantsBlobs: options.wantsBlobs ?? true,
       withoutStrongLog: options.withoutStrongLog ?? false,
+      isInProcess: options.isInProcess,
       about: options.about,
       ownFiles: options.ownFiles,
       mayFollow: options.live !== undefined,

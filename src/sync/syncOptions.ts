@@ -28,6 +28,8 @@ export interface SyncOptions extends Omit<RoutingConfig, 'fetching'> {
   readonly wantsBlobs?: boolean;
   /** If true, only commits and chunks are exchanged. */
   readonly withoutStrongLog?: boolean;
+  /** Set on both sides if frames never leave this process. Digests then leave out the content. */
+  readonly isInProcess?: boolean;
   /** Leaves out chunks that another session sends to another anchor. Always so while following. */
   readonly sharesUploads?: boolean;
   /** Describes this side to the peer. Left out if this process runs both sides. */

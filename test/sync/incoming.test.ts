@@ -90,6 +90,26 @@ describe('the receiving half', () => {
     ]);
   });
 
+  it('grants more for commits only to fill a new copy with large ones', () => {
+    const creditAfter = (fillsNewCopy: boolean, commitBytes: number): number => {
+      const incoming = new IncomingStream({ ...config, creditMax: SYNC_CHUNK_CREDIT_BYTES });
+      incoming.fillsNewCopy = fillsNewCopy;
+      let credit = SYNC_CREDIT_BYTES;
+      for (let bytes = 0; bytes < 2 * SYNC_CREDIT_BYTES; bytes += commitBytes) {
+        incoming.take(runsOf(5), new Uint8Array(commitBytes));
+        credit -= commitBytes;
+        const effects = [...incoming.effects([])];
+        incoming.ingested(counts);
+        for (const message of sent([...effects, ...incoming.effects([])]))
+          if (message.type === 'credit') credit += message.bytes;
+      }
+      return credit;
+    };
+    assert.equal(creditAfter(true, 65_536), SYNC_CHUNK_CREDIT_BYTES);
+    assert.equal(creditAfter(true, 4_096), SYNC_CREDIT_BYTES);
+    assert.equal(creditAfter(false, 65_536), SYNC_CREDIT_BYTES);
+  });
+
   it('refuses one bad run, or one waiting commit, more than it may', () => {
     const incoming = new IncomingStream(config);
     const rejected = new Array(SYNC_REJECTED_MAX).fill({ why: 'bad' });

@@ -47,6 +47,8 @@ export async function exchangeOverFolder(
     const { clock, rng, storage } = here.replica.ports;
     const nearCheckpoints = checkpointsOfRemote(storage, remote.name);
     const farCheckpoints = new CheckpointStore(there.replica.ports.storage, peerCheckpointPath);
+    if (here.replica.history.commitCount() === 0)
+      here.replica.store.origin = there.replica.ports.storage;
     const near = exchange.store(nearCheckpoints);
     const far = new ReplicaStore(there.replica, farCheckpoints);
     const { signal } = context.interruption;
@@ -58,8 +60,9 @@ export async function exchangeOverFolder(
       await nearCheckpoints.save();
       return taken;
     }
+    const options = { signal, isInProcess: true };
     const { near: report } = await shared.read(() =>
-      syncStores(near, far, mode, { clock, rng }, { signal }, (end) => shared.channel(end)),
+      syncStores(near, far, mode, { clock, rng }, options, (end) => shared.channel(end)),
     );
     if (mode !== 'pull') {
       await asRemoteFault(remote, async () => {

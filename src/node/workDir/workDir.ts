@@ -39,7 +39,7 @@ import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
 import { finishSwap, removeUnlessSaved, swapInto, undoSwapIfSaved } from './lateSaves.js';
-import { writeFilesInBatches, type PlacedFile, type StagedWrite } from './writeFiles.js';
+import { syncFoldersOf, writeFilesInBatches, type PlacedFile, type StagedWrite } from './writeFiles.js';
 import type { Traits } from '../disk/probes.js';
 import {
   badFileNameError,
@@ -459,9 +459,7 @@ class DiskWorkDir implements WorkDir {
   }
 
   #syncNames(paths: readonly Path[]): void {
-    const one = new Map(paths.map((path) => [parentOf(path), path]));
-    for (const path of one.values())
-      this.#change(path, (target) => fsyncFolderSync(dirname(target)));
+    syncFoldersOf(this.#root, paths);
   }
 
   /** Reads at `path`; null if a folder on the way is missing. */

@@ -5,7 +5,9 @@
 import type { Stats } from 'node:fs';
 import { pathFaultOrThrow } from '../../core/errors.js';
 import type { FileStat, FileWrite, Path, WriteAllResult } from '../../core/ports.js';
+import { fsyncFolderSync } from '../disk/durable.js';
 import { parentOf } from '../disk/paths.js';
+import { toWorkFileError } from './workFaults.js';
 import { fsyncAndClose, type OpenTempFile } from './workFile.js';
 
 /** Maximum number of files that are open, and wait for the disk, at once. */
@@ -90,6 +92,17 @@ export async function writeFilesInBatches(
   }
   steps.syncNames(unsynced);
   return { made: files.map((_, at) => made[at] ?? null), failure: failures[0] ?? null };
+}
+
+/** An fsync changes nothing, so this needn't check the folders above for symlinks again. */
+export function syncFoldersOf(root: string, paths: readonly Path[]): void {
+  for (const [folder, path] of new Map(paths.map((path) => [parentOf(path), path]))) {
+    try {
+      fsyncFolderSync(folder === '' ? root : `${root}/${folder}`);
+    } catch (error) {
+      throw toWorkFileError(error, path);
+    }
+  }
 }
 
 type Begun = ReturnType<Steps['begin']>;

@@ -63,7 +63,7 @@ import { OverruledChangeDetector } from './unseen.js';
 import { WholeTextVersions } from './wholeTexts.js';
 
 /** A decoded record takes some kilobytes, and decoding it again takes some microseconds. */
-const NODES_CACHED_MIN = 256;
+const NODES_CACHED_MIN = 512;
 const PART_NODES_KEPT_MAX = 16;
 const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024, referredBytes: 4 * 1024 * 1024 } as const;
 

@@ -277,6 +277,22 @@ export function seqOfKey(at: Key): number {
   return parseInt(at.slice(-SEQ_BYTES * 2), 16);
 }
 
+/** One for each length of a key. */
+const keyRooms: Uint8Array[] = [];
+
+/** Like `fromHex`, but valid only until the next call. A new buffer costs as much as the search. */
+function briefBytesOf(at: Key): Uint8Array {
+  if (at.length > 2 * INDEX_KEY_BYTES_MAX) return fromHex(at);
+  const bytes = (keyRooms[at.length >> 1] ??= new Uint8Array(at.length >> 1));
+  for (let index = 0; index < bytes.length; index++) {
+    const high = at.charCodeAt(2 * index);
+    const low = at.charCodeAt(2 * index + 1);
+    // Letters have bit 6 set, and 'a' ends in 1.
+    bytes[index] = (((high & 15) + 9 * (high >> 6)) << 4) | ((low & 15) + 9 * (low >> 6));
+  }
+  return bytes;
+}
+
 /** The smallest key greater than every key that starts with `prefix`. */
 function afterPrefix(prefix: Key): Uint8Array {
   const bytes = Uint8Array.from(fromHex(prefix));
@@ -317,9 +333,9 @@ export class Tables {
   constructor(private stored: KeyValue) {}
 
   get(at: Key): Uint8Array | undefined {
-    const change = this.changed.get(at);
+    const change = this.changed.size === 0 ? undefined : this.changed.get(at);
     if (change !== undefined) return change ?? undefined;
-    return this.stored.get(fromHex(at));
+    return this.stored.get(briefBytesOf(at));
   }
 
   /** A value that was put but isn't written yet. Undefined for a removed key. */
@@ -470,6 +486,10 @@ export class Tables {
   /** A separate overlay over the written data, for reading only. Never flush it. */
   overlay(): Tables {
     return new Tables(this.stored);
+  }
+
+  get changeCount(): number {
+    return this.changed.size;
   }
 
   get dirty(): boolean {

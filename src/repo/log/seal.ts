@@ -4,6 +4,7 @@
  * read the same, and sealing can be repeated. Needs the writer lock.
  */
 import { equalBytes } from '../../core/bytes.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { readRecord } from '../../core/model/frame.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
 import { encodeSealed, unseal, type UnsealResult } from './sealed.js';
@@ -26,12 +27,16 @@ export type SealResult =
    */
   | { readonly kind: 'kept'; readonly file: Path; readonly offset: number; readonly what: string };
 
-/** Seals the tail that begins at seq `first`. Returns null if it holds no commits. */
+/**
+ * Seals the tail that begins at seq `first`. Returns null if it holds no commits. If the copy in
+ * `origin` has sealed the very same bytes, this takes its file instead of compressing them again.
+ */
 export async function sealTail(
   storage: Storage,
   deflate: Deflate,
   log: LogKey,
   first: number,
+  origin: Storage | null = null,
 ): Promise<SealResult | null> {
   const tail = segmentPath(log, first, 'tail');
   const file = segmentPath(log, first, 'sealed');
@@ -39,19 +44,21 @@ export async function sealTail(
   if (stream === null) return null;
   const { commits, end } = countIntactRecords(stream);
   const found = await readSealed(storage, deflate, file);
-  let bytes: Uint8Array;
-  if (found !== null && holds(found, stream, end)) {
-    bytes = found.file; // from a killed process, which may not have synced it
-  } else {
+  // One that is here comes from a killed process, which may not have synced it.
+  let ready = found !== null && holds(found, stream, end) ? found : null;
+  if (ready === null) {
     if (end < stream.byteLength) return kept(tail, end, 'it ends in bytes that aren’t a commit');
     if (commits === 0) return null;
     if (found !== null && !startsWith(stream, found.stream)) {
       return kept(tail, 0, 'it differs from its sealed form');
     }
-    bytes = await encodeSealed(stream, commits, deflate);
+    const theirs = origin && (await readSealed(origin, deflate, file).catch(asMissing));
+    const isSame = theirs?.damage === null && theirs.commits === commits;
+    if (isSame && equalBytes(theirs.stream, stream)) ready = theirs;
   }
+  const bytes = ready?.file ?? (await encodeSealed(stream, commits, deflate));
   await storage.replace(file, bytes);
-  const back = await readSealed(storage, deflate, file);
+  const back = await readSealed(storage, deflate, file, ready);
   if (back === null || !holds(back, stream, end)) {
     await storage.remove(file);
     return kept(tail, 0, 'its sealed form can’t be read back');
@@ -90,11 +97,21 @@ export function countIntactRecords(stream: Uint8Array): { commits: number; end: 
   }
 }
 
+function asMissing(error: unknown): null {
+  rethrowIfBug(error);
+  return null;
+}
+
+type SealedFile = UnsealResult & { readonly file: Uint8Array };
+
+/** Returns `known` if the file has its bytes. */
 async function readSealed(
   storage: Storage,
   deflate: Deflate,
   file: Path,
-): Promise<(UnsealResult & { readonly file: Uint8Array }) | null> {
+  known: SealedFile | null = null,
+): Promise<SealedFile | null> {
   const bytes = await storage.read(file, 0, 2 * SEGMENT_STREAM_BYTES_MAX);
-  return bytes === null ? null : { ...unseal(bytes, deflate), file: bytes };
+  if (bytes === null) return null;
+  return known && equalBytes(bytes, known.file) ? known : { ...unseal(bytes, deflate), file: bytes };
 }

@@ -41,6 +41,8 @@ export class LogStore {
    * Losing them in a crash does no harm.
    */
   readonly beside: FileAppend[] = [];
+  /** While a clone is made from a folder, that copy's data. See `sealTail`. */
+  origin: Storage | null = null;
   private records: RecordReader;
   private readonly source: LogScanPorts;
   /** Unwritten records, by the log's folder. */
@@ -285,7 +287,7 @@ export class LogStore {
         info.first < end.segment ||
         (info.first === end.segment && size === end.offset);
       if (size < bytesMin || !isSettled || this.isBusy(log)) continue;
-      const sealing = sealTail(this.storage, this.deflate, log, info.first);
+      const sealing = sealTail(this.storage, this.deflate, log, info.first, this.origin);
       this.sealing = Promise.allSettled([sealing]);
       const result = await sealing.finally(() => (this.sealing = null));
       if (result !== null) sealed.push(result);

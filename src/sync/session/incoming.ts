@@ -13,6 +13,7 @@ import {
   SYNC_CREDIT_STEP_BYTES,
   SYNC_REFUSED_NAMED_MAX,
   SYNC_REJECTED_MAX,
+  SYNC_RUN_BYTES_TARGET,
   SYNC_WANTS_PER_PAGE,
 } from '../../core/limits.js';
 import { blobDigestInput, digestWithGreetings, extendDigest, INITIAL_DIGEST } from './digest.js';
@@ -37,8 +38,9 @@ export interface IncomingConfig {
   readonly receiving: boolean;
   /** If false, chunks are fetched only when needed. */
   readonly wantsBlobs: boolean;
-  /** Largest credit for the peer once chunks are requested. */
+  /** Largest credit for the peer. See `widen`. */
   readonly creditMax: number;
+  readonly isInProcess?: boolean | undefined;
   /**
    * The strong log's part. Its entries may refer to chunks, which are requested once the log is
    * complete.
@@ -68,6 +70,7 @@ export class IncomingStream {
   private falseBlobs = 0;
   private digest: Uint8Array = INITIAL_DIGEST;
   private commits = 0;
+  private commitBytes = 0;
   /** True once the exchange is complete and commits arrive as they are made. */
   private live = false;
   /** True if data arrived since chunks were last requested. */
@@ -92,6 +95,8 @@ export class IncomingStream {
 
   /** Set once the peer's vector is known. True if no commit is missing and no chunk is wanted. */
   satisfied = false;
+  /** True if this side had no commit when the session began. */
+  fillsNewCopy = false;
 
   constructor(private readonly config: IncomingConfig) {}
 
@@ -109,7 +114,7 @@ export class IncomingStream {
     if (frame.byteLength > this.window) throw new WnError('invalid', 'content beyond the credit');
     this.window -= frame.byteLength;
     const mark = message.type === 'blob' ? blobDigestInput(message.hash, message.bytes) : frame;
-    this.digest = extendDigest(this.digest, mark);
+    if (this.config.isInProcess !== true) this.digest = extendDigest(this.digest, mark);
     if (message.type === 'blob') {
       this.takeBlob(message, frame.byteLength);
       return [];
@@ -126,6 +131,7 @@ export class IncomingStream {
       return [];
     }
     this.commits += countCommitsInRuns(runs);
+    this.commitBytes += frame.byteLength;
     this.runs.push(...runs);
     this.runsWaiting += frame.byteLength;
     return runs;
@@ -207,9 +213,16 @@ export class IncomingStream {
   effects(greetings: readonly Uint8Array[]): readonly SyncEffect[] {
     if (this.done) return [];
     const effects: SyncEffect[] = [...this.store(), ...this.giveCredit()];
+    if (this.isLargeImport) effects.push(...this.widen());
     const isIn = this.quiet && this.config.strong?.expectsRecords !== true;
     if (isIn && this.end !== null) effects.push(...this.wantOrSettle(this.end, greetings));
     return effects;
+  }
+
+  /** A large batch of small commits would take too long to store, and others may wait for a copy in use. */
+  private get isLargeImport(): boolean {
+    const bytesMin = Math.max(SYNC_CREDIT_BYTES, this.commits * SYNC_RUN_BYTES_TARGET);
+    return this.fillsNewCopy && this.commitBytes > bytesMin;
   }
 
   /** True if everything received is stored, and no requested chunk is outstanding. */
@@ -360,7 +373,8 @@ export class IncomingStream {
 
   /**
    * Gives the peer more credit once chunks are requested. Storing a batch of chunks takes an fsync
-   * or more per file, and the connection would be idle meanwhile.
+   * or more per file, and the connection would be idle meanwhile. Also for a large import, since each
+   * batch of its commits rewrites pages all over the index.
    */
   private widen(): readonly SyncEffect[] {
     const bytes = this.config.creditMax - this.credit;

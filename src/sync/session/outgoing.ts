@@ -16,7 +16,7 @@ export class OutgoingStream {
 
   /** Digest of all frames sent, with marks in place of blobs. */
   digest: Uint8Array = INITIAL_DIGEST;
-  /** False once the session follows, because no later message carries the digest. */
+  /** False within one process, and once the session follows: no later message has the digest. */
   extendsDigest = true;
   commits = 0;
   blobs = 0;

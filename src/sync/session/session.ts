@@ -101,6 +101,7 @@ export class SyncSession {
   readonly routing: CommitRouting;
 
   constructor(private readonly config: SessionConfig) {
+    this.out.extendsDigest = config.isInProcess !== true;
     this.repairStage = config.store.forks?.stage;
     this.damage = new DamageNotices(config.store);
     this.files = new FileNotices(config.ownFiles);
@@ -285,6 +286,7 @@ export class SyncSession {
         receiving: peer.receiving,
         wantsBlobs,
         creditMax: creditMax(peer.version),
+        isInProcess: this.config.isInProcess,
         strong: this.strong,
       }),
     };
@@ -390,6 +392,7 @@ export class SyncSession {
     const { store, wantsBlobs } = this.config;
     const blobsWanted = wantsBlobs && store.blobsWanted(1).length > 0;
     incoming.satisfied = !peer.receiving || (allHeld && !blobsWanted);
+    incoming.fillsNewCopy = ours.parts.every(({ size }) => size === 0);
     if (!incoming.satisfied) store.expect?.(vectorEntries(vectorDifference(theirs, ours)));
     const rightly =
       this.assumed !== null && forks.length === 0 && vectorCovers(theirs, this.assumed);

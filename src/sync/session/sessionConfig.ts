@@ -11,6 +11,7 @@ export interface SessionConfig extends HandshakeConfig, RoutingConfig {
   /** True if the session may continue after the exchange, as with `follow`. */
   readonly mayFollow: boolean;
   readonly withoutStrongLog?: boolean;
+  readonly isInProcess?: boolean | undefined;
   readonly downloads?: ChunkShare | undefined;
   readonly uploads?: ChunkShare | undefined;
   /** Describes this side to an admitted peer. */

@@ -3,6 +3,7 @@
  * file system. A refused name is dangerous on some machine that shares the workspace, perhaps not
  * on this one. This module never reads the disk; the command line escapes names for terminals.
  */
+import { memoize } from '../../core/collections.js';
 import { LINK_TARGET_BYTES_MAX, NAME_BYTES_MAX, TREE_DEPTH_MAX } from '../../core/limits.js';
 
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
@@ -153,8 +154,11 @@ export function baseName(path: string): string {
 
 /** Why no worknode may be at this path, because of its depth or a name; null if one may. */
 export function whyUnsafePath(path: string): string | null {
-  return whyBadPath(path, whyUnsafeName);
+  return whyBadPath(path, whyKnownNameUnsafe);
 }
+
+/** The files of a folder come one after the other, and all their paths have its name. */
+const whyKnownNameUnsafe = memoize(256, whyUnsafeName);
 
 /** Why no new worknode should be made at this path; null if one may. */
 export function whyBadPath(path: string, whyName = whyBadName): string | null {

@@ -425,7 +425,7 @@ function make(
   const isOtherwise = from !== null && isSameNameOnDisk(dir, from.path, path);
   // `writeAll` checks itself that nothing has come into the place of a new file.
   if (shown.type === 'file' && from === null && over === null) return 'file';
-  const there = dir.stat(isOtherwise ? from.path : path);
+  const there = type === 'folder' ? null : dir.stat(isOtherwise ? from.path : path);
   if (type !== 'folder' && !isFileUnchanged(over, there)) return null;
   if (isOtherwise) dir.rename(from.path, path);
   if (shown.type === 'file') return 'file';

@@ -36,23 +36,17 @@ export function compareWithDisk(dir: WorkDir, known: TreeEntry): DiskComparison 
   return sameMode && file.hash === known.hash ? SAME : { is: 'edited', file, executable };
 }
 
-/**
- * The path that blocks a `type` from being placed at `path`; null if nothing does. Calls that share
- * `folders` look at each folder only once.
- */
+/** The path that blocks a `type` from being placed at `path`; null if nothing does. */
 export function blockingPath(
-  dir: WorkDir,
+  dir: Pick<WorkDir, 'stat'>,
   path: string,
   type: NodeType,
-  folders = new Set<string>(),
 ): string | null {
   for (let slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
     const folder = path.slice(0, slash);
-    if (folders.has(folder)) continue;
     const stat = dir.stat(folder);
     if (stat === null) return null;
     if (stat.kind !== 'folder') return folder;
-    folders.add(folder);
   }
   const stat = dir.stat(path);
   return stat === null || (stat.kind === 'folder' && type === 'folder') ? null : path;

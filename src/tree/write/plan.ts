@@ -2,6 +2,7 @@
  * Plans the changes on disk that make the files show the view. A file waits if the user's
  * uncommitted work is in its way. Only reads; `materialise.ts` carries out the plan.
  */
+import { memoize } from '../../core/collections.js';
 import { assert, orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
@@ -39,7 +40,7 @@ import type { Schema } from '../fields/schema.js';
 import { showsOwnStrongContent, type StrongSentFiles } from '../text/strongSentFiles.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { WriteTargets } from './targets.js';
-import { isCommittedSideFile, unsyncedAfterWriting, unsyncedByChangedRules } from './withheld.js';
+import { isCommittedSideFile, isWithheld, unsyncedAfterWriting, unsyncedByChangedRules } from './withheld.js';
 import { fileBytesOf, hashOfFile, type FileBytes } from '../text/fileBytes.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 
@@ -111,6 +112,8 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
     faults,
     targets,
     isUnsynced,
+    /** Looks at each path only once. The write checks again that a new file's place is free. */
+    seenOnce: { stat: memoize(Infinity, (path: string) => input.dir.stat(path)) },
     omitted: new OmittedFolders(input.replica),
     /** Files to report as not syncing. */
     unsynced: unsyncedByChangedRules(input, targets, isUnsynced),
@@ -348,20 +351,6 @@ function treeEntryOf(
   return { path, node, type, stamp: null, hash, base, invalid };
 }
 
-/**
- * A file that doesn't sync is still written where there is none, as in a new clone. It also follows
- * a move.
- */
-function isWithheld(
-  { replica, dir, isUnsynced }: PlanState,
-  to: Pick<ViewEntry, 'path' | 'type'>,
-  known: TreeEntry | null,
-): boolean {
-  if (to.type === 'folder' || !isUnsynced(to)) return false;
-  if (known === null) return statOf(dir, to.path) !== null;
-  return isUnsynced(known) && (!isUpToDate(replica, known) || statOf(dir, known.path) === null);
-}
-
 function isInvalid(path: string, shown: RenderedFile, schema: Schema): boolean {
   if (!supportsFields(path)) return false;
   const bytes = shown.read();
@@ -491,7 +480,7 @@ function stepTo(
 function orderSteps(planning: PlanState) {
   const { dir, state, steps, staying, hiding, incomplete } = planning;
   deferInMissingFolders(planning);
-  const [obstacles, folders] = [new Map<NodeId, string>(), new Set<string>()];
+  const obstacles = new Map<NodeId, string>();
   for (const [node, step] of [...steps]) {
     const { path, type } = step.entry;
     if (
@@ -500,7 +489,7 @@ function orderSteps(planning: PlanState) {
     )
       continue;
     readOrDefer(planning, node, path, () => {
-      const at = blockingPath(dir, path, type, folders);
+      const at = blockingPath(planning.seenOnce, path, type);
       if (at === null) return;
       if (at === path && isUnowned(planning, path) && isThere(planning, step)) {
         staying.delete(state.entries.get(path)?.node ?? '');

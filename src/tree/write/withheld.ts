@@ -2,15 +2,20 @@
  * Finds the committed files that incoming changes must leave alone, because a `.wnignore` names them
  * (`../scan/unsynced.ts`). A rule counts already in the pull that brings it.
  */
+import { orNull } from '../../core/errors.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import type { ViewEntry } from '../../repo/view.js';
 import { baseName } from '../paths/names.js';
 import { isSideFile } from '../scan/temporaryNames.js';
 import { keptNodes, readPrivateRecord } from '../private/record.js';
 import { readRuleFile, WN_IGNORE } from '../scan/ruleFiles.js';
 import { unsyncedTest, type UnsyncedTest } from '../scan/unsynced.js';
+import type { TreeEntry } from '../snapshot/entry.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
-import type { WritePlanInput } from './plan.js';
+import { statOf } from './onDisk.js';
+import type { PlanState, WritePlanInput } from './plan.js';
 import type { WriteTargets } from './targets.js';
+import { isUpToDate } from './upToDate.js';
 
 type Places = Omit<WritePlanInput, 'schema'>;
 
@@ -33,6 +38,22 @@ export function unsyncedAfterWriting(places: Places): UnsyncedTest {
   const nodes = [...keptNodes(readPrivateRecord(replica.ports.storage).kept)];
   const kept = new Set(nodes.flatMap((node) => [state.pathOf(node), replica.view.pathOf(node)]));
   return (item) => kept.has(item.path) || isNamed(item);
+}
+
+/**
+ * A file that doesn't sync is still written where there is none, as in a new clone. It also follows
+ * a move.
+ */
+export function isWithheld(
+  { replica, dir, seenOnce, isUnsynced }: PlanState,
+  to: Pick<ViewEntry, 'path' | 'type'>,
+  known: TreeEntry | null,
+): boolean {
+  // Asks the disk first, because the rules of each folder above take longer to find.
+  const isFree = known === null && orNull(() => seenOnce.stat(to.path) === null) === true;
+  if (isFree || to.type === 'folder' || !isUnsynced(to)) return false;
+  if (known === null) return statOf(dir, to.path) !== null;
+  return isUnsynced(known) && (!isUpToDate(replica, known) || statOf(dir, known.path) === null);
 }
 
 /** Judges by the committed ignore files alone. */

@@ -55,6 +55,27 @@ describe('log store: sealing', () => {
     await assertAllReads(log, log.storage);
   });
 
+  for (const theirs of ['the same', 'a shorter', 'another', 'a damaged'] as const) {
+    it(`${theirs === 'the same' ? 'takes' : 'passes over'} ${theirs} segment of the copy that is cloned`, async () => {
+      const log = await written();
+      const origin = new MemoryStorage();
+      const stream = Buffer.from(log.storage.bytes(log.tail));
+      if (theirs === 'another') stream[stream.length - 1]! ^= 1;
+      const part = theirs === 'a shorter' ? stream.subarray(0, log.positions[4]!.offset) : stream;
+      // Compresses harder than sealing does, so that the file shows where it came from.
+      const harder = { ...nodeDeflate, deflateRaw: (bytes: Uint8Array) => nodeDeflate.deflateRaw(bytes) };
+      const file = await encodeSealed(part, part === stream ? 5 : 4, harder);
+      if (theirs === 'a damaged') file[file.length - 1]! ^= 1;
+      origin.files.set(log.sealed, file);
+      const store = open(log.storage);
+      store.origin = origin;
+      await store.seal(log.chain.key, 0);
+      assert.equal(toHex(log.storage.bytes(log.sealed)) === toHex(file), theirs === 'the same');
+      assert.deepEqual([...log.storage.files.keys()], [log.sealed]);
+      await assertAllReads(log, log.storage);
+    });
+  }
+
   it('leaves tails below the bound alone, and those without commits', async () => {
     const log = await written();
     assert.deepEqual(await open(log.storage).seal(log.chain.key), []);
