@@ -39,7 +39,12 @@ import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
 import { finishSwap, removeUnlessSaved, swapInto, undoSwapIfSaved } from './lateSaves.js';
-import { syncFoldersOf, writeFilesInBatches, type PlacedFile, type StagedWrite } from './writeFiles.js';
+import {
+  syncFoldersOf,
+  writeFilesInBatches,
+  type PlacedFile,
+  type StagedWrite,
+} from './writeFiles.js';
 import type { Traits } from '../disk/probes.js';
 import {
   badFileNameError,

@@ -149,6 +149,12 @@ export class TextDocumentStore {
       : this.document(node, heads).text();
   }
 
+  /** The current text in UTF-8, if it is stored so. Don't change the bytes. */
+  storedBytes(node: NodeId, heads: DocumentHeads | null): Uint8Array | null {
+    if (heads === null || heads.size === 0 || !this.isStored(node, heads)) return null;
+    return this.stored.get(key.text(node, heads.origin));
+  }
+
   /** True if the index has the document's current text, and no void op complicates it. */
   private isStored(node: NodeId, { whiteout }: DocumentHeads): boolean {
     return !this.open.has(node) && !this.stale.has(node) && !whiteout;

@@ -113,5 +113,7 @@ async function readSealed(
 ): Promise<SealedFile | null> {
   const bytes = await storage.read(file, 0, 2 * SEGMENT_STREAM_BYTES_MAX);
   if (bytes === null) return null;
-  return known && equalBytes(bytes, known.file) ? known : { ...unseal(bytes, deflate), file: bytes };
+  return known && equalBytes(bytes, known.file)
+    ? known
+    : { ...unseal(bytes, deflate), file: bytes };
 }

@@ -281,7 +281,8 @@ export class TreeState {
 
   /** Like `compact`, during a long write. Each snapshot doubles in size, so that their sum stays linear. */
   async compactIfDoubled(): Promise<void> {
-    if (this.journalBytes > Math.max(this.snapshot.length, LONG_WRITE_JOURNAL_BYTES)) await this.compact();
+    if (this.journalBytes > Math.max(this.snapshot.length, LONG_WRITE_JOURNAL_BYTES))
+      await this.compact();
   }
 
   /**

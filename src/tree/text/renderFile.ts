@@ -42,6 +42,8 @@ export interface RenderedFile {
 /** A worknode's content as shown at a path; null if part of it isn't here. */
 export function renderNode(replica: FoldedState, node: NodeId, path: string): RenderedNode | null {
   const { view } = replica;
+  const stored = renderStoredText(replica, node, path);
+  if (stored !== null) return stored;
   const content = view.content(node);
   switch (content.kind) {
     case 'folder':
@@ -73,6 +75,18 @@ export function renderNode(replica: FoldedState, node: NodeId, path: string): Re
       return view.holdsBlob(ref) ? file(replica, node, { size, hash, read, pieces }, null) : null;
     }
   }
+}
+
+/** Most texts are stored as their files have them, and needn't be decoded. Null for any other. */
+function renderStoredText(replica: FoldedState, node: NodeId, path: string): RenderedFile | null {
+  const { view, fold } = replica;
+  if (supportsFields(path) || view.typeOf(node) !== 'file') return null;
+  if (view.attribute(node, ATTRIBUTE.body) !== undefined) return null;
+  const base = currentBase(replica, node);
+  if (base.form.eol !== 'lf' || base.form.bom) return null;
+  const bytes = fold.documents.storedBytes(node, view.record(node).document);
+  if (bytes === null || bytes.length === 0) return null;
+  return file(replica, node, inMemory(bytes), packBase(base));
 }
 
 type Content = Pick<RenderedFile, 'size' | 'hash' | 'read' | 'pieces'>;

@@ -40,7 +40,12 @@ import type { Schema } from '../fields/schema.js';
 import { showsOwnStrongContent, type StrongSentFiles } from '../text/strongSentFiles.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { WriteTargets } from './targets.js';
-import { isCommittedSideFile, isWithheld, unsyncedAfterWriting, unsyncedByChangedRules } from './withheld.js';
+import {
+  isCommittedSideFile,
+  isWithheld,
+  unsyncedAfterWriting,
+  unsyncedByChangedRules,
+} from './withheld.js';
 import { fileBytesOf, hashOfFile, type FileBytes } from '../text/fileBytes.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 

@@ -63,7 +63,10 @@ describe('log store: sealing', () => {
       if (theirs === 'another') stream[stream.length - 1]! ^= 1;
       const part = theirs === 'a shorter' ? stream.subarray(0, log.positions[4]!.offset) : stream;
       // Compresses harder than sealing does, so that the file shows where it came from.
-      const harder = { ...nodeDeflate, deflateRaw: (bytes: Uint8Array) => nodeDeflate.deflateRaw(bytes) };
+      const harder = {
+        ...nodeDeflate,
+        deflateRaw: (bytes: Uint8Array) => nodeDeflate.deflateRaw(bytes),
+      };
       const file = await encodeSealed(part, part === stream ? 5 : 4, harder);
       if (theirs === 'a damaged') file[file.length - 1]! ^= 1;
       origin.files.set(log.sealed, file);
