@@ -103,7 +103,7 @@ export class Fold {
   unwrittenBytes = 0;
   /** The part of `unwrittenBytes` that stays in the logs, and so takes no memory. */
   private referredBytes = 0;
-  /** New files that were committed from this copy's disk, and so needn't be marked for writing. */
+  /** New worknodes that were committed from this copy's disk, and so needn't be marked for writing. */
   onDisk: ReadonlySet<NodeId> | null = null;
   private readonly tables: Tables;
 

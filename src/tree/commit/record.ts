@@ -103,7 +103,7 @@ export interface ScanToDraftResult extends TreeStateChanges {
   readonly late: readonly string[];
   /** Worknodes whose document changes with this draft. */
   readonly texts: ReadonlySet<NodeId>;
-  /** New files that show just as they are on disk, unless another file has their name. */
+  /** New files and folders that show just as they are on disk, unless another has their name. */
   readonly onDisk: ReadonlySet<NodeId>;
 }
 
@@ -196,6 +196,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     const node = draft.create(parent, baseName(path), 'folder');
     recording.folders.set(path, node);
     recording.modes.addNew(node, item);
+    recording.onDisk.add(node);
     return keep(recording, item, node, null);
   }
   const mayLose = draft.whole || recording.isJustSaved === true;
