@@ -75,7 +75,9 @@ export async function makeStartingPoint(
   });
 }
 
-function isSettled({ tables, purges, strong, damage }: Replica): boolean {
+function isSettled({ tables, purges, strong, damage, knownDamage }: Replica): boolean {
+  // The index points into the logs for imported texts, so a runner would lack those.
+  if (knownDamage.state.segments.length > 0) return false;
   const isWaiting =
     tables.hasPrefix(key.table('pending')) || tables.hasPrefix(key.table('incomplete'));
   const isErasing =
