@@ -2,7 +2,7 @@
 export { lostMoves } from './deletes.js';
 export { TextDocumentStore } from './documents.js';
 export { isUnknown, lacksField, NO_FIELDS, type FieldSummary } from './fieldSummaries.js';
-export { fieldsWith, Fold, initialState } from './fold.js';
+export { Fold } from './fold.js';
 export { newestEditStamp, newestHiddenEditStamp, newestUnseenEditStamp } from './hiddenText.js';
 export type { LateWork } from './lateWork.js';
 export {
@@ -14,7 +14,14 @@ export {
   seenCommitsIn,
   type SeenCommits,
 } from './marks.js';
-export { copyNodeWith, EMPTY_NODE, type NodeRecord, type PlaceOp } from './node.js';
+export {
+  copyNodeWith,
+  EMPTY_NODE,
+  fieldsWith,
+  initialState,
+  type NodeRecord,
+  type PlaceOp,
+} from './node.js';
 export {
   liveOpLocationsOnNode,
   liveOpsAmong,

@@ -7,11 +7,10 @@
 import { RecentCache } from '../../core/collections.js';
 import { stampedOps, type Commit } from '../../core/model/commit.js';
 import { hlcToHex, stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
-import { WnError } from '../../core/errors.js';
-import type { DeviceId, LogId, NodeId } from '../../core/model/ids.js';
-import { contentTimesIn, isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
+import type { DeviceId, NodeId } from '../../core/model/ids.js';
+import { contentTimesIn } from '../../core/model/modifiedTimes.js';
 import { ATTRIBUTE, type FieldPath, type NodeType, type Op } from '../../core/model/op.js';
-import { applyFieldOp, hasLosers, type NodeFieldStates } from '../../crdt/registry.js';
+import { hasLosers } from '../../crdt/registry.js';
 import { newerPlacement, type FolderMove, type Placement } from '../../crdt/tree.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
@@ -38,6 +37,8 @@ import {
   decodeNode,
   EMPTY_NODE,
   copyNodeWith,
+  fieldsWith,
+  initialState,
   putNode,
   withOpRecorded,
   type DocumentHeads,
@@ -52,7 +53,6 @@ import {
   hasIgnoredWrite,
   applyStrongChanges,
   isCreatedOrOwnedByStrongLog,
-  overlayStrongFields,
   flagIgnoredWrite,
   clearIgnoredWriteFlags,
   deviceWroteFieldInEntry,
@@ -594,31 +594,4 @@ function isAboutClaim({ effect }: StrongEffect): boolean {
 
 function nodeOf({ node }: StrongEffect): NodeId {
   return node;
-}
-
-/** A worknode's state from the strong log alone, before any ordinary op. */
-export function initialState(strong: StrongNode): NodeRecord {
-  const { created: made } = strong;
-  const created =
-    made === null ? null : { at: made.at, parent: made.parent, name: made.name, type: made.type };
-  const fields = overlayStrongFields(strong, EMPTY_NODE.fields);
-  const newestAt = [...strong.fields.values()].map((field) => field.at).sort();
-  const updated = newestAt.at(-1) ?? created?.at ?? null;
-  return { ...EMPTY_NODE, created, placed: created, fields, updated, strong };
-}
-
-/** Ignores an argument that the field type can't decode. */
-export function fieldsWith(
-  fields: NodeFieldStates,
-  op: FieldOp,
-  own: LogId,
-  at: Stamp,
-): NodeFieldStates {
-  if (isModifiedTimesOp(op)) return fields;
-  try {
-    return applyFieldOp(fields, op.path, op.type, op.arg, own, at) ?? fields;
-  } catch (error) {
-    if (error instanceof WnError) return fields;
-    throw error;
-  }
 }

@@ -12,9 +12,11 @@ import {
   type Canonical,
 } from '../../core/encoding/canonical.js';
 import { fromHex, toHex } from '../../core/bytes.js';
+import { WnError } from '../../core/errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { withEntry } from '../../core/persistentMap.js';
+import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
   applyFieldOp,
@@ -31,7 +33,13 @@ import { decodeNewFile, type NewFile } from '../index/newFiles.js';
 import { notePlace } from '../index/places.js';
 import { key, type Tables } from '../index/tables.js';
 import { keepOpsOfNewFile } from '../index/touches.js';
-import { decodeStrongNode, encodeStrongNode, type StrongNode } from './strong.js';
+import type { FieldOp } from './newFiles.js';
+import {
+  decodeStrongNode,
+  encodeStrongNode,
+  overlayStrongFields,
+  type StrongNode,
+} from './strong.js';
 
 /** Heads of a document, and each log's last op on it. */
 export interface DocumentHeads {
@@ -134,6 +142,33 @@ export function withOpRecorded(
   const seq = Math.max(node.touches.get(ref.log) ?? -1, ref.seq);
   const touches = withEntry(node.touches, ref.log, seq);
   return copyNodeWith(node, { touches, fields, updated: newerStamp(node.updated, at) });
+}
+
+/** A worknode's state from the strong log alone, before any ordinary op. */
+export function initialState(strong: StrongNode): NodeRecord {
+  const { created: made } = strong;
+  const created =
+    made === null ? null : { at: made.at, parent: made.parent, name: made.name, type: made.type };
+  const fields = overlayStrongFields(strong, EMPTY_NODE.fields);
+  const newestAt = [...strong.fields.values()].map((field) => field.at).sort();
+  const updated = newestAt.at(-1) ?? created?.at ?? null;
+  return { ...EMPTY_NODE, created, placed: created, fields, updated, strong };
+}
+
+/** Ignores an argument that the field type can't decode. */
+export function fieldsWith(
+  fields: NodeFieldStates,
+  op: FieldOp,
+  own: LogId,
+  at: Stamp,
+): NodeFieldStates {
+  if (isModifiedTimesOp(op)) return fields;
+  try {
+    return applyFieldOp(fields, op.path, op.type, op.arg, own, at) ?? fields;
+  } catch (error) {
+    if (error instanceof WnError) return fields;
+    throw error;
+  }
 }
 
 const TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
