@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline';
 import { ROOT } from '../../support/program.js';
 import { whyNo } from '../../support/skip.js';
 import { type Network, whyNoNamespaces, type Node } from './namespaces.js';
-import { keygen, whyNoSshd } from './sshd.js';
+import { KEY_EXCHANGE, keygen, whyNoSshd } from './sshd.js';
 
 /** Hides the machine's own cron jobs too, which a host's cron must not run. */
 const ENTER_HOST = `
@@ -129,7 +129,7 @@ export class Host {
 
   async startSshd(port = 22): Promise<void> {
     const options = `-p ${port} -h ${this.top}/host-key -o StrictModes=no -o SetEnv=PATH=${this.path}`;
-    await this.start(`/usr/sbin/sshd -D -e -f /dev/null ${options}`, /Server listening/);
+    await this.start(`/usr/sbin/sshd -D -e -f /dev/null -o ${KEY_EXCHANGE} ${options}`, /Server listening/);
   }
 
   /** Cron's clock runs `speed` times as fast. Its jobs don't inherit that, and see the real time. */

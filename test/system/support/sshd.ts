@@ -16,6 +16,8 @@ const SSHD = ['/usr/sbin/sshd', '/usr/local/sbin/sshd', '/usr/bin/sshd'].find(ex
 /** `sshd` needs this system folder for dropping privileges. */
 const EMPTY_FOLDER = '/run/sshd';
 const READY_MS = 90_000;
+/** OpenSSH's default, sntrup761, makes each login take ten times the CPU time. */
+export const KEY_EXCHANGE = 'KexAlgorithms=curve25519-sha256';
 
 /** The reason why there is no server for tests, or null if there is one. */
 export function whyNoSshd(): string | null {
@@ -114,6 +116,7 @@ function configText(folder: string, port: number, extra: readonly string[]): str
     ...extra,
     // Otherwise each login runs the tester's own .bashrc, which can take a second.
     `SetEnv HOME=${folder}`,
+    KEY_EXCHANGE,
     'MaxStartups 100',
     'PermitRootLogin yes',
     '',
