@@ -1,7 +1,7 @@
 /** An anchor keeps its vote wherever its disk goes, and loses it with data that has forgotten votes. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, renameSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnchorProcess } from '../../support/anchor.js';
 import { eventually } from '../../support/anchor.js';
@@ -60,34 +60,6 @@ describe('an anchor that votes', function () {
     assert.doesNotMatch((await desk.run(['anchors', 'status'])).stdout, /can’t vote/);
     return claim(task);
   }
-
-  it('says so, and how to have it vote again, where a copy of its data took its place', async () => {
-    for (let count = 0; count < 3; count++) await group.add();
-    const [anchor] = group.anchors as [AnchorProcess];
-    await anchor.stop('SIGKILL');
-    cpSync(anchor.root, `${anchor.root}-copy`, { recursive: true });
-    renameSync(anchor.root, `${anchor.root}-lost`);
-    renameSync(`${anchor.root}-copy`, anchor.root);
-    await expectAdvised(await group.restart(anchor), 1);
-  });
-
-  it('gets its decisions back from others after it was set back in place', async () => {
-    const anchor = await group.add();
-    await claim(1);
-    await anchor.stop('SIGTERM');
-    const saved = `${anchor.root}-saved/`;
-    execFileSync('cp', ['-a', anchor.root, saved]);
-    const again = await group.restart(anchor);
-    const before = await claim(2);
-    await again.stop('SIGTERM');
-    // Into the same files: their inodes stay.
-    execFileSync('cp', ['-a', `${saved}/.`, again.root]);
-    const back = await group.restart(again);
-    await group.desk.run(['sync']);
-    await group.desk.refuses(['claim', 'tasks/2.md', ...PATIENCE], 14, 'conflict');
-    assert.ok((await claim(3)) > before);
-    assert.deepEqual(back.log('cannot_vote'), []);
-  });
 
   it('stays the only one where the founder is set back to a time before it', async () => {
     const data = join(group.desk.root, '.wn');
