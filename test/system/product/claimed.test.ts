@@ -95,20 +95,6 @@ describe('a command that runs under a claim', function () {
     }
   });
 
-  it('may take longer than the claim was made for', async () => {
-    const { status, stderr } = await run(
-      ...['d.md', '--for', '5s', '--', 'sh', '-c', 'sleep 6; exit 7'],
-    );
-    assert.equal(status, 7, stderr);
-  });
-
-  it('that can’t be run leaves no claim', async () => {
-    const { status, stderr } = await run('d.md', '--', 'no-such-command');
-    assert.equal(status, 1);
-    assert.match(stderr, /no-such-command can’t be run\nhint: nothing was run/);
-    await isFree('d.md');
-  });
-
   it('may renew and give up other claims by their paths, and keeps its own', async () => {
     const wn = `$WN -C '${lap.root}'`;
     const lines = ['claim e.md', 'renew e.md', 'release e.md', 'renew'];

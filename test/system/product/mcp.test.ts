@@ -59,19 +59,13 @@ for (const [revision, mode] of [
       removeFolder(root);
     });
 
+    // The revisions differ only in the form of messages, so the costly tests use one of them.
+    if (mode === 'legacy') {
     it('takes a list to its end with four servers, one of which is killed', async () => {
       for (const name of ['a', 'b'])
         wn('clone', 'list', name, '--as', name, '--act', 'write,strong');
       const [victim, ...agents] = await Promise.all(
         ['a', 'b', 'list', 'list'].map((folder) => start(folder)),
-      );
-      assert.equal(victim!.client.getNegotiatedProtocolVersion(), revision);
-      const { tools } = await victim!.client.listTools();
-      assert.equal(tools.length, 7);
-      // A token of JSON has more than three characters.
-      assert.ok(
-        JSON.stringify(tools).length < 3 * 1_500,
-        `${JSON.stringify(tools).length} characters`,
       );
       for (let n = 0; n < TASKS; n++) {
         await agents[1]!.call('add', {
@@ -107,9 +101,18 @@ for (const [revision, mode] of [
         assert.equal(readFileSync(join(root, 'list', path), 'utf8').match(/: by \d$/gm)?.length, 1);
       }
     });
+    }
 
-    it('refuses an unknown argument, cuts a long text, and moves on after a release', async () => {
-      const { call } = await start('list');
+    it('lists its tools, refuses an unknown argument, cuts a long text, and moves on after a release', async () => {
+      const { client, call } = await start('list');
+      assert.equal(client.getNegotiatedProtocolVersion(), revision);
+      const { tools } = await client.listTools();
+      assert.equal(tools.length, 7);
+      // A token of JSON has more than three characters.
+      assert.ok(
+        JSON.stringify(tools).length < 3 * 1_500,
+        `${JSON.stringify(tools).length} characters`,
+      );
       await assert.rejects(
         call('add', { title: 'A', blocked_by: [] }),
         /unknown argument blocked_by.*blockedBy/,
@@ -142,6 +145,7 @@ for (const [revision, mode] of [
       assert.equal(wn('-C', 'list', 'claim', path, '--wait', '60s').result.path, path);
     });
 
+    if (mode === 'legacy') {
     it('ends and releases its claims if it can read no further message', async () => {
       const { call } = await start('list', 600_000);
       const { path } = await call('add', { title: 'A' });
@@ -152,6 +156,7 @@ for (const [revision, mode] of [
       );
       assert.equal(wn('-C', 'list', 'claim', path).result.path, path);
     });
+    }
 
     it('answers each request that it has read when its input ends', () => {
       const _meta = {

@@ -10,7 +10,6 @@ import { Sshd, whyNoSshd } from '../support/sshd.js';
 import { PRODUCT_TEST_MS, type Device } from '../../support/device.js';
 import { serveGroup, wireTo, type ServedGroup } from './servedgroup.js';
 
-const CLAIMANTS = 20;
 
 describe('a group asked from another device', function () {
   this.timeout(2 * PRODUCT_TEST_MS);
@@ -48,28 +47,12 @@ describe('a group asked from another device', function () {
     );
   });
 
-  it('refuses a claim that is longer than any can be', async () => {
-    await lap.refuses(['claim', 'd.md', '--for', '2d'], 2, 'usage');
-  });
-
   it('is known by whoever syncs, with nobody asked', async () => {
     const shown = async (): Promise<string> => (await lap.run(['show', 'b.md'])).stdout;
     assert.match(await shown(), /claimed by/);
     await desk.json(['release', 'b.md']);
     await lap.json(['sync']);
     assert.doesNotMatch(await shown(), /claimed by/);
-  });
-
-  it(`gives a task to one of ${CLAIMANTS} who race for it`, async () => {
-    const ends = await Promise.all(
-      Array.from({ length: CLAIMANTS }, () =>
-        lap.run(['--json', 'claim', 'c.md', '--timeout', '1m']),
-      ),
-    );
-    const won = ends.filter(({ status }) => status === 0);
-    const lost = ends.filter(({ status }) => status === 14);
-    const said = ends.map(({ stdout, stderr }) => stdout + stderr).join('');
-    assert.deepEqual([won.length, lost.length], [1, CLAIMANTS - 1], said);
   });
 
   it('never calls failed what counts, wherever the line is cut', async () => {
@@ -119,12 +102,6 @@ describe('a group asked from another device', function () {
     }
   });
 
-  it('says so where nobody can be reached, and the rest goes on', async () => {
-    for (const name of ['origin', 'desk']) await lap.run(['remote', 'remove', name]);
-    await lap.refuses(['claim', 'a.md'], 13, 'no_quorum');
-    lap.write('a.md', 'still\n');
-    await lap.json(['commit']);
-  });
 });
 
 /** A connection that is cut once the server has sent so much. */

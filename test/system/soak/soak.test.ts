@@ -11,7 +11,7 @@ import { runKills } from './kill.js';
 import { runRelayKills, runTenRelayed } from './relay.js';
 import { runScriptKills } from './scripts.js';
 import { runStrongProcs } from './strongprocs.js';
-import { SEED } from '../../support/seed.js';
+import { firstSeeds, SEED } from '../../support/seed.js';
 
 const KILLS = 10;
 /** The first run has a single repository as group, the second three anchors. */
@@ -58,7 +58,7 @@ describe('soak', function () {
     }
   });
 
-  for (const seed of [1, SEED]) {
+  for (const seed of firstSeeds([SEED, 1])) {
     it(`damaged logs are named, shown to nobody and mended (seed ${seed})`, async () => {
       await runDamageShare(seed, SHARE);
     });
