@@ -55,7 +55,8 @@ export class Device {
     return wn(['-C', this.root, ...line], { input, env, launcher });
   }
 
-  protected runJson(line: readonly string[]): Promise<Finished> {
+  /** Adds `--json`, and takes any exit code. */
+  runJson(line: readonly string[]): Promise<Finished> {
     return this.run(['--json', ...line]);
   }
 

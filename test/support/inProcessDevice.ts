@@ -3,7 +3,8 @@
  * `json` and `refuses` run their command in the test's process, which costs about an eighth as much.
  * Disk, clock and sockets are real. `run` still starts the built program, and so does every command
  * of a device with its own environment or launcher. `npm run soak -- processes` starts it for all.
- * Tests of mailboxes need `Device`: a process remembers which mail it has read, for all its devices.
+ * Tests of mailboxes need `ConnectingDevice`: a process remembers which mail it has read, for all
+ * its devices.
  */
 import { setImmediate } from 'node:timers/promises';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
@@ -19,13 +20,16 @@ import { Device } from './device.js';
 import { environment, type Finished } from './program.js';
 
 export class InProcessDevice extends Device {
-  protected override async runJson(line: readonly string[]): Promise<Finished> {
-    const needsProcess = this.launcher.length > 0 || Object.keys(this.env).length > 0;
-    if (needsProcess || process.env['PROCESSES'] === '1') return super.runJson(line);
+  protected needsProcess(_line: readonly string[]): boolean {
+    return this.launcher.length > 0 || Object.keys(this.env).length > 0;
+  }
+
+  override async runJson(line: readonly string[]): Promise<Finished> {
+    if (this.needsProcess(line) || process.env['PROCESSES'] === '1') return super.runJson(line);
     // A command may end without a turn of the event loop, so polling would starve sockets.
     await setImmediate();
     const context = memoryContext({
-      env: environment({ WN_HOME: this.home }),
+      env: environment({ WN_HOME: this.home, ...this.env }),
       json: true,
       lockTimeoutMs: LOCK_TIMEOUT_MS,
       clock: nodeClock,
@@ -43,5 +47,17 @@ export class InProcessDevice extends Device {
     await printCommandOutcome(context, ending, () => new TextOutput());
     const { stdout, stderr } = context;
     return { status: ending.exit, signal: null, stdout: stdout.text, stderr: stderr.text };
+  }
+}
+
+const LOCAL_COMMAND = /^(init|id|log|list|remote|config|commit(?!.* --(strong|token|resume)))( |$)/;
+
+/**
+ * A device for tests whose subject is the client's connection. It starts the built program for each
+ * command that may connect, and runs the others in the test's process.
+ */
+export class ConnectingDevice extends InProcessDevice {
+  protected override needsProcess(line: readonly string[]): boolean {
+    return !LOCAL_COMMAND.test(line.join(' '));
   }
 }

@@ -53,7 +53,7 @@ describe('a refused command', function () {
 
   async function leavesAll(device: Device, line: readonly string[], what: RegExp): Promise<void> {
     const before = everything();
-    const { error } = JSON.parse((await device.run(['--json', ...line])).stdout) as {
+    const { error } = JSON.parse((await device.runJson(line)).stdout) as {
       error?: { message: string; hint?: string };
     };
     assert.match(`${error?.message}\n${error?.hint}`, what, `wn ${line.join(' ')}`);

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { finished, startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { ConnectingDevice } from '../../support/inProcessDevice.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
 
 describe('the mailbox at a relay', function () {
@@ -21,8 +22,8 @@ describe('the mailbox at a relay', function () {
   beforeEach(async () => {
     folder = scratch();
     relay = await startRelay(join(folder, 'home-relay'));
-    desk = new Device(join(folder, 'desk'), 'desk');
-    lap = new Device(join(folder, 'lap'), 'lap');
+    desk = new ConnectingDevice(join(folder, 'desk'), 'desk');
+    lap = new ConnectingDevice(join(folder, 'lap'), 'lap');
     fs.mkdirSync(desk.root);
     await desk.json(['init']);
     served = await serveThrough(desk, relay.address);
@@ -71,7 +72,7 @@ describe('the mailbox at a relay', function () {
     await served.stop('SIGTERM');
     const ticket = join(folder, 'near');
     await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
-    const pad = new Device(join(folder, 'pad'), 'pad');
+    const pad = new ConnectingDevice(join(folder, 'pad'), 'pad');
     await pad.in(folder).json(['join', ticket, pad.root]);
     await pad.json(['sync']);
     await pad.json(['remote', 'add', 'away', served.address]);
@@ -169,7 +170,7 @@ describe('the mailbox at a relay', function () {
   it('is looked into for the device that a new remote names', async () => {
     const ticket = join(folder, 'near');
     await desk.json(['invite', '--act', 'write', '--via', desk.root, '--out', ticket]);
-    const pad = new Device(join(folder, 'pad'), 'pad');
+    const pad = new ConnectingDevice(join(folder, 'pad'), 'pad');
     await pad.in(folder).json(['join', ticket, pad.root]);
     await pad.json(['remote', 'add', 'lap', await addressOf(lap)]);
     pad.write('pad.md', 'pad\n');

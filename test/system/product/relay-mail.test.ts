@@ -15,7 +15,8 @@ import { untilMet } from '../soak/relay.js';
 import { eventually } from '../../support/anchor.js';
 import { skip } from '../../support/skip.js';
 import { wiretap } from '../support/wiretap.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { ConnectingDevice } from '../../support/inProcessDevice.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
 import { assertMemoryBelow } from '../../support/measured.js';
 
@@ -37,8 +38,8 @@ describe('wn relay, in trouble', function () {
   before(async () => {
     folder = scratch();
     await listen();
-    desk = new Device(join(folder, 'desk'), 'desk');
-    lap = new Device(join(folder, 'lap'), 'lap');
+    desk = new ConnectingDevice(join(folder, 'desk'), 'desk');
+    lap = new ConnectingDevice(join(folder, 'lap'), 'lap');
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n');
     await desk.json(['init']);

@@ -10,7 +10,7 @@ import { spellings } from '../support/spellings.js';
 import { tlsWiretap, webSocketWiretap, wiretap, type Wiretap } from '../support/wiretap.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
-import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { ConnectingDevice } from '../../support/inProcessDevice.js';
 
 const NODES = 3;
 
@@ -48,7 +48,7 @@ for (const [scheme, way, tapOn] of WAYS) {
       tap = await tapOn(portOf(relay.address));
       fs.writeFileSync(join(folder, 'ca.pem'), authority.cert);
       trust = { NODE_EXTRA_CA_CERTS: join(folder, 'ca.pem') };
-      desk = new InProcessDevice(join(folder, 'desk'), 'desk').with(trust);
+      desk = new ConnectingDevice(join(folder, 'desk'), 'desk').with(trust);
       fs.mkdirSync(desk.root);
       desk.write(`${FOLDER}/${FILE}`, `${TEXT}\n`);
       await desk.json(['init']);
@@ -65,7 +65,7 @@ for (const [scheme, way, tapOn] of WAYS) {
       const ticket = join(folder, 'ticket');
       await desk.json(['invite', '--act', 'write', '--via', served.address, '--out', ticket]);
       for (let n = 1; n < NODES; n++) {
-        const device = new InProcessDevice(join(folder, `n${n}`), `n${n}`).with(trust);
+        const device = new ConnectingDevice(join(folder, `n${n}`), `n${n}`).with(trust);
         await device.in(folder).json(['join', ticket, device.root]);
         others.push(device);
       }

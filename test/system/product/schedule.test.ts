@@ -15,6 +15,7 @@ import {
 } from '../../../src/core/limits.js';
 import { openDiskStorage } from '../../../src/node/disk/storage.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
+import { ConnectingDevice } from '../../support/inProcessDevice.js';
 import { onlyDocument, wn, type Document, type Finished } from '../../support/program.js';
 import { skip } from '../../support/skip.js';
 
@@ -81,8 +82,9 @@ class Box {
 async function withBox(work: (box: Box) => Promise<void>, name?: string): Promise<void> {
   const box = new Box(name);
   try {
-    await box.json(['init']);
-    await box.json(['commit', '-m', 'import']);
+    const device = new ConnectingDevice(box.folder, 'box').with(box.env);
+    await device.json(['init']);
+    await device.json(['commit', '-m', 'import']);
     await work(box);
   } finally {
     removeFolder(box.root);

@@ -6,7 +6,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { skip } from '../../support/skip.js';
 import { keygen, served, Sshd, whyNoSshd } from '../support/sshd.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { ConnectingDevice, InProcessDevice } from '../../support/inProcessDevice.js';
 
 describe('sync over ssh', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -20,8 +21,8 @@ describe('sync over ssh', function () {
     if (why !== null) skip(this, why);
     folder = scratch();
     sshd = await Sshd.start(join(folder, 'sshd'));
-    desk = new Device(join(folder, 'desk'), 'desk');
-    lap = new Device(join(folder, 'lap'), 'lap').with({ WN_SSH_COMMAND: sshd.command() });
+    desk = new ConnectingDevice(join(folder, 'desk'), 'desk');
+    lap = new ConnectingDevice(join(folder, 'lap'), 'lap').with({ WN_SSH_COMMAND: sshd.command() });
     fs.mkdirSync(desk.root);
     desk.write('a.md', 'one\n\ntwo\n\nthree\n');
     await desk.json(['init']);
@@ -73,7 +74,7 @@ describe('sync over ssh', function () {
     const copy = join(folder, 'copy');
     await lap.in(folder).json(['clone', sshd.url(desk.root), copy, ...command]);
     assert.ok(fs.existsSync(join(copy, 'a.md')));
-    const stranger = new Device(folder, 'stranger', folder).with({
+    const stranger = new ConnectingDevice(folder, 'stranger', folder).with({
       WN_SSH_COMMAND: sshd.command(),
     });
     const words = ['clone', sshd.url(desk.root), join(folder, 'no'), ...command];
@@ -202,17 +203,13 @@ describe('sync over ssh', function () {
       big.writeUInt32LE(Math.imul(at, 2654435761) >>> 0, at);
     desk.write('big.bin', big);
     await desk.json(['commit', '--force']);
-    const pidFile = join(folder, 'ssh.pid');
-    const wrapper = join(folder, 'ssh-with-pid');
-    fs.writeFileSync(wrapper, `#!/bin/sh\necho $$ > '${pidFile}'\nexec "$@"\n`, { mode: 0o755 });
-    const watched = lap.with({ WN_SSH_COMMAND: `'${wrapper}' ${sshd.command()}` });
-    const pulling = watched.json(['pull'], 15);
-    while (bytesBelow(join(lap.root, '.wn/blobs')) < TRANSFER_BYTES / 3) await pause();
-    process.kill(Number(fs.readFileSync(pidFile, 'utf8')));
-    await pulling;
+    const wrapper = join(folder, 'cut-off.cjs');
+    fs.writeFileSync(wrapper, CUT_OFF);
+    const cutOff = `'${process.execPath}' '${wrapper}' ${sshd.command()}`;
+    await lap.with({ WN_SSH_COMMAND: cutOff }).json(['pull'], 15);
     const held = bytesBelow(join(lap.root, '.wn/blobs'));
-    assert.ok(held < TRANSFER_BYTES, 'cut too late to show anything');
-    const { result } = await watched.json(['pull']);
+    assert.ok(held > TRANSFER_BYTES / 8 && held < TRANSFER_BYTES, `${held} bytes have arrived`);
+    const { result } = await lap.json(['pull']);
     const [remote] = result?.['remotes'] as readonly { bytes: number }[];
     const again = (remote?.bytes ?? Infinity) - (TRANSFER_BYTES - held);
     assert.ok(again < 2 ** 20, `${again} bytes more than were missing`);
@@ -220,7 +217,21 @@ describe('sync over ssh', function () {
   });
 });
 
-const TRANSFER_BYTES = 200_000_000;
+const TRANSFER_BYTES = 24_000_000;
+
+/** Runs the command in its arguments, and kills it once it has printed half of the transfer. */
+const CUT_OFF = `
+const [program, ...words] = process.argv.slice(2);
+const ssh = require('node:child_process').spawn(program, words, { stdio: [0, 'pipe', 2] });
+let left = ${TRANSFER_BYTES / 2};
+ssh.stdout.on('data', (bytes) => {
+  process.stdout.write(bytes);
+  left -= bytes.length;
+  if (left > 0) return;
+  ssh.stdout.destroy();
+  ssh.kill();
+});
+process.exitCode = 255;`;
 
 function bytesBelow(path: string): number {
   if (!fs.existsSync(path)) return 0;
@@ -265,7 +276,7 @@ describe('addresses that would pass for options', function () {
   it('are refused wherever they come from, and nothing is run', async () => {
     const folder = scratch();
     try {
-      const device = new Device(join(folder, 'a'), 'a');
+      const device = new InProcessDevice(join(folder, 'a'), 'a');
       fs.mkdirSync(device.root);
       await device.json(['init']);
       const trap = `-oProxyCommand=touch ${join(folder, 'trapped')}`;
@@ -303,7 +314,7 @@ describe('addresses that would pass for options', function () {
   it('nor does a repository that came from elsewhere bring a command along', async () => {
     const folder = scratch();
     try {
-      const device = new Device(join(folder, 'a'), 'a');
+      const device = new ConnectingDevice(join(folder, 'a'), 'a');
       fs.mkdirSync(device.root);
       await device.json(['init']);
       const trapped = join(folder, 'trapped');
@@ -314,7 +325,7 @@ describe('addresses that would pass for options', function () {
       await device.json(['sync'], 15);
       assert.ok(fs.existsSync(trapped), 'set here, it counts');
       fs.rmSync(trapped);
-      const copy = new Device(join(folder, 'copy'), 'a');
+      const copy = new ConnectingDevice(join(folder, 'copy'), 'a');
       fs.cpSync(device.root, copy.root, { recursive: true });
       const ssh = { WN_SSH_COMMAND: '' };
       await copy.with(ssh).json(['sync'], 15);

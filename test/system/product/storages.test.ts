@@ -5,9 +5,13 @@ import { dirname, join } from 'node:path';
 import { gitServer, whyNoGitServer } from '../../support/gitserver.js';
 import { skip } from '../../support/skip.js';
 import { STORAGE_SERVICES, type Service } from '../support/storageServices.js';
-import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { ConnectingDevice } from '../../support/inProcessDevice.js';
 
 const MERGED = '# Party\n\n- Ann brings two cakes\n- Ben brings lamps\n';
+
+/** The same code detects the owner's changes in every kind of storage, so two kinds are enough. */
+const CHECKED_OWNERS = ['a Git repository by HTTPS', 'a bucket'];
 
 async function keepInStep(desk: Device, lap: Device, address: string): Promise<void> {
   desk.write('party.md', '# Party\n\n- Ann brings cake\n');
@@ -96,16 +100,19 @@ describe('two devices that meet at', function () {
   this.timeout(PRODUCT_TEST_MS);
 
   for (const [name, { whyNot, start }] of Object.entries(STORAGE_SERVICES)) {
-    it(`${name}, whose owner can only withhold, delete, swap and repeat files`, async function () {
+    if (name === 'a folder') continue; // `test/commands/storage.test.ts` has it.
+    const hasOwner = CHECKED_OWNERS.includes(name);
+    const owner = ', whose owner can only withhold, delete, swap and repeat files';
+    it(hasOwner ? name + owner : name, async function () {
       const why = whyNot();
       if (why !== null) skip(this, why);
       const folder = scratch();
       const { address, env, files, stop } = await start(folder);
       try {
-        const desk = new Device(join(folder, 'desk'), 'desk', folder, env);
-        const lap = new Device(join(folder, 'lap'), 'lap', folder, env);
+        const desk = new ConnectingDevice(join(folder, 'desk'), 'desk', folder, env);
+        const lap = new ConnectingDevice(join(folder, 'lap'), 'lap', folder, env);
         await keepInStep(desk, lap, address);
-        await checkOwner(desk, lap, files);
+        if (hasOwner) await checkOwner(desk, lap, files);
       } finally {
         await stop();
         discard(folder);
@@ -124,7 +131,7 @@ describe('a runner at a Git host', function () {
     const server = await gitServer(join(folder, 'server'));
     try {
       const device = (name: string): Device =>
-        new Device(join(folder, name), name, folder, { HOME: folder });
+        new ConnectingDevice(join(folder, name), name, folder, { HOME: folder });
       const runner = device('runner');
       await keepInStep(device('desk'), device('lap'), server.create('notes.git'));
       server.requests.length = 0;
