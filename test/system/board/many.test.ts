@@ -6,9 +6,11 @@ import { discard, Device, PRODUCT_TEST_MS, scratch } from '../../support/device.
 import { BoardProcess, Browser } from '../../support/browser.js';
 import { assertMeasured, assertMemoryBelow } from '../../support/measured.js';
 
-const [CARDS, FAST_MS] = [10_000, 1_000];
+/** Only a measured run checks the times, for which the large numbers are meant. */
+const IS_MEASURED = process.env['MEASURED'] === '1';
+const [CARDS, FAST_MS] = [IS_MEASURED ? 10_000 : 1_200, 1_000];
 
-describe('a board with ten thousand cards', function () {
+describe('a board with many cards', function () {
   this.timeout(2 * PRODUCT_TEST_MS);
   let folder: string;
   let board: BoardProcess;
@@ -45,7 +47,7 @@ describe('a board with ten thousand cards', function () {
 
 describe('a board with many notes', function () {
   this.timeout(5 * PRODUCT_TEST_MS);
-  const notes = process.env['MEASURED'] === '1' ? 20_000 : 600;
+  const notes = IS_MEASURED ? 20_000 : 600;
 
   it('searches them within 200 ms, and stays below 200 MB', async () => {
     const folder = scratch();
