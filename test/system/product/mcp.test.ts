@@ -61,46 +61,49 @@ for (const [revision, mode] of [
 
     // The revisions differ only in the form of messages, so the costly tests use one of them.
     if (mode === 'legacy') {
-    it('takes a list to its end with four servers, one of which is killed', async () => {
-      for (const name of ['a', 'b'])
-        wn('clone', 'list', name, '--as', name, '--act', 'write,strong');
-      const [victim, ...agents] = await Promise.all(
-        ['a', 'b', 'list', 'list'].map((folder) => start(folder)),
-      );
-      for (let n = 0; n < TASKS; n++) {
-        await agents[1]!.call('add', {
-          title: `Step ${n}`,
-          blockedBy: n < 3 ? [] : [`step-${n - 3}`],
-        });
-      }
-      const abandoned = (await victim!.call('claim')).path;
-      process.kill(victim!.pid, 'SIGKILL');
-
-      const finished: string[] = [];
-      const work = async ({ call }: (typeof agents)[number], at: number): Promise<void> => {
-        for (let isFirst = true; finished.length < TASKS;) {
-          const { claimed, path, fields } = await call('claim');
-          if (!claimed) {
-            await sleep(300);
-            continue;
-          }
-          assert.ok((fields.blocked_by ?? []).every((each: string) => finished.includes(each)));
-          // Only renewals keep this claim.
-          if (isFirst && at === 0) await sleep(1.5 * LEASE_MS);
-          isFirst = false;
-          await call('note', { task: path, text: `by ${at}` });
-          finished.push(path);
-          await call('finish', { task: path });
+      it('takes a list to its end with four servers, one of which is killed', async () => {
+        for (const name of ['a', 'b'])
+          wn('clone', 'list', name, '--as', name, '--act', 'write,strong');
+        const [victim, ...agents] = await Promise.all(
+          ['a', 'b', 'list', 'list'].map((folder) => start(folder)),
+        );
+        for (let n = 0; n < TASKS; n++) {
+          await agents[1]!.call('add', {
+            title: `Step ${n}`,
+            blockedBy: n < 3 ? [] : [`step-${n - 3}`],
+          });
         }
-      };
-      await Promise.all(agents.map(work));
-      assert.equal(new Set(finished).size, TASKS);
-      assert.ok(finished.includes(abandoned));
-      assert.equal((await agents[0]!.call('list', { query: 'status=done' })).total, TASKS);
-      for (const path of finished) {
-        assert.equal(readFileSync(join(root, 'list', path), 'utf8').match(/: by \d$/gm)?.length, 1);
-      }
-    });
+        const abandoned = (await victim!.call('claim')).path;
+        process.kill(victim!.pid, 'SIGKILL');
+
+        const finished: string[] = [];
+        const work = async ({ call }: (typeof agents)[number], at: number): Promise<void> => {
+          for (let isFirst = true; finished.length < TASKS;) {
+            const { claimed, path, fields } = await call('claim');
+            if (!claimed) {
+              await sleep(300);
+              continue;
+            }
+            assert.ok((fields.blocked_by ?? []).every((each: string) => finished.includes(each)));
+            // Only renewals keep this claim.
+            if (isFirst && at === 0) await sleep(1.5 * LEASE_MS);
+            isFirst = false;
+            await call('note', { task: path, text: `by ${at}` });
+            finished.push(path);
+            await call('finish', { task: path });
+          }
+        };
+        await Promise.all(agents.map(work));
+        assert.equal(new Set(finished).size, TASKS);
+        assert.ok(finished.includes(abandoned));
+        assert.equal((await agents[0]!.call('list', { query: 'status=done' })).total, TASKS);
+        for (const path of finished) {
+          assert.equal(
+            readFileSync(join(root, 'list', path), 'utf8').match(/: by \d$/gm)?.length,
+            1,
+          );
+        }
+      });
     }
 
     it('lists its tools, refuses an unknown argument, cuts a long text, and moves on after a release', async () => {
@@ -146,16 +149,16 @@ for (const [revision, mode] of [
     });
 
     if (mode === 'legacy') {
-    it('ends and releases its claims if it can read no further message', async () => {
-      const { call } = await start('list', 600_000);
-      const { path } = await call('add', { title: 'A' });
-      await call('claim');
-      await assert.rejects(
-        call('note', { task: path, text: 'x'.repeat(11 << 20) }),
-        /closed|EPIPE/,
-      );
-      assert.equal(wn('-C', 'list', 'claim', path).result.path, path);
-    });
+      it('ends and releases its claims if it can read no further message', async () => {
+        const { call } = await start('list', 600_000);
+        const { path } = await call('add', { title: 'A' });
+        await call('claim');
+        await assert.rejects(
+          call('note', { task: path, text: 'x'.repeat(11 << 20) }),
+          /closed|EPIPE/,
+        );
+        assert.equal(wn('-C', 'list', 'claim', path).result.path, path);
+      });
     }
 
     it('answers each request that it has read when its input ends', () => {

@@ -7,7 +7,6 @@ import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { eventually, type AnchorProcess } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
 
-
 describe('an anchor that has moved', function () {
   this.timeout(PRODUCT_TEST_MS);
   let group: AnchorGroup;
@@ -45,5 +44,4 @@ describe('an anchor that has moved', function () {
     const { result } = await group.desk.json(['anchors', 'add', moved.address, '--timeout', '60s']);
     assert.deepEqual([result?.['voters'], result?.['founderLeft']], [1, true]);
   });
-
 });

@@ -10,7 +10,6 @@ import { Sshd, whyNoSshd } from '../support/sshd.js';
 import { PRODUCT_TEST_MS, type Device } from '../../support/device.js';
 import { serveGroup, wireTo, type ServedGroup } from './servedgroup.js';
 
-
 describe('a group asked from another device', function () {
   this.timeout(2 * PRODUCT_TEST_MS);
   let group: ServedGroup;
@@ -101,7 +100,6 @@ describe('a group asked from another device', function () {
       await sshd.stop();
     }
   });
-
 });
 
 /** A connection that is cut once the server has sent so much. */

@@ -129,7 +129,10 @@ export class Host {
 
   async startSshd(port = 22): Promise<void> {
     const options = `-p ${port} -h ${this.top}/host-key -o StrictModes=no -o SetEnv=PATH=${this.path}`;
-    await this.start(`/usr/sbin/sshd -D -e -f /dev/null -o ${KEY_EXCHANGE} ${options}`, /Server listening/);
+    await this.start(
+      `/usr/sbin/sshd -D -e -f /dev/null -o ${KEY_EXCHANGE} ${options}`,
+      /Server listening/,
+    );
   }
 
   /** Cron's clock runs `speed` times as fast. Its jobs don't inherit that, and see the real time. */

@@ -13,7 +13,8 @@ export interface KnownFault extends PlantedFault {
 }
 
 const QUICK: ClusterShape = { people: 3, anchors: 1, hasWorkers: false };
-const WITH_WORKERS: ClusterShape = { people: 3, anchors: 0, hasWorkers: true };
+/** For bugs that the checks at the end of a run show, whatever has happened before. */
+const AT_THE_END = { shape: { people: 3, anchors: 0, hasWorkers: true }, steps: 4 };
 
 /** Bugs that most runs show. */
 export const COMMON_FAULTS: Readonly<Record<string, KnownFault>> = {
@@ -22,21 +23,21 @@ export const COMMON_FAULTS: Readonly<Record<string, KnownFault>> = {
     pattern: 'leftMs / RENEWALS_PER_LEASE',
     replacement: 'leftMs * 2',
     symptom: /a command can outlive its first lease/,
-    shape: WITH_WORKERS,
+    ...AT_THE_END,
   },
   'a command that goes on after its claim is lost': {
     file: 'app/claims/keeper.ts',
     pattern: 'this.stop(Math.min(this.stopMs, this.leftMs));',
     replacement: '',
     symptom: /work on \S+ at the same time/,
-    shape: WITH_WORKERS,
+    ...AT_THE_END,
   },
   'a file that a follower doesn’t write': {
     file: 'app/live/liveWorkspace.ts',
     pattern: 'repository.own.updateFiles()',
     replacement: 'Promise.resolve()',
     symptom: /the follower writes a change/,
-    shape: WITH_WORKERS,
+    ...AT_THE_END,
   },
   'a request that is sent twice': {
     file: 'app/group/send.ts',
