@@ -10,11 +10,11 @@ import { lastSeqAtTime, type CommitRef } from '../../repo/history/api.js';
 import { autosaveOf } from '../../repo/historyTables.js';
 import type { Autosave } from '../../repo/indexQueries.js';
 import type { Replica } from '../../repo/replica.js';
+import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import { autosaveReader } from '../../tree/history/autosaveRuns.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath, matchesPathFilter } from '../../tree/paths/names.js';
 import {
-  lastOwnSeq,
   readSaveRecord,
   type OpenSince,
   type SaveKind,
@@ -141,7 +141,7 @@ function* savesNewestFirst(
     return autosaveOf(commit, fold.groups.of(commit));
   };
   const first = Math.max(since, lastSeqAtTime(history, log, hlcFromMs(sinceMs)) + 1);
-  for (let seq = lastOwnSeq(replica); seq >= first; seq--) {
+  for (let seq = newestOwnSeq(replica); seq >= first; seq--) {
     const kind = listed.find(([from, to]) => from <= seq && seq <= to)?.[2];
     const save = kind === undefined ? readAutosave(seq) : readListed(seq);
     if (save !== null)

@@ -17,7 +17,7 @@ import type { OpSink } from '../../repo/draft.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { filesBoundBy } from '../../tree/commit/boundFiles.js';
-import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
+import { claimedByOthers, newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import {
@@ -30,7 +30,7 @@ import {
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
 import { LostRaceError } from '../../tree/commit/lostRace.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
-import { closeSaves, lastOwnSeq, readSaveRecord } from '../../tree/commit/saveRecord.js';
+import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { withChoices } from './loserChoices.js';
 import { failedExpectationText, parseExpectation, requireExpectation } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -89,7 +89,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const plan = await this.group.write(async () => {
         const refused = await own.plan(draft, options, async () => {
           saves = await addSavesToDraft(replica, draft, options);
-          lastSeq = lastOwnSeq(replica);
+          lastSeq = newestOwnSeq(replica);
           if (draft.size > 0) endDeciding = await beginDeciding(replica.ports.storage);
         });
         return { refused, ...this.guard(draft, saves) };

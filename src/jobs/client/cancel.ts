@@ -1,4 +1,5 @@
 /** Cancels a job with its descendants: the jobs that it submitted, and those that they submitted. */
+import { firstFew } from '../../app/results/counted.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
@@ -49,9 +50,7 @@ function hasEndedError(name: string, { state }: Job, descendants: readonly strin
       hint: `nothing was changed; see how: wn job show ${name}`,
     });
   }
-  const more = descendants.length - NAMED_JOBS_MAX;
-  const names =
-    descendants.slice(0, NAMED_JOBS_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const names = firstFew(descendants, NAMED_JOBS_MAX);
   return new WnError(
     'conflict',
     `${name} has ended: ${state}; jobs that it submitted go on: ${names}`,

@@ -8,7 +8,7 @@ import { JOB_DUE_MS_MAX } from '../model/limits.js';
 import { waitReasons, type WaitReason } from '../model/scheduling.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
-import { DEFAULT_QUEUE, findJob, type LoadedJob } from './load.js';
+import { DEFAULT_QUEUE, findJob, runnableJob, type LoadedJob } from './load.js';
 
 /** A summary names this many waits, and counts the others. */
 const SUMMARY_WAITS_MAX = 3;
@@ -85,11 +85,7 @@ export class WaitExplainer {
   }
 
   private waitsOf(job: Job): readonly WaitReason[] {
-    const findRunnable = (name: string): Job | null => {
-      const found = this.find(name);
-      return found?.refusal === null ? found.job : null;
-    };
-    return [...waitReasons(job, findRunnable, this.nowMs)];
+    return [...waitReasons(job, (name) => runnableJob(this.find(name)), this.nowMs)];
   }
 
   /**

@@ -85,6 +85,11 @@ export function findJob(replica: Replica, name: string): LoadedJob | null {
   return entry === null ? null : jobAt(replica, entry);
 }
 
+/** Null if there is no job, or if workers may not run it. */
+export function runnableJob(found: LoadedJob | null): Job | null {
+  return found?.refusal === null ? found.job : null;
+}
+
 /**
  * True if the worknode has the state of a job that has ended. Much quicker than reading the job.
  */

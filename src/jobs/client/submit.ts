@@ -184,11 +184,7 @@ export async function submitJobFile(
     await submitJobsInOneCommit(context, repository, [submission]);
     return true;
   }
-  const stored = await storeAttachments(
-    context,
-    repository,
-    withDefaultParent(context, repository, submission),
-  );
+  const stored = await prepareSubmission(context, repository, submission);
   // Publishes this device's capabilities in a commit, where workers look for its `execute` right.
   await commitDeviceIntroduction(repository.replica, repository.signer, context.lockTimeoutMs);
   return submitByGroup(context, repository, stored);
@@ -203,13 +199,7 @@ export async function submitJobsInOneCommit(
   const { replica } = repository;
   const stored: StoredSubmission[] = [];
   for (const submission of submissions)
-    stored.push(
-      await storeAttachments(
-        context,
-        repository,
-        withDefaultParent(context, repository, submission),
-      ),
-    );
+    stored.push(await prepareSubmission(context, repository, submission));
   // If a job is submitting these, its fencing token makes the commit fail once it lost its claim.
   const work = await workCopyAfterClaimCheck(context, repository, { token: undefined });
   await work.change(
@@ -244,11 +234,13 @@ interface StoredSubmission extends JobSubmission {
   readonly blobs: ReadonlyMap<AttachmentKind, BlobRef>;
 }
 
-async function storeAttachments(
-  { lockTimeoutMs }: Context,
-  { replica }: Repository,
-  submission: JobSubmission,
+async function prepareSubmission(
+  context: Context,
+  repository: Repository,
+  given: JobSubmission,
 ): Promise<StoredSubmission> {
+  const { replica } = repository;
+  const submission = withDefaultParent(context, repository, given);
   const { name, program } = submission;
   const why = whyBadName(`${name}.md`);
   if (why !== null) {
@@ -269,7 +261,7 @@ async function storeAttachments(
   for (const [kind, content] of program?.attachments ?? []) {
     const store = (): Promise<BlobRef> =>
       replica.blobs.store(piecesOf(content), content.byteLength);
-    blobs.set(kind, await replica.transact(store, lockTimeoutMs));
+    blobs.set(kind, await replica.transact(store, context.lockTimeoutMs));
   }
   return { ...submission, blobs };
 }

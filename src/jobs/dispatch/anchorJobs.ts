@@ -1,4 +1,5 @@
 /** What an anchor does for jobs, in each workspace in which it votes. */
+import { getOrInsert } from '../../core/collections.js';
 import type { QueueGauges } from '../../node/net/metrics.js';
 import type {
   AnchorJobService,
@@ -21,8 +22,6 @@ export class AnchorJobs implements AnchorJobService {
   }
 
   private dispatcherOf(workspace: VotingWorkspace): Dispatcher {
-    const dispatcher = this.dispatchers.get(workspace) ?? new Dispatcher(workspace);
-    this.dispatchers.set(workspace, dispatcher);
-    return dispatcher;
+    return getOrInsert(this.dispatchers, workspace, () => new Dispatcher(workspace));
   }
 }

@@ -10,6 +10,7 @@ import {
   hasJobEnded,
   isJobCancelled,
   jobNameOfNode,
+  runnableJob,
   type LoadedJob,
 } from '../client/load.js';
 
@@ -78,10 +79,7 @@ export class OpenJobCache {
   }
 
   /** Finds jobs that have ended, too. Null for one that workers may not run. */
-  readonly findRunnable = (name: string): Job | null => {
-    const found = this.find(name);
-    return found?.refusal === null ? found.job : null;
-  };
+  readonly findRunnable = (name: string): Job | null => runnableJob(this.find(name));
 
   /**
    * Finds a job. Caches ended jobs too, since each search checks the dependencies of queued jobs.

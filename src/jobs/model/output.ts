@@ -49,7 +49,7 @@ export class BoundedOutput {
 }
 
 /** Moves a position that would split a surrogate pair. */
-function safeCutPosition(text: string, at: number): number {
+export function safeCutPosition(text: string, at: number): number {
   const code = text.charCodeAt(at);
   return code >= 0xdc00 && code <= 0xdfff ? at - 1 : at;
 }

@@ -13,6 +13,7 @@
 import { asArray, asText, asUint, type Canonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
 import { STEP_HISTORY_CHUNK_CHARS_MAX } from './limits.js';
+import { safeCutPosition } from './output.js';
 
 /** An error that a step throws in the script. */
 export interface StepError {
@@ -83,17 +84,11 @@ export function serialiseEventsInChunks(lines: readonly StepHistoryEvent[]): rea
   const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   const parts: string[] = [];
   for (let from = 0; from < text.length;) {
-    let to = from + STEP_HISTORY_CHUNK_CHARS_MAX;
-    if (isLowSurrogate(text.charCodeAt(to))) to -= 1;
+    const to = safeCutPosition(text, from + STEP_HISTORY_CHUNK_CHARS_MAX);
     parts.push(text.slice(from, to));
     from = to;
   }
   return parts;
-}
-
-/** True for the second half of a surrogate pair. */
-function isLowSurrogate(code: number): boolean {
-  return code >= 0xdc00 && code <= 0xdfff;
 }
 
 /** Parses a step history from JSON lines. Throws `invalid` if it is malformed. */

@@ -18,6 +18,7 @@ import type {
   Proof,
   Request,
 } from '../../consensus/strong/types.js';
+import { getOrInsert } from '../../core/collections.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { asValue, type Value } from '../../core/encoding/value.js';
 import { orNull, WnError } from '../../core/errors.js';
@@ -151,10 +152,9 @@ export class OfferChecker {
   }
 
   private creationsIn(submission: Submission): ReadonlyMap<NodeId, Creation> {
-    const creations =
-      this.submissions.get(submission) ?? creationsInCommit(this.replica, submission);
-    this.submissions.set(submission, creations);
-    return creations;
+    return getOrInsert(this.submissions, submission, () =>
+      creationsInCommit(this.replica, submission),
+    );
   }
 }
 

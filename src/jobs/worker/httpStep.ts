@@ -137,10 +137,6 @@ function readResponse(
   return {
     status,
     headers: JSON.parse(mask(JSON.stringify(headers))) as Response['headers'],
-    body: /[/+]json\b/i.test(type) ? parseJsonOrText(text) : text,
+    body: /[/+]json\b/i.test(type) ? tryOr(text, (): unknown => JSON.parse(text)) : text,
   };
-}
-
-function parseJsonOrText(text: string): unknown {
-  return tryOr(text, (): unknown => JSON.parse(text));
 }

@@ -2,7 +2,7 @@
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { findJob, jobPath } from '../client/load.js';
+import { findJob, jobPath, runnableJob } from '../client/load.js';
 import { outputCharsAtStart } from '../dispatch/makeOffer.js';
 import { isFinished, shouldResumeLastAttempt, type Job } from '../model/job.js';
 import { waitReason } from '../model/scheduling.js';
@@ -122,14 +122,11 @@ export class OfferedJobs {
       connection.refusals.push({ say: 'refusal', name, attempt, reason });
       return REFUSED_MS;
     }
-    const findRunnable = (other: string): Job | null => {
-      const before = findJob(replica, other);
-      return before?.refusal === null ? before.job : null;
-    };
+
     // Only the leader has run the queries. If none finds a file, the script just waits again.
     const job = (wake?.files.length ?? 0) > 0 ? { ...found.job, woken: true } : found.job;
     const nowMs = this.live.context.clock.wallMs();
-    const wait = waitReason(job, findRunnable, nowMs);
+    const wait = waitReason(job, (other) => runnableJob(findJob(replica, other)), nowMs);
     if (wait === null) return 0;
     return wait.for === 'time' ? Math.min(Math.ceil(wait.untilMs - nowMs), REFUSED_MS) : NOT_DUE_MS;
   }

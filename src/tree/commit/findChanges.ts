@@ -1,10 +1,7 @@
 /** Scans the working directory, pairs the moves, and takes out what a commit leaves on this device. */
 import { orNull } from '../../core/errors.js';
-import type { WorkDir } from '../../core/ports.js';
 import { decodeText } from '../../core/text/textForm.js';
-import type { Replica } from '../../repo/replica.js';
 import { withoutVersionCopies } from '../scan/recordedCopies.js';
-import type { TreeState } from '../snapshot/state.js';
 import { textOfEntry } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
 import { withoutCaseCollisions } from '../write/caseCollisions.js';
@@ -20,13 +17,9 @@ import type { ScanResult } from '../scan/scan.js';
 import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
+import type { WritePlanInput } from '../write/plan.js';
 
-interface Places {
-  readonly replica: Replica;
-  readonly dir: WorkDir;
-  readonly state: TreeState;
-  readonly commitsEachSave?: boolean;
-}
+type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
 
 export function findChanges(
   places: Places,

@@ -26,7 +26,6 @@ import { equalFieldsOrUnset } from '../fields/field.js';
 import { fieldOps, registerOverwriteOp } from '../fields/fieldOps.js';
 import type { Schema } from '../fields/schema.js';
 import { wholeContentValue } from '../scan/readContent.js';
-import type { TreeState } from '../snapshot/state.js';
 import { mergeBytes } from '../text/mergeBytes.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import {
@@ -36,6 +35,7 @@ import {
   renderDocumentAtPath,
   renderNode,
 } from '../text/renderFile.js';
+import type { WritePlanInput } from '../write/plan.js';
 import { isUpToDate } from '../write/upToDate.js';
 import {
   hiddenFieldEdits,
@@ -50,15 +50,9 @@ import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import { isOwned } from '../../repo/fold/api.js';
 
-export interface FormMergeInput {
-  readonly replica: Replica;
-  readonly state: TreeState;
-  readonly schema: Schema;
-}
-
 /** Commits the merges of all files that wait to be written. Call it under the writer lock. */
 export async function commitFormMerges(
-  input: FormMergeInput,
+  input: WritePlanInput,
   signer: () => Promise<Signer>,
 ): Promise<void> {
   const edits = new Map<NodeId, KeepingEdit>();
@@ -75,7 +69,7 @@ export async function commitFormMerges(
  * Only changes that have just arrived count. So a copy that opens or clones stored history shows the
  * same files as the program that stored it.
  */
-function formMergeOf(input: FormMergeInput, node: NodeId): KeepingEdit | null {
+function formMergeOf(input: WritePlanInput, node: NodeId): KeepingEdit | null {
   const { replica, state } = input;
   const { view } = replica;
   if (state.pathOf(node) === null || view.record(node).touches.size < 2) return null;
@@ -121,7 +115,7 @@ function hasRivalTexts({ view }: Replica, node: NodeId): boolean {
 
 /** Null if the texts don't merge, and their conflict stays. */
 function mergeOfWholeTexts(
-  { replica, schema }: FormMergeInput,
+  { replica, schema }: WritePlanInput,
   { node, path, base, sides }: ConcurrentVersions,
 ): KeepingEdit | null {
   const texts = [base, ...sides].map(({ view }) => view.strongText(node));
@@ -151,7 +145,7 @@ function mergeAll(
 
 /** Null if there is nothing to merge, or if the contents don't merge and their conflict stays. */
 function mergeOfEncodings(
-  { replica, schema }: FormMergeInput,
+  { replica, schema }: WritePlanInput,
   { node, path, base, sides }: ConcurrentVersions,
 ): KeepingEdit | null {
   const isListed = hasContentConflict(replica, node);

@@ -6,7 +6,7 @@
  * A new or restored index may not know it. Then the edited files that wait for changes are checked.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import type { FileStat, WorkDir } from '../../core/ports.js';
+import type { FileStat } from '../../core/ports.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { segmentPath } from '../../repo/log/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -20,6 +20,7 @@ import { readFileBytes } from '../text/fileBytes.js';
 import { nearestBase } from '../text/nearestBase.js';
 import { renderNode } from '../text/renderFile.js';
 import { catchPathFault, statOf } from '../write/onDisk.js';
+import type { WritePlanInput } from '../write/plan.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { isReconcilingFiles } from './adoptFiles.js';
 import { wasBody } from './uniteCopies.js';
@@ -27,11 +28,7 @@ import { wasBody } from './uniteCopies.js';
 const LAST_RECORD = 'treeRecord';
 const REPAIRED = 'rebuilt the record of the working directory, which was damaged or out of date';
 
-interface RepairInput {
-  readonly replica: Replica;
-  readonly dir: WorkDir;
-  readonly state: TreeState;
-}
+type RepairInput = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 
 function checkedNote(replica: Replica): ReturnType<Replica['note']> {
   return replica.note('tree checked', { untilReboot: true });

@@ -12,6 +12,7 @@ import type { LogId, NodeId } from '../../core/model/ids.js';
 import { AUTOSAVE_MESSAGE, commitsOfChange } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { matchesPathFilter } from '../paths/names.js';
+import { newestOwnSeq } from './claimedFiles.js';
 
 const SAVE_RECORD_PATH = 'tree/saves.json';
 /** The longest that a list in the record gets. The oldest items go first. */
@@ -64,11 +65,6 @@ function emptyRecord(log: LogId | null, since: number): SaveRecord {
   return { log, since, listed: [], closed: [], overtaken: [] };
 }
 
-/** The seq of this copy's newest commit; -1 if it has none. */
-export function lastOwnSeq({ author, history }: Replica): number {
-  return (author.log === null ? null : history.log(author.log))?.folded ?? -1;
-}
-
 /** Call this and the other writers under the lock. */
 export async function noteSave(
   replica: Replica,
@@ -91,7 +87,7 @@ export async function noteOvertakenEdits(
 ): Promise<void> {
   if (edits.length === 0) return;
   const record =
-    readSaveRecord(replica) ?? emptyRecord(replica.author.log, lastOwnSeq(replica) + 1);
+    readSaveRecord(replica) ?? emptyRecord(replica.author.log, newestOwnSeq(replica) + 1);
   const others = record.overtaken.filter(({ node }) => !edits.some((edit) => edit.node === node));
   await writeSaveRecord(replica, { ...record, overtaken: [...others, ...edits].slice(-ITEMS_MAX) });
 }
@@ -100,14 +96,14 @@ export async function noteOvertakenEdits(
 export async function closeSaves(
   replica: Replica,
   under: readonly string[] | undefined,
-  upTo = lastOwnSeq(replica),
+  upTo = newestOwnSeq(replica),
   passedOver: readonly OpenSince[] = [],
 ): Promise<void> {
   const record = readSaveRecord(replica);
   if (record === null) return;
   if (under === undefined || under.includes('')) {
     const files = passedOver.slice(0, ITEMS_MAX);
-    if (files.length === 0 && upTo >= lastOwnSeq(replica))
+    if (files.length === 0 && upTo >= newestOwnSeq(replica))
       return replica.ports.storage.remove(SAVE_RECORD_PATH);
     const since = Math.max(record.since, Math.min(upTo + 1, ...files.map(([, seq]) => seq)));
     return writeSaveRecord(replica, {

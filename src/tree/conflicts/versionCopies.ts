@@ -16,6 +16,7 @@ import { baseName, joinPath, parentPath } from '../paths/names.js';
 import { isFileWithoutStrongState } from '../text/contentSides.js';
 import { hashOfFile, isDatabaseFile } from '../text/fileBytes.js';
 import { statOf } from '../write/onDisk.js';
+import type { WritePlanInput } from '../write/plan.js';
 import { fileHashOfBodyValue } from '../write/upToDate.js';
 import type { Conflict } from './conflicts.js';
 import {
@@ -26,10 +27,7 @@ import {
 
 const AUTHOR_CHARS_MAX = 40;
 
-interface Places {
-  readonly replica: Replica;
-  readonly dir: WorkDir;
-}
+type Places = Pick<WritePlanInput, 'replica' | 'dir'>;
 
 /** The losing contents of a conflict, each with a path that is free, or has that content already. */
 export function losingVersions(

@@ -66,6 +66,11 @@ export type FrontMatterParseResult =
       readonly end: number;
     };
 
+export interface TextAndMatter {
+  readonly text: string;
+  readonly matter: FrontMatterParseResult;
+}
+
 const NONE: FrontMatterParseResult & { ok: true } = {
   ok: true,
   block: null,
@@ -165,7 +170,7 @@ export function parseFrontMatterFields(text: string): FrontMatterParseResult {
 }
 
 /** Committing, writing or listing a file reads its front matter several times in a row. */
-let lastParsed: { readonly text: string; readonly matter: FrontMatterParseResult } | undefined;
+let lastParsed: TextAndMatter | undefined;
 
 function parseAndJoinRepeated(text: string): FrontMatterParseResult {
   const matter = parseFrontMatter(text);

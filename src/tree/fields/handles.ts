@@ -4,7 +4,7 @@
  * the front matter for broken, since every version of `wn` has to render the same bytes. So a
  * change of a field first puts the quotes into the text.
  */
-import { parseFrontMatterFields, type FrontMatterParseResult } from './frontMatter.js';
+import { parseFrontMatterFields, type TextAndMatter } from './frontMatter.js';
 
 /** `key: @ann` and `- @ann`, up to a comment. */
 const ALONE = /^( *(?:[\w-]+:|-) +)(@(?:[^\r\n#']*?[^\r\n#' ])??)(?= *(?: #[^\r\n]*)?\r?$)/gm;
@@ -17,10 +17,7 @@ export function withQuotedHandles(text: string): string {
 }
 
 /** The front matter of a text, and the text with quotes to which its offsets refer. */
-export function readWithHandles(text: string): {
-  readonly text: string;
-  readonly matter: FrontMatterParseResult;
-} {
+export function readWithHandles(text: string): TextAndMatter {
   const matter = parseFrontMatterFields(text);
   const front = matter.ok ? '' : text.slice(0, matter.end);
   if (!front.includes('@')) return { text, matter };

@@ -57,14 +57,8 @@ export async function compareViewWithDisk(
     else onDisk.set(known, change === 'deleted' ? null : path);
   }
   const { progress } = work.replica;
-  const read = (
-    path: string,
-    was: ComparedFile | null,
-    known?: TreeEntry,
-  ): Promise<ComparedFile | null> =>
-    interruptiblyIfLarge(progress, work.dir, path, () =>
-      sideOnDisk(work, schema, path, was, known),
-    );
+  const read = (path: string, was: ComparedFile | null, known?: TreeEntry) =>
+    interruptiblyIfLarge(work, path, () => sideOnDisk(work, schema, path, was, known));
   const diffs: (FileDiff | null)[] = [];
   await forEachInSteps(progress, 'comparing', fresh, async (path) => {
     diffs.push(compareSides(null, await read(path, null), under));

@@ -129,11 +129,7 @@ export async function restoreAt(
 
 /** An exact restore that left out some files would commit a state that never existed. */
 function requireWholeState(past: FoldedState, entries: readonly ViewEntry[]): void {
-  if (entries.length === 0) {
-    throw new WnError('not_found', 'the workspace had no files then', {
-      hint: 'nothing was changed; choose another time or a commit from: wn log',
-    });
-  }
+  if (entries.length === 0) throw noFilesError('nothing was changed');
   for (const { node, path } of entries) {
     const blob = past.view.blobOf(node);
     if (blob === null || past.view.holdsBlob(blob)) continue;
@@ -141,6 +137,12 @@ function requireWholeState(past: FoldedState, entries: readonly ViewEntry[]): vo
       hint: 'nothing was changed; fetch it first: wn sync',
     });
   }
+}
+
+function noFilesError(done: string): WnError {
+  return new WnError('not_found', 'the workspace had no files then', {
+    hint: `${done}; choose another time or a commit from: wn log`,
+  });
 }
 
 /** Returns the later files that stay. Throws `exists`, and removes none, if one of those is in the way. */
@@ -207,11 +209,7 @@ export function writePastTo(
 ): readonly SkippedPath[] {
   const { past } = states;
   const entries = entriesAt(past, top);
-  if (entries.length === 0) {
-    throw new WnError('not_found', 'the workspace had no files then', {
-      hint: 'nothing was written; choose another time or a commit from: wn log',
-    });
-  }
+  if (entries.length === 0) throw noFilesError('nothing was written');
   const target = makeTarget();
   restoreFolders(target, states, parentPath(top));
   return entries.flatMap((entry) => {
@@ -421,13 +419,8 @@ async function checkReadable(
   path: string,
   shown: RenderedNode | null,
 ): Promise<void> {
-  if (
-    shown?.type !== 'file' ||
-    (await interruptiblyIfLarge(work.replica.progress, work.dir, path, () =>
-      isThere(work.dir, path, shown),
-    ))
-  )
-    return;
+  if (shown?.type !== 'file') return;
+  if (await interruptiblyIfLarge(work, path, () => isThere(work.dir, path, shown))) return;
   await forEachPiece(work.replica.progress, 'checking', shown);
 }
 
@@ -466,12 +459,7 @@ async function writeContent(
   const { node, path } = entry;
   const shown = renderNode(past, node, path);
   if (shown === null) return [{ path, why: 'not all of its content is here; try after: wn sync' }];
-  if (
-    await interruptiblyIfLarge(work.replica.progress, work.dir, path, () =>
-      isThere(dir, path, shown),
-    )
-  )
-    return [];
+  if (await interruptiblyIfLarge(work, path, () => isThere(dir, path, shown))) return [];
   if (shown.type === 'folder') {
     dir.makeFolder(path, { isPrivate });
     return [];
@@ -479,9 +467,7 @@ async function writeContent(
   const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
   if (why !== null)
     return [{ path, why: `${why}; choose another version: wn log ${pathAsShellArgument(path)}` }];
-  const saved = await interruptiblyIfLarge(work.replica.progress, work.dir, path, () =>
-    backupOptions(work, state, entry),
-  );
+  const saved = await interruptiblyIfLarge(work, path, () => backupOptions(work, state, entry));
   // An incoming change may have waited for the edit that goes now.
   const known = state.entries.get(path);
   if (known?.node === node && !isUpToDate(work.replica, known)) work.replica.markOutdated(node);

@@ -3,6 +3,7 @@
  * commits that somebody has undone, and the undos themselves. Otherwise the undo of a script's last
  * commit would pass for new work, and keep the commit before it from being undone.
  */
+import { pushTo } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import {
@@ -45,11 +46,7 @@ export function findUndoneCommits(
     if (!undone.some(({ log, last }) => timeOf({ log, seq: last }) >= start)) continue;
     if (isTarget(ref) && !undone.flatMap(commitsInRange).every(isTarget)) continue;
     const own = { log: ref.log, first: commitsOfChange(history, ref)[0]!.seq, last: ref.seq };
-    for (const range of [own, ...undone]) {
-      const ofLog = cancelled.get(range.log) ?? [];
-      ofLog.push(range);
-      cancelled.set(range.log, ofLog);
-    }
+    for (const range of [own, ...undone]) pushTo(cancelled, range.log, range);
   }
   return { isPassedOver: (ref) => isTarget(ref) || isCancelled(ref), isCancelled };
 }

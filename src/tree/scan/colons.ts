@@ -3,6 +3,7 @@
  * and a device that can't write such a file lists it.
  */
 import { baseName, isBelowAnyFolder, type SkippedPath } from '../paths/names.js';
+import type { Findings } from './leftOut.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScanResult } from './scan.js';
 import { forceCommand } from './forceCommand.js';
@@ -20,7 +21,7 @@ export function withoutNewColons(
   found: ScanResult,
   moves: DetectedMoves,
   meant?: ReadonlySet<string>,
-): { readonly found: ScanResult; readonly moves: DetectedMoves } {
+): Findings {
   const isNewName = (path: string): boolean =>
     baseName(path) !== baseName(moves.moved.get(path)?.path ?? '') && meant?.has(path) !== true;
   const named = new Set(

@@ -6,8 +6,8 @@ import { orNull, WnError } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import type { WorkDir } from '../../core/ports.js';
-import type { ProgressPort } from '../../core/progress.js';
 import { hasSqliteHeader, SQLITE_HEAD_BYTES } from '../../core/sqliteFiles.js';
+import type { Replica } from '../../repo/replica.js';
 
 export interface FileBytes {
   readonly size: number;
@@ -61,13 +61,12 @@ export function isDatabaseFile(dir: WorkDir, path: string): boolean {
 
 /** Runs `read`, which reads the file at `path`. If that file is large, Ctrl-C can stop it. */
 export async function interruptiblyIfLarge<T>(
-  progress: ProgressPort,
-  dir: WorkDir,
+  { replica, dir }: { readonly replica: Pick<Replica, 'progress'>; readonly dir: WorkDir },
   path: string,
   read: () => T,
 ): Promise<T> {
   const isLarge = (orNull(() => dir.stat(path))?.size ?? 0) > TEXT_BYTES_MAX;
-  return isLarge ? progress.interruptible(read) : read();
+  return isLarge ? replica.progress.interruptible(read) : read();
 }
 
 function* piecesWithHash(dir: WorkDir, path: string, hash: string): Generator<Uint8Array> {

@@ -18,7 +18,7 @@ import {
   isPastYamlLimit,
   parseFrontMatterFields,
   type FrontMatterEntry,
-  type FrontMatterParseResult,
+  type TextAndMatter,
 } from '../fields/frontMatter.js';
 import type { Schema } from '../fields/schema.js';
 import { renderFieldsIntoText, supportsFields, type RenderedDocument } from './renderFields.js';
@@ -148,7 +148,11 @@ function valued(shown: FieldOrUnset | undefined): Field | null {
  * Entries whose value differs from the old text's. While the new text doesn't parse, only keys that
  * are fields count; the others count as new when it parses again.
  */
-function changedEntries(before: Source, after: Source, known: Fields): readonly FrontMatterEntry[] {
+function changedEntries(
+  before: TextAndMatter,
+  after: TextAndMatter,
+  known: Fields,
+): readonly FrontMatterEntry[] {
   const was = new Map(entriesOf(before).map(({ key, value }) => [key, value]));
   return entriesOf(after).filter(({ key, value }) => {
     const isHalfTyped = !after.matter.ok && (value === null || value === '');
@@ -159,7 +163,7 @@ function changedEntries(before: Source, after: Source, known: Fields): readonly 
 }
 
 /** Fields whose keys the user has removed, where one of the two texts doesn't parse. */
-function goneKeys(before: Source, after: Source, known: Fields): readonly string[] {
+function goneKeys(before: TextAndMatter, after: TextAndMatter, known: Fields): readonly string[] {
   const [had, has] = [keyTestOf(before), keyTestOf(after)];
   return [...known.keys()].filter(
     (key) => valued(known.get(key)) !== null && had(key) && !has(key),
@@ -167,7 +171,7 @@ function goneKeys(before: Source, after: Source, known: Fields): readonly string
 }
 
 /** In front matter that doesn't parse, a key counts as present while a line begins with it. */
-function keyTestOf({ text, matter }: Source): (key: string) => boolean {
+function keyTestOf({ text, matter }: TextAndMatter): (key: string) => boolean {
   const keys = new Set<string>();
   if (matter.ok) for (const { key } of matter.entries) keys.add(key);
   for (const line of matter.ok ? [] : text.slice(0, matter.end).split(/[\r\n]/)) {
@@ -178,18 +182,13 @@ function keyTestOf({ text, matter }: Source): (key: string) => boolean {
   return (key) => keys.has(key);
 }
 
-interface Source {
-  readonly text: string;
-  readonly matter: FrontMatterParseResult;
-}
-
 /** The entries of a source. If it doesn't parse, only those that parse alone. */
-function entriesOf(source: Source): readonly FrontMatterEntry[] {
+function entriesOf(source: TextAndMatter): readonly FrontMatterEntry[] {
   return source.matter.ok ? source.matter.entries : partsOf(source).flatMap(readAlone);
 }
 
 /** Splits front matter that doesn't parse: each key with all that belongs to it. */
-function partsOf({ text, matter }: Source): readonly string[] {
+function partsOf({ text, matter }: TextAndMatter): readonly string[] {
   const front = matter.ok ? '' : text.slice(0, matter.end).replace(/^---.*\n/gm, '');
   return front.split(/(?<=\n)(?![\s-])/).filter((part) => KEY.test(part));
 }

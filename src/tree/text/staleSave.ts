@@ -5,6 +5,7 @@
  * If the next save lacks the restored changes again, it stands.
  */
 import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
+import { pushTo } from '../../core/collections.js';
 import {
   asArray,
   asUint,
@@ -155,11 +156,7 @@ export function readReplacedVersions(
   for (const [ms, texts] of recordsInUse(readRecords(storage), nowMs)) {
     const isRecent = nowMs - ms < REPLACED_RECENT_MS;
     const isUnread = isJustSaved && nowMs - ms < REPLACED_UNREAD_MS;
-    for (const [id, base] of texts) {
-      const node = toHex(id);
-      if (!replaced.has(node)) replaced.set(node, []);
-      replaced.get(node)!.push({ base, isRecent, isUnread });
-    }
+    for (const [id, base] of texts) pushTo(replaced, toHex(id), { base, isRecent, isUnread });
   }
   return replaced;
 }

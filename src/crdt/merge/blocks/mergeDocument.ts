@@ -39,16 +39,14 @@ export function mergeDocument(
   const embedded = rules.mergeEmbedded(aligned);
   if (embedded.length === 0) return mergeAndCheck(path, texts, aligned, rules);
   // With the merged blocks in all three versions, the rest merges around them.
-  const rest = mapVersions(
-    { base: 'base', earlier: 'earlier', later: 'later' } as const,
-    (version) =>
-      applyTextReplacements(
-        texts[version],
-        embedded.map(({ blocks, merged }) => ({
-          range: rangeOf(blocks[version]),
-          by: merged.text,
-        })),
-      ),
+  const rest = mapVersions(texts, (text, version) =>
+    applyTextReplacements(
+      text,
+      embedded.map(({ blocks, merged }) => ({
+        range: rangeOf(blocks[version]),
+        by: merged.text,
+      })),
+    ),
   );
   const merged = withEmbeddedClashes(mergeAndCheck(path, rest, align(rest), rules), embedded);
   const { earlier, later } = texts;

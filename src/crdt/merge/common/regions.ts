@@ -33,6 +33,20 @@ export function* regionsOf(
   }
 }
 
+/** Joins neighbouring edits if `isBreak` accepts the unchanged lines between them. */
+export function joinEditsAcross(
+  edits: readonly DiffEdit[],
+  isBreak: (from: number, to: number) => boolean,
+): readonly DiffEdit[] {
+  const joined: DiffEdit[] = [];
+  for (const edit of edits) {
+    const last = joined.at(-1);
+    if (last === undefined || !isBreak(last.aEnd, edit.aStart)) joined.push(edit);
+    else joined[joined.length - 1] = { ...last, aEnd: edit.aEnd, bEnd: edit.bEnd };
+  }
+  return joined;
+}
+
 /** Iterates over the edits of one side. */
 class EditCursor {
   private at = 0;

@@ -5,7 +5,7 @@
 import type { AlignedItem } from './alignItems.js';
 import type { CollectionNode } from './dataTree.js';
 import { indentationOf, reindent, type Indentation } from './indentation.js';
-import { winningSide, type MergeSide, type ThreeWay } from '../common/merged.js';
+import { mapVersions, winningSide, type MergeSide, type ThreeWay } from '../common/merged.js';
 
 export class CollectionLayout {
   /**
@@ -27,10 +27,8 @@ export class CollectionLayout {
     private readonly versions: ThreeWay<CollectionNode>,
     outer: CollectionLayout | undefined,
   ) {
-    const { base, earlier, later } = versions;
-    const filled = (version: CollectionNode) => (version.items.length > 0 ? version : undefined);
-    this.filled = { base: filled(base), earlier: filled(earlier), later: filled(later) };
-    this.separator = later.separator;
+    this.filled = mapVersions(versions, (each) => (each.items.length > 0 ? each : undefined));
+    this.separator = versions.later.separator;
     const trailed = textsOf(this.filled, ({ isTrailed }) => String(isTrailed));
     this.isTrailed = trailed[winningSide(trailed)] === 'true';
     const gaps = textsOf(versions, ({ gap }) => gap);
@@ -125,6 +123,5 @@ function textsOf<Piece>(
   pieces: ThreeWay<Piece | undefined>,
   textOf: (piece: Piece) => string | undefined,
 ): ThreeWay<string | undefined> {
-  const text = (piece: Piece | undefined) => (piece === undefined ? undefined : textOf(piece));
-  return { base: text(pieces.base), earlier: text(pieces.earlier), later: text(pieces.later) };
+  return mapVersions(pieces, (piece) => (piece === undefined ? undefined : textOf(piece)));
 }

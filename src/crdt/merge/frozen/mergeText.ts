@@ -1,10 +1,9 @@
 /** The merge by lines and units of the marks 1 to 3. It takes inserted lines of prose for a set. */
 import { diffByLine, linesOf, withFinalNewline } from '../../diff/lines.js';
-import type { DiffEdit } from '../../diff/myers.js';
 import { withMergedEnding, type TextMergeResult, type ThreeWay } from '../common/merged.js';
 import { mergeUnit } from '../lines/mergeUnit.js';
 import { joinEncoded, splitEncoded } from '../common/encoded.js';
-import { regionsOf, type LineSpan } from '../common/regions.js';
+import { joinEditsAcross, regionsOf, type LineSpan } from '../common/regions.js';
 import { UnitMerger } from '../lines/unitMerger.js';
 import { applySimilarMoves } from './moves.js';
 import {
@@ -48,13 +47,7 @@ function diffAcrossParagraphs(base: string, side: string): ReturnType<typeof dif
     from < 0 ? '' : base.slice(diff.aStarts[from] ?? base.length, diff.aStarts[to]);
   const isBreak = (from: number, to: number): boolean =>
     lines(from, to).trim() === '' && [lines(from - 1, from), lines(to, to + 1)].some(isSentence);
-  const edits: DiffEdit[] = [];
-  for (const edit of diff.edits) {
-    const last = edits.at(-1);
-    if (last === undefined || !isBreak(last.aEnd, edit.aStart)) edits.push(edit);
-    else edits[edits.length - 1] = { ...last, aEnd: edit.aEnd, bEnd: edit.bEnd };
-  }
-  return { ...diff, edits };
+  return { ...diff, edits: joinEditsAcross(diff.edits, isBreak) };
 }
 
 class TextMerger extends UnitMerger {

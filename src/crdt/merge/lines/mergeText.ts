@@ -17,7 +17,7 @@ import { UNIT_PAIRS_MAX } from './align.js';
 import { sideWithStrayEdit, isTickOfReplacedTask, withMovesApplied } from './followEdits.js';
 import { mergeAdditions } from './mergeAdditions.js';
 import { mergeUnit } from './mergeUnit.js';
-import { regionsOf, type Region } from '../common/regions.js';
+import { joinEditsAcross, regionsOf, type Region } from '../common/regions.js';
 import { Side } from './side.js';
 import { UnitMerger } from './unitMerger.js';
 import { collapseWhitespace, isSentence, splitIntoMergeUnits } from '../common/units.js';
@@ -49,13 +49,7 @@ function acrossParagraphs({ base, edits }: LineChanges): readonly DiffEdit[] {
   const isBreak = (from: number, to: number): boolean =>
     base.lines.slice(from, to).every(isBlank) &&
     [from - 1, to].some((at) => isSentence(base.lines[at] ?? ''));
-  const joined: DiffEdit[] = [];
-  for (const edit of edits) {
-    const last = joined.at(-1);
-    if (last === undefined || !isBreak(last.aEnd, edit.aStart)) joined.push(edit);
-    else joined[joined.length - 1] = { ...last, aEnd: edit.aEnd, bEnd: edit.bEnd };
-  }
-  return joined;
+  return joinEditsAcross(edits, isBreak);
 }
 
 class TextMerger extends UnitMerger {

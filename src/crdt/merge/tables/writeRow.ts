@@ -56,11 +56,7 @@ export class RowWriter {
       const isEmptied = version !== 'base' && at >= cells.length && cellIn('base') !== undefined;
       return isEmptied ? { text: '', value: '' } : cells[at];
     };
-    const merged = this.mergeCell({
-      base: cellIn('base'),
-      earlier: cellIn('earlier'),
-      later: cellIn('later'),
-    });
+    const merged = this.mergeCell(mapVersions(row, (_, version) => cellIn(version)));
     if (merged === undefined) return undefined;
     const { cell, side } = merged;
     if (side === this.styled) return cell.text;
