@@ -1,7 +1,7 @@
 /** What a worker keeps in memory of the workspace's jobs. */
 import assert from 'node:assert/strict';
-import { OpenJobCache } from '../../src/jobs/dispatch/jobList.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
+import { OpenJobCache } from '../../src/jobs/dispatch/openJobs.js';
 import { nodeClock } from '../../src/node/clock.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfTwo } from './machine.js';

@@ -3,7 +3,7 @@ import type { QueueGauges } from '../../node/net/metrics.js';
 import { DEFAULT_QUEUE } from '../client/load.js';
 import { isFinished, type Job } from '../model/job.js';
 import { waitReason } from '../model/scheduling.js';
-import type { OpenJobCache } from './jobList.js';
+import type { OpenJobCache } from './openJobs.js';
 
 export class QueueCounter {
   /** The time since which each due job is due, by its id. */

@@ -4,10 +4,13 @@
  * claim.
  */
 import { claimVariables } from '../../app/claims/token.js';
+import type { Value } from '../../core/encoding/value.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
+import { toFieldValue, type FieldOrUnset } from '../../tree/fields/field.js';
+import { writeAhead } from '../../tree/write/writeAhead.js';
 import { cancelDescendants } from '../client/cancel.js';
 import {
   cancelsDescendants,
@@ -24,7 +27,6 @@ import { claimKeptByCopy, LeaseKeeper } from '../../app/claims/keeper.js';
 import { writeResultAndRelease } from '../client/transitions.js';
 import { storeOutput, readOutput } from '../client/logs.js';
 import type { JobToStart } from './checkOffer.js';
-import { writeOwnJobFile } from './ownJobFile.js';
 import type { WorkerContext } from './workerContext.js';
 
 /**
@@ -225,4 +227,30 @@ export class Attempt {
 
 function tooLate(path: string): WnError {
   return new WnError('fenced', `the claim on ${path} was over before its result was written`);
+}
+
+/**
+ * Keeps the file at `$WN_TASK` current for a job's commands, although the worker's copy lacks the
+ * job. Writes the job's file from its offer and its claim. Fetches the skipped jobs instead if the
+ * path isn't free, as when an earlier job had the same name.
+ */
+async function writeOwnJobFile(
+  { live, repository, catchUp }: WorkerContext,
+  { found, claim, changes }: ClaimedJob,
+): Promise<void> {
+  const { own, replica } = repository;
+  const values = [...(found.offered?.fields ?? []), ...Object.entries(changes)];
+  const fields = new Map(values.map(([name, value]) => [name, toField(value)]));
+  const isWritten = await live.write(() =>
+    own.transact(
+      async (state) =>
+        replica.strong.index >= claim.claim.entry ||
+        writeAhead(own, state, { node: found.node, path: found.path, fields }),
+    ),
+  );
+  if (!isWritten) await catchUp();
+}
+
+function toField(value: Value): FieldOrUnset {
+  return value === null ? 'unset' : { crdt: 'register', value: toFieldValue(value) };
 }

@@ -7,8 +7,7 @@ import type { Replica } from '../../repo/replica.js';
 import { randomBelow } from '../../core/retry.js';
 import { isFinished, type Job } from '../model/job.js';
 import { shuffleWithinPriority } from '../model/scheduling.js';
-import type { OpenJobCache } from '../dispatch/jobList.js';
-import { OpenJobs, type ChangedNodes } from '../dispatch/openJobs.js';
+import { OpenJobs, type ChangedNodes, type OpenJobCache } from '../dispatch/openJobs.js';
 import { hasJobStateChanged, type LoadedJob } from '../client/load.js';
 import type { WorkerContext } from './workerContext.js';
 

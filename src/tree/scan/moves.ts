@@ -2,7 +2,7 @@
  * Pairs vanished paths with new ones that are the same worknode, moved. Compares inode and birth
  * time, then exact content, then similarity. An ambiguous match isn't a move: it stays a delete and
  * a create, and is reported. Neither is a match of content that other files have, too
- * (`distinctive.ts`), nor a move into a trash folder.
+ * (`distinctiveLinesReader`), nor a move into a trash folder.
  */
 import { groupBy } from '../../core/collections.js';
 import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
@@ -10,7 +10,8 @@ import { fractionOfLinesKept, lineSimilarity } from '../../crdt/diff/diff.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
-import { distinctiveLinesReader, haveDifferentDates, titleOf } from './distinctive.js';
+import { isProse } from '../text/content.js';
+import { bodyText } from '../text/readFile.js';
 import type { ScannedItem, ScanResult } from './scan.js';
 import { isInRecycleBin } from './temporaryNames.js';
 
@@ -219,4 +220,75 @@ function pairFolders(
     folders.delete(found.path);
     take(found, entry);
   }
+}
+
+// Finds the lines that tell a file from others. Notes from one template share most of their lines.
+// If those lines counted as a sign of a rename, edits of a deleted note would land in the next one.
+
+/** A file is compared with at most this many files of its folder, and this many templates. */
+const COMPARED_FILES_MAX = 32;
+const COMPARED_BYTES_MAX = 64 * 1024;
+
+const TEMPLATE_PATH = /template/i;
+/** What templates consist of: headings, labels and questions. */
+const PROMPT = /^#{1,6}\s|[:?][*_]{0,2}\s*$/;
+const WORD = /[\p{L}\p{N}]/u;
+const DATE = /(?<!\d)(\d{4})[-_.]?(\d\d|W\d\d)(?:[-_.]?(\d\d))?(?!\d)/;
+
+/** Notes that are named after different days, weeks or months are different notes. */
+function haveDifferentDates(name: string, other: string): boolean {
+  const [one, two] = [name, other].map((each) => DATE.exec(each)?.slice(1).join(''));
+  return one !== undefined && two !== undefined && one !== two;
+}
+
+/** A note's first heading, or the title in its front matter. */
+function titleOf(text: string): string | undefined {
+  return /^(?:#|title:) .*/m.exec(text)?.[0];
+}
+
+/** The files that have each line. */
+type PathsByLine = ReadonlyMap<string, readonly { readonly path: string }[]>;
+
+/**
+ * Returns a function that gives the distinctive lines of a tracked file as one text. It reads other
+ * files only when it is called, and once for each folder.
+ */
+function distinctiveLinesReader(
+  tracked: TreeEntries,
+  textOf: (entry: TreeEntry) => string | null,
+): (entry: TreeEntry) => string {
+  const linesOf = (paths: readonly string[]): PathsByLine => {
+    const lines = paths
+      .toSorted()
+      .slice(-COMPARED_FILES_MAX)
+      .flatMap((path) => {
+        const entry = tracked.get(path);
+        if (entry === undefined || (entry.stamp?.size ?? 0) > COMPARED_BYTES_MAX) return [];
+        return [...new Set(textOf(entry)?.split('\n'))].map((line) => ({ line, path }));
+      });
+    return groupBy(lines, ({ line }) => line);
+  };
+  let folders: ReadonlyMap<string, readonly string[]> | undefined;
+  let inTemplates: PathsByLine | undefined;
+  const inFolders = new Map<string, PathsByLine>();
+  return (entry) => {
+    const folder = parentPath(entry.path);
+    folders ??= groupBy(tracked.keys(), parentPath);
+    inTemplates ??= linesOf([...tracked.keys()].filter((path) => TEMPLATE_PATH.test(path)));
+    const inFolder = inFolders.get(folder) ?? linesOf(folders.get(folder) ?? []);
+    inFolders.set(folder, inFolder);
+    const compared = [inFolder, inTemplates];
+    const isShared = (line: string): boolean =>
+      compared.some((lines) => lines.get(line)?.some(({ path }) => path !== entry.path));
+    return contentLines(entry.path, textOf(entry) ?? '')
+      .filter((line) => !isShared(line))
+      .join('\n');
+  };
+}
+
+/** Leaves out a note's prompts, and its front matter unless the note has nothing else. */
+function contentLines(path: string, text: string): readonly string[] {
+  const body = bodyText(path, text);
+  const lines = (body.trim() === '' ? text : body).split('\n').filter((line) => WORD.test(line));
+  return isProse(path) ? lines.filter((line) => !PROMPT.test(line)) : lines;
 }

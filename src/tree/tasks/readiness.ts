@@ -17,7 +17,6 @@ import type { Schema } from '../fields/schema.js';
 import { defaultTaskRules, isAmong, STATUS } from '../fields/taskRules.js';
 import { valueForMessage } from '../fields/yamlText.js';
 import { fieldOfFile, readFields } from '../text/readFields.js';
-import { findCycles } from './cycles.js';
 import { TaskReferences, type Reference, type Task } from './references.js';
 
 /** A cycle can have thousands of tasks. */
@@ -222,4 +221,45 @@ export function hasExpiredClaim({ index, view }: Replica, nowMs: number): boolea
     if (claim != null && claim.sinceMs + claim.leaseMs <= nowMs) return true;
   }
   return false;
+}
+
+/**
+ * Finds tasks that wait for each other. Searches depth first from `starts`, with a stack of its
+ * own, since a chain of blockers can be long. Reports no cycle that shares a task with an earlier
+ * one, so the result grows with the tasks.
+ */
+function findCycles(
+  starts: readonly Task[],
+  blockersOf: (task: Task) => readonly Task[],
+): readonly (readonly Task[])[] {
+  const cycles: Task[][] = [];
+  /** The position in `stack` of each task that was entered; -1 after it was left. */
+  const positions = new Map<NodeId, number>();
+  const stack: { readonly task: Task; readonly rest: Task[] }[] = [];
+  /** The tasks below this position are part of a reported cycle, or lead to one. */
+  let reported = 0;
+  const enter = (task: Task): void => {
+    const position = positions.get(task.node);
+    if (position === undefined) {
+      positions.set(task.node, stack.length);
+      stack.push({ task, rest: blockersOf(task).toReversed() });
+    } else if (position >= reported) {
+      cycles.push(stack.slice(position).map((each) => each.task));
+      reported = stack.length;
+    }
+  };
+  for (const start of starts) {
+    enter(start);
+    for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
+      const next = top.rest.pop();
+      if (next !== undefined) {
+        enter(next);
+        continue;
+      }
+      positions.set(top.task.node, -1);
+      stack.pop();
+      reported = Math.min(reported, stack.length);
+    }
+  }
+  return cycles;
 }

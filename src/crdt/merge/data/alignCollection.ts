@@ -2,14 +2,33 @@
  * Chooses how the items of a list or map correspond. Most lists are sets, such as tags or records.
  * In arguments, numbers and lines of text, an element means something only at its position.
  */
-import { internKey } from '../../../core/collections.js';
-import { mapVersions, MERGE_SIDES, otherSide, type ThreeWay } from '../common/merged.js';
-import { IDENTIFIER } from '../common/records.js';
-import { alignItems, type ItemAligner } from './alignItems.js';
-import { alignSequence, alignTuple } from './alignSequence.js';
+import { groupBy, internKey } from '../../../core/collections.js';
+import { sequenceEdits } from '../../diff/lines.js';
+import {
+  mapVersions,
+  MERGE_SIDES,
+  otherSide,
+  type MergeSide,
+  type ThreeWay,
+} from '../common/merged.js';
+import {
+  IDENTIFIER,
+  identifyingFields,
+  isInAllVersions,
+  sideReplacing,
+  type RecordField,
+} from '../common/records.js';
+import { regionsOf } from '../common/regions.js';
+import {
+  alignItems,
+  newUnit,
+  type AlignedItem,
+  type ItemAligner,
+  type MergedItemOrder,
+  type Unaligned,
+} from './alignItems.js';
 import { fieldsOf, type CollectionNode, type DataItem, type DataNode } from './dataTree.js';
 import { identifyItems, type ItemIdentities } from './labelItems.js';
-import { withReplacedItemsSplit } from './replacedItems.js';
 
 const NUMBER = /^\s*(?:[-+]?\.?\d[\d_]*(?:\.\d*)?(?:e[-+]?\d+)?|true|false|null)$/i;
 const FLAG = /^\s*["']?--?[A-Za-z]/;
@@ -129,4 +148,108 @@ function contentOf(item: DataItem): string {
       .sort()
       .join() || String(item.value.id)
   );
+}
+
+// Aligns lists of scalars whose positions matter. If the changes don't fit, the list is a conflict.
+
+type Items = readonly DataItem[];
+
+/** Says whether two additions at one place can both stay, in this order. */
+type CanJoin = (first: Items, second: Items) => boolean;
+
+/** For lists of equal length, such as a size or a colour. */
+function alignTuple(lists: ThreeWay<Items>): MergedItemOrder | Unaligned {
+  const units = byPosition(lists);
+  return units.some(isContested) ? {} : { units, earlierOrder: undefined };
+}
+
+/** Merges the elements as a plain merge does with lines. */
+function alignSequence(lists: ThreeWay<Items>, canJoin: CanJoin): MergedItemOrder | Unaligned {
+  const ids = mapVersions(lists, (items) => Int32Array.from(items, ({ value }) => value.id));
+  const parts: (readonly AlignedItem[])[] = [];
+  let done = { base: 0, earlier: 0, later: 0 };
+  const takeUpTo = (ends: ThreeWay<number>): ThreeWay<Items> => {
+    const starts = done;
+    done = ends;
+    return mapVersions(lists, (items, version) => items.slice(starts[version], ends[version]));
+  };
+  for (const region of regionsOf(
+    sequenceEdits(ids.base, ids.earlier),
+    sequenceEdits(ids.base, ids.later),
+  )) {
+    parts.push(byPosition(takeUpTo(mapVersions(region, ([start]) => start))));
+    const changed = alignRegion(takeUpTo(mapVersions(region, ([, end]) => end)), canJoin);
+    if (changed === null) return {};
+    parts.push(changed);
+  }
+  parts.push(byPosition(takeUpTo(mapVersions(lists, ({ length }) => length))));
+  return { units: parts.flat(), earlierOrder: undefined };
+}
+
+function alignRegion(lists: ThreeWay<Items>, canJoin: CanJoin): readonly AlignedItem[] | null {
+  const { base, earlier, later } = lists;
+  const allOf = (side: MergeSide): readonly AlignedItem[] =>
+    lists[side].map((item) => newUnit(side, item));
+  if (earlier.length === base.length && later.length === base.length) return byPosition(lists);
+  if (isSame(earlier, base) || isSame(earlier, later)) return allOf('later');
+  if (isSame(later, base)) return allOf('earlier');
+  return base.length === 0 && canJoin(later, earlier)
+    ? [...allOf('later'), ...allOf('earlier')]
+    : null;
+}
+
+function byPosition(lists: ThreeWay<Items>): readonly ThreeWay<DataItem>[] {
+  return lists.base.map((_, at) => mapVersions(lists, (items) => items[at]!));
+}
+
+function isContested({ base, earlier, later }: ThreeWay<DataItem>): boolean {
+  return new Set([base.value.id, earlier.value.id, later.value.id]).size === 3;
+}
+
+function isSame(one: Items, other: Items): boolean {
+  return (
+    one.length === other.length && one.every(({ value }, at) => value.id === other[at]!.value.id)
+  );
+}
+
+// Keeps the edit of an object out of another object that took its place in a list.
+
+/** Only this many fields of an object are searched for its name. */
+const FIELDS_MAX = 64;
+/** With another version, `checkout@v4` or `node:20` is still the same thing. */
+const VERSION = /(?<=[a-z])[@:]v?\d[\w.-]*$/;
+
+/** Splits each such item into a deleted one, whose edit is a conflict, and a new one. */
+function withReplacedItemsSplit(
+  order: MergedItemOrder,
+  base: readonly DataItem[],
+): MergedItemOrder {
+  if (!order.units.some(isEditedByBoth)) return order;
+  const keys = groupBy(base.flatMap(fieldsOf), ({ key = '' }) => key);
+  const usual = [...keys.keys()].filter((key) => 2 * keys.get(key)!.length > base.length);
+  const identifying = identifyingFields(usual.slice(0, FIELDS_MAX).map(fieldNamed), base);
+  const split = (unit: AlignedItem): readonly AlignedItem[] => {
+    const side = isEditedByBoth(unit) ? sideReplacing(unit, identifying(unit.base)) : undefined;
+    return side ? [{ ...unit, [side]: undefined }, newUnit(side, unit[side]!)] : [unit];
+  };
+  return { units: order.units.flatMap(split), earlierOrder: order.earlierOrder?.flatMap(split) };
+}
+
+function isEditedByBoth(unit: AlignedItem): unit is ThreeWay<DataItem> {
+  return (
+    isInAllVersions(unit) && MERGE_SIDES.every((side) => unit[side].value.id !== unit.base.value.id)
+  );
+}
+
+function fieldNamed(name: string): RecordField<DataItem> {
+  const valueIn = (item: DataItem): string => {
+    const value = fieldsOf(item).find(({ key }) => key === name)?.value;
+    return value?.kind === 'scalar'
+      ? value.text
+          .trim()
+          .replace(/^["']|["']$/g, '')
+          .replace(VERSION, '')
+      : '';
+  };
+  return { name, mayNumber: false, valueIn };
 }
