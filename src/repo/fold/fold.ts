@@ -45,7 +45,7 @@ import {
   type NodeRecord,
 } from './node.js';
 import { firstOpsOf, newFileOf, type FieldOp, type FirstOps } from './newFiles.js';
-import { isLargeCommit, nodeAffectedByOp, OpGroupCache, readOp } from './ops.js';
+import { isLargeCommit, isUserEdit, nodeAffectedByOp, OpGroupCache, readOp } from './ops.js';
 import { isUnseenByStrongDelete } from './marks.js';
 import { strongIndexSeenAt } from './seen.js';
 import {
@@ -65,7 +65,7 @@ import { WholeTextVersions } from './wholeTexts.js';
 /** A decoded record takes some kilobytes, and decoding it again takes some microseconds. */
 const NODES_CACHED_MIN = 512;
 const PART_NODES_KEPT_MAX = 16;
-const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024, referredBytes: 4 * 1024 * 1024 } as const;
+const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024, partBytes: 4 * 1024 * 1024 } as const;
 
 interface StoredOp {
   readonly op: Op;
@@ -103,6 +103,8 @@ export class Fold {
   unwrittenBytes = 0;
   /** The part of `unwrittenBytes` that stays in the logs, and so takes no memory. */
   private referredBytes = 0;
+  /** Doubles with each part of a long fold, so that the first parts show progress soon. */
+  private partBytes: number = UNSAVED_MAX.bytes;
   /** New worknodes that were committed from this copy's disk, and so needn't be marked for writing. */
   onDisk: ReadonlySet<NodeId> | null = null;
   private readonly tables: Tables;
@@ -547,11 +549,13 @@ export class Fold {
     return (
       this.changed.size >= UNSAVED_MAX.nodes ||
       this.unwrittenBytes - this.referredBytes >= UNSAVED_MAX.bytes ||
-      this.referredBytes >= UNSAVED_MAX.referredBytes
+      this.unwrittenBytes >= this.partBytes
     );
   }
 
   noteIndexWritten(): void {
+    if (this.unwrittenBytes >= this.partBytes)
+      this.partBytes = Math.min(2 * this.partBytes, UNSAVED_MAX.partBytes);
     this.unwrittenBytes = this.referredBytes = 0;
   }
 
@@ -581,11 +585,6 @@ export class Fold {
     this.summaries.refresh();
     this.folders.refresh();
   }
-}
-
-/** An op that only settles a merge isn't a user's edit, so it doesn't revive a deleted file. */
-function isUserEdit(op: Op): boolean {
-  return op.op === 'text' && (op.instead?.length ?? 0) === 0;
 }
 
 function isAboutClaim({ effect }: StrongEffect): boolean {

@@ -89,6 +89,11 @@ export function nodeAffectedByOp(commit: Commit, stamped: StampedOp): NodeId | n
   return 'node' in op ? op.node : null;
 }
 
+/** An op that only settles a merge isn't a user's edit, so it doesn't revive a deleted file. */
+export function isUserEdit(op: Op): boolean {
+  return op.op === 'text' && (op.instead?.length ?? 0) === 0;
+}
+
 export function readOp(
   history: History,
   groups: OpGroupCache,
