@@ -159,7 +159,10 @@ export interface IndexFiles {
    * Also compacts the index, and compresses the values of the keys that `holdsText` accepts. Returns a
    * receipt once the file is durable. Null if the disk has no room or fails. Throws `damage`.
    */
-  save(path: Path, holdsText: (key: Uint8Array) => boolean): Promise<Uint8Array | null>;
+  save(
+    path: Path,
+    holdsText: (key: Uint8Array, isLong: boolean) => boolean,
+  ): Promise<Uint8Array | null>;
   /** Replaces the index, which must be closed. Returns false unless the file matches the receipt. */
   restore(path: Path, receipt: Uint8Array): Promise<boolean>;
 }

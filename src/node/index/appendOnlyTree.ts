@@ -18,7 +18,8 @@ export interface SortedChanges {
   readonly values: readonly (Uint8Array | null)[];
 }
 
-export type KeyTest = (key: Uint8Array) => boolean;
+/** `isLong` is true for a value that is stored outside of its leaf. */
+export type KeyTest = (key: Uint8Array, isLong: boolean) => boolean;
 
 export interface TreeOutput {
   /** Copies the bytes. */
@@ -93,11 +94,12 @@ export class AppendOnlyTree {
   copy(root: Pointer | null, output: TreeOutput, compresses?: KeyTest): Pointer | null {
     const [leaves, leaf] = [this.#builder(0), this.#builder(1)];
     const compressing = compressingOutput(output);
-    const outputFor = (node: TreeNode, first: number, last: number): TreeOutput =>
-      compresses?.(node.key(first)) === true && compresses(node.key(last)) ? compressing : output;
+    const outputFor = (keys: readonly Uint8Array[], isLong: boolean): TreeOutput =>
+      keys.every((key) => compresses?.(key, isLong)) ? compressing : output;
     const endLeaf = (): void => {
       const node = new TreeNode(leaf.take());
-      if (node.count > 0) appendSplit(node, leaves, outputFor(node, 0, node.count - 1));
+      if (node.count > 0)
+        appendSplit(node, leaves, outputFor([node.key(0), node.key(node.count - 1)], false));
     };
     const visit = (pointer: Pointer): void => {
       const stored = this.read(pointer);
@@ -118,7 +120,7 @@ export class AppendOnlyTree {
         const value = node.pointer(entry);
         const moved = value.isCompressed
           ? output.append(this.read(value), true)
-          : outputFor(node, entry, entry).append(this.read(value));
+          : outputFor([node.key(entry)], true).append(this.read(value));
         leaf.addPointer(node.key(entry), TAG.largeValue, moved);
         from = entry + 1;
       }

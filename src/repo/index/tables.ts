@@ -92,9 +92,13 @@ const TEXT_TABLES: readonly number[] = [
   TABLE.earlierText,
 ].map((digits) => parseInt(digits, 16));
 
-/** Only these rows are worth compressing. The others are mostly ids, and are read far more often. */
-export function holdsText(storedKey: Uint8Array): boolean {
-  return TEXT_TABLES.includes(storedKey[0]!);
+/**
+ * Only these rows are worth compressing. The others are mostly ids, and are read far more often.
+ * A long record of a worknode usually holds a small file's whole content.
+ */
+export function holdsText(storedKey: Uint8Array, isLong: boolean): boolean {
+  const table = storedKey[0]!;
+  return TEXT_TABLES.includes(table) || (isLong && table === parseInt(TABLE.node, 16));
 }
 
 const ZEROS = '0'.repeat(16);
