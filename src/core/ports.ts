@@ -48,11 +48,8 @@ export interface Storage {
   readShared?(path: Path): Promise<Uint8Array | null>;
   /** zlib's CRC-32. For a whole file, it is several times as fast as `crc32c` in JavaScript. */
   crc32(bytes: Uint8Array): number;
-  /**
-   * Like `read`, but synchronous: the fold reads history without yielding. The result may be a view of
-   * `room`, which must be large enough. That saves new memory, which costs more than the reading.
-   */
-  readSync(path: Path, from?: number, to?: number, room?: ArrayBuffer): Uint8Array | null;
+  /** Like `read`, but synchronous: the fold reads history without yielding. */
+  readSync(path: Path, from?: number, to?: number): Uint8Array | null;
   /** Length in bytes; null if there is no file. */
   size(path: Path): Promise<number | null>;
   /** When a file was last written, by the file system's clock. Null if there is no file. */

@@ -97,7 +97,7 @@ export class ReplicaState {
     this.index = new IndexQueries(this.history);
     this.fold = new Fold(this.history, ports.diamondTypes);
     this.authority = new Authority(tables, this.history, this.fold, ws);
-    this.blobs = new Blobs(ports.storage, tables, ports.chunks, suspect);
+    this.blobs = new Blobs(ports.storage, tables, ports.chunks, suspect, ports.rng);
     this.wanted = new MissingChunkTracker(tables, this.blobs, {
       recordOf: (node) => this.fold.node(node),
       oldVersionsUpToMs: () =>

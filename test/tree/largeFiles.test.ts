@@ -1,7 +1,7 @@
 /** A commit reads a large tracked file once, unless a write during the reading could go unseen. */
 import assert from 'node:assert/strict';
 import { chunkOf } from '../../src/repo/blobs/chunkLists.js';
-import { findPackedChunk } from '../../src/repo/blobs/packs.js';
+import { matchesFingerprint } from '../../src/repo/blobs/packs.js';
 import { chunkBoundaries } from '../../src/tree/text/chunker.js';
 import { World } from '../simulation/world.js';
 import { noise } from '../support/noise.js';
@@ -57,21 +57,19 @@ describe('tree, with a large file', () => {
     );
   });
 
-  for (const blank of [0, 0xff]) {
-    it(`doesn’t take a chunk for unchanged if the file and its pack both have a sector of ${blank}`, async () => {
-      const edited = Buffer.from(FILM).fill(blank, 4_096, 4_608);
-      const { world, replica, ref, commit } = await editedFilm(edited);
-      const [first, ...others] = replica.blobs.chunksOf(ref())!;
-      const { file, offset, length } = findPackedChunk(replica.tables, first!)!;
-      const { storage } = replica.ports;
-      const pack = Buffer.from(storage.readSync(file)!);
-      await storage.replace(file, pack.fill(blank, offset + 4_096, offset + 4_608));
-      world.passTime();
-      assert.deepEqual(await commit(), []);
-      const changed = chunkOf(edited.subarray(0, length)).hash;
-      assert.deepEqual(replica.blobs.chunksOf(ref()), [changed, ...others]);
-    });
-  }
+  it('recognises old and new chunks by their fingerprints, and no changed one', async () => {
+    // Two edits, because a single new chunk gets no pack and no fingerprint.
+    const edited = withText(withText(FILM, 'abc', 9), 'abc', 5e6);
+    const { world, replica, ref, commit } = await editedFilm(edited);
+    world.passTime();
+    assert.deepEqual(await commit(), []);
+    for (const hash of replica.blobs.chunksOf(ref())!.slice(0, 3)) {
+      const bytes = Buffer.from(replica.blobs.read(hash)!);
+      assert.ok(matchesFingerprint(replica.tables, hash, bytes));
+      bytes[bytes.length - 1]! ^= 1;
+      assert.ok(!matchesFingerprint(replica.tables, hash, bytes));
+    }
+  });
 
   it('takes a file with only a new time for unchanged', async () => {
     const { world } = await editedFilm(FILM);

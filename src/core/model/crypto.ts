@@ -1,7 +1,7 @@
 /**
  * The only file that calls cryptographic functions, besides `cpace.ts` and `sodium.ts`:
  *
- * - SHA-256 with a domain tag for each kind of content (FIPS 180-4), and HMAC
+ * - SHA-256 with a domain tag for each kind of content (FIPS 180-4), HMAC, and GMAC
  * - Ed25519 over a tagged hash (RFC 8032), with checks of public keys that OpenSSL leaves out
  * - X25519 (RFC 7748) and ChaCha20-Poly1305 (RFC 8439)
  */
@@ -163,6 +163,16 @@ export function mac(tag: HashTag, key: Uint8Array, ...parts: readonly Uint8Array
   const state = crypto.createHmac('sha256', key).update(prefixOf(tag));
   for (const part of parts) state.update(part);
   return state.digest();
+}
+
+/**
+ * GMAC (NIST SP 800-38D), several times as fast as SHA-256. Key and result have 16 bytes. While both
+ * stay secret, nobody can find other bytes with the same result.
+ */
+export function secretChecksum(key: Uint8Array, bytes: Uint8Array): Uint8Array {
+  const cipher = crypto.createCipheriv('aes-128-gcm', key, AEAD_NONCE).setAAD(bytes);
+  cipher.final();
+  return cipher.getAuthTag();
 }
 
 /** An incremental tagged hash, for content that is read in pieces. */

@@ -75,8 +75,8 @@ class DiskStorage implements NodeStorage {
     return this.#read(path, 0, Infinity, (length) => new SharedArrayBuffer(length));
   }
 
-  readSync(path: Path, from = 0, to = Infinity, room?: ArrayBuffer): Uint8Array | null {
-    return this.#read(path, from, to, room && (() => room));
+  readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {
+    return this.#read(path, from, to);
   }
 
   #read(path: Path, from: number, to: number, allocate?: Allocate): Uint8Array | null {

@@ -6,13 +6,17 @@
  *             | [size, hash of the whole, hash of a chunk that holds the list]      `chunkLists.ts`
  */
 import type { Canonical } from '../../core/encoding/canonical.js';
-import { bufferOf, fromHex } from '../../core/bytes.js';
+import { fromHex } from '../../core/bytes.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import { WnError, orNull, unlessBadSector } from '../../core/errors.js';
-import type { Path, Storage } from '../../core/ports.js';
+import type { Path, Rng, Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
 import {
   findPackedChunk,
+  FINGERPRINT_KEY_BYTES,
+  fingerprintOf,
+  indexFingerprint,
+  matchesFingerprint,
   indexedChunkFiles,
   indexPackedChunks,
   indexSingleChunk,
@@ -51,6 +55,8 @@ export interface ChunkSpan {
   readonly hash: string;
   readonly start: number;
   readonly length: number;
+  /** Set if the index should learn it. */
+  readonly fingerprint?: Uint8Array | undefined;
 }
 
 /** A content that was hashed and cut, but not stored. */
@@ -61,8 +67,8 @@ export interface BlobOutline {
 }
 
 const WINDOW_BYTES = 8 * CHUNK_BYTES_MAX;
-/** Half a sector each, because a chunk may begin or end within one. */
-const BLANK_SECTORS = [Buffer.alloc(256, 0), Buffer.alloc(256, 0xff)];
+/** A smaller content is hashed in a moment. */
+const FINGERPRINTED_BYTES_MIN = 8 * 1024 * 1024;
 const INLINE_CHUNKS_MAX = 64;
 /** Parts may repeat, so a few bytes of lists could name more chunks than fit into memory. */
 const LISTED_IN_PARTS_MAX = WORKDIR_FILE_BYTES_MAX / CHUNK_BYTES_MIN + 1;
@@ -101,6 +107,7 @@ export class Blobs {
     private readonly tables: Tables,
     private readonly boundaries: (bytes: Uint8Array) => Iterable<readonly [number, number]>,
     private readonly onDamage: (file: Path) => void,
+    private readonly rng: Rng,
   ) {}
 
   holds(hash: string): boolean {
@@ -203,7 +210,12 @@ export class Blobs {
   outline(pieces: Iterable<Uint8Array>, size: number, earlier: BlobRef): BlobOutline {
     const whole = hasher('wn/file/1');
     const cut = this.cut(pieces, size, earlier, whole);
-    const chunks = Array.from(cut, ({ hash, start, length }) => ({ hash, start, length }));
+    const chunks = Array.from(cut, ({ hash, start, length, fingerprint }) => ({
+      hash,
+      start,
+      length,
+      fingerprint,
+    }));
     return { size, hash: whole.hex(), chunks };
   }
 
@@ -223,6 +235,7 @@ export class Blobs {
     read: (span: Span) => Uint8Array,
   ): Promise<Omit<BlobRef, 'hash'>> {
     const chunks: string[] = [];
+    const fingerprints = new Map<string, Uint8Array>();
     let stored = 0;
     const buffer = (): Uint8Array =>
       Buffer.allocUnsafe(Math.min(size, PACK_BYTES_TARGET + CHUNK_BYTES_MAX));
@@ -232,7 +245,8 @@ export class Blobs {
     let keeping = this.keep([]);
     try {
       for (const span of spans) {
-        const { hash, length } = span;
+        const { hash, length, fingerprint } = span;
+        if (fingerprint !== undefined) fingerprints.set(hash, fingerprint);
         stored += length;
         if (chunks.push(hash) % ITEMS_PER_STEP === 0) await progress.step('storing', stored, size);
         if (filling.chunks.has(hash) || writing?.chunks.has(hash) || this.holds(hash)) continue;
@@ -253,6 +267,8 @@ export class Blobs {
     const lists = listed === null ? [] : [...listed.parts, listed.list];
     const newLists = lists.filter(({ hash }) => !this.holds(hash));
     this.note(await this.keep([...filling.chunks.values(), ...newLists]));
+    for (const [hash, fingerprint] of fingerprints)
+      indexFingerprint(this.tables, hash, fingerprint);
     return { size: stored, chunks: listed ? { list: listed.list.hash } : chunks };
   }
 
@@ -267,14 +283,16 @@ export class Blobs {
     whole: { update(bytes: Uint8Array): unknown },
   ): Generator<Chunk & ChunkSpan> {
     const firstChunkOf = this.chunkFinder(earlier);
+    const secret = size < FINGERPRINTED_BYTES_MIN ? null : this.rng.bytes(FINGERPRINT_KEY_BYTES);
     const window = Buffer.allocUnsafe(Math.min(size, WINDOW_BYTES));
     let [start, filled] = [0, 0];
     function* takeUntil(restMax: number): Generator<Chunk & ChunkSpan> {
       let rest = window.subarray(0, filled);
       while (rest.length > restMax) {
-        const { hash, bytes } = firstChunkOf(rest);
+        const { hash, bytes, isRecognised } = firstChunkOf(rest);
         whole.update(bytes);
-        yield { hash, bytes, start, length: bytes.length };
+        const fingerprint = secret && !isRecognised ? fingerprintOf(secret, bytes) : undefined;
+        yield { hash, bytes, start, length: bytes.length, fingerprint };
         [start, rest] = [start + bytes.length, rest.subarray(bytes.length)];
       }
       filled = rest.copy(window);
@@ -294,39 +312,29 @@ export class Blobs {
   /**
    * Returns a function that cuts the next chunk off a content. It first tries the chunk that came next
    * in `earlier`, because the search for a cut takes longer than a hash, and would find the same one.
-   * Comparing it with the stored bytes is faster still than the hash.
+   * A chunk that is recognised by its fingerprint needs no hash either.
    */
-  private chunkFinder(earlier: BlobRef | null): (rest: Uint8Array) => Chunk {
+  private chunkFinder(
+    earlier: BlobRef | null,
+  ): (rest: Uint8Array) => Chunk & { isRecognised?: true } {
     // The last chunk ended with the file, not at a cut.
     const known = (earlier && this.chunksOf(earlier))?.slice(0, -1) ?? [];
     const places = new Map(known.map((hash, at) => [hash, at]));
-    const room = new ArrayBuffer(known.length > 0 ? CHUNK_BYTES_MAX : 0);
     let next = 0;
     return (rest) => {
       const likely = known[next++];
       const length = likely === undefined ? 0 : this.sizeOf(likely);
-      if (likely !== undefined && length >= CHUNK_BYTES_MIN && length <= CHUNK_BYTES_MAX) {
-        const bytes = rest.subarray(0, length);
-        if (this.isStoredAs(likely, bytes, room) || chunkOf(bytes).hash === likely)
-          return { hash: likely, bytes };
-      }
+      const isPossible = length >= CHUNK_BYTES_MIN && length <= CHUNK_BYTES_MAX;
+      const bytes = rest.subarray(0, length);
+      if (likely !== undefined && isPossible && matchesFingerprint(this.tables, likely, bytes))
+        return { hash: likely, bytes, isRecognised: true };
+      const tried = isPossible ? chunkOf(bytes) : null;
+      if (tried !== null && tried.hash === likely) return tried;
       const [first] = this.boundaries(rest);
       const chunk = chunkOf(rest.subarray(0, first?.[1]));
       next = (places.get(chunk.hash) ?? known.length) + 1;
       return chunk;
     };
-  }
-
-  /**
-   * True if a pack has these bytes under `hash`. Blank sectors prove nothing: one fault of the disk can
-   * wipe the same part of the file and of the pack, and the hash would then stand for other bytes.
-   */
-  private isStoredAs(hash: string, bytes: Uint8Array, room: ArrayBuffer): boolean {
-    const packed = findPackedChunk(this.tables, hash);
-    const content = bufferOf(bytes);
-    if (packed === null || BLANK_SECTORS.some((blank) => content.includes(blank))) return false;
-    const stored = orNull(() => readPackRange(this.storage, packed, room));
-    return stored !== null && content.equals(stored);
   }
 
   /** Reads a chunk that lists other chunks. Null if it is missing or malformed. */

@@ -10,8 +10,8 @@
  * changes.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { fromHex, toHex } from '../../core/bytes.js';
-import { hashHex } from '../../core/model/crypto.js';
+import { concat, equalBytes, fromHex, toHex } from '../../core/bytes.js';
+import { hashHex, secretChecksum } from '../../core/model/crypto.js';
 import { orNull } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import type { Path, Storage } from '../../core/ports.js';
@@ -83,25 +83,43 @@ function parsePackTable(file: Path, table: Uint8Array): readonly PackedChunk[] {
 export function readPackRange(
   storage: Storage,
   { file, offset, length }: PackRange,
-  room?: ArrayBuffer,
 ): Uint8Array | null {
-  const bytes = storage.readSync(file, offset, offset + length, room);
+  const bytes = storage.readSync(file, offset, offset + length);
   return bytes?.byteLength === length ? bytes : null;
 }
 
 // Index records: the pack's name, offset u32, length u32. A chunk outside of packs has one byte, so
-// that the loss of its file is noticed.
+// that the loss of its file is noticed. A packed chunk's fingerprint may follow: a random key, and
+// the chunk's `secretChecksum` under that key.
 
 const NAME_BYTES = 32;
+const PLACE_BYTES = NAME_BYTES + 8;
+export const FINGERPRINT_KEY_BYTES = 16;
 
 export function indexPackedChunks(tables: Tables, packed: readonly PackedChunk[]): void {
   for (const { hash, file, offset, length } of packed) {
-    const value = Buffer.allocUnsafe(NAME_BYTES + 8);
+    const value = Buffer.allocUnsafe(PLACE_BYTES);
     value.set(fromHex(file.slice(PACKS_FOLDER.length + 1)));
     value.writeUInt32LE(offset, NAME_BYTES);
     value.writeUInt32LE(length, NAME_BYTES + 4);
     tables.put(key.packed(hash), value);
   }
+}
+
+export function fingerprintOf(secret: Uint8Array, bytes: Uint8Array): Uint8Array {
+  return concat([secret, secretChecksum(secret, bytes)]);
+}
+
+export function indexFingerprint(tables: Tables, hash: string, fingerprint: Uint8Array): void {
+  const place = tables.get(key.packed(hash));
+  if (place?.length === PLACE_BYTES) tables.put(key.packed(hash), concat([place, fingerprint]));
+}
+
+/** True if these are the bytes of the chunk `hash`. False also if the chunk has no fingerprint. */
+export function matchesFingerprint(tables: Tables, hash: string, bytes: Uint8Array): boolean {
+  const known = tables.get(key.packed(hash))?.subarray(PLACE_BYTES);
+  if (known === undefined || known.length === 0) return false;
+  return equalBytes(known, fingerprintOf(known.subarray(0, FINGERPRINT_KEY_BYTES), bytes));
 }
 
 export function indexSingleChunk(tables: Tables, hash: string): void {
