@@ -174,7 +174,7 @@ class Bundle {
   /** Compiles the parts that no command has loaded, so that `createCache` includes them. */
   compileAll() {
     const { length } = this.#sources;
-    for (let index = 0; index < length; index++) this.#scripts[index] ?? this.#compile(index);
+    for (let index = 0; index < length; index++) if (!this.#scripts[index]) this.#compile(index);
   }
 
   /** The cache that was read, plus the functions that this process has called. */

@@ -34,8 +34,8 @@ const spareThreads: Worker[] = [];
 
 /** Lets threads start on the other cores while the caller reads the list of files. */
 export function prepareStatThreads(files: number): void {
-  for (let count = statThreadCount(files); spareThreads.length < count;)
-    spareThreads.push(startThread(THREAD));
+  const count = statThreadCount(files);
+  while (spareThreads.length < count) spareThreads.push(startThread(THREAD));
 }
 
 /** Null for a few files. Even without threads, the check is several times as fast as `stat`. */
