@@ -18,7 +18,6 @@ import { createRequire, isBuiltin } from 'node:module';
 import { basename, dirname, join, sep } from 'node:path';
 
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
-import ts from 'typescript';
 
 import { copyAddons } from './addons.js';
 import {
@@ -73,8 +72,24 @@ function fileOf(importer: string, specifier: string): string {
   return join(dirname(importer), specifier.replace(/\.js$/, '.ts'));
 }
 
+const sources = new Map<string, string>();
+
 function sourceOf(file: string): string {
-  return readFileSync(join(ROOT, file), 'utf8');
+  if (!sources.has(file)) sources.set(file, readFileSync(join(ROOT, file), 'utf8'));
+  return sources.get(file)!;
+}
+
+/** In the text, `$link0` stands for the module that the first specifier names, and so on. */
+async function compileUnlinked(
+  file: string,
+): Promise<{ file: string; text: string; specifiers: readonly string[] }> {
+  const specifiers: string[] = [];
+  const link = (specifier: string): string => `$link${specifiers.push(specifier) - 1}`;
+  const findConstant = (specifier: string, name: string): string | undefined =>
+    specifier.startsWith('.')
+      ? plainConstantIn(sourceOf(fileOf(file, specifier)), name)
+      : undefined;
+  return { file, text: await toLazyModule(sourceOf(file), file, link, findConstant), specifiers };
 }
 
 /** One module for each source file that the entry reaches, and for each package. The entry is first. */
@@ -98,15 +113,18 @@ async function compileProgram(): Promise<{ modules: readonly Module[]; metafile:
   };
   indexOf(join('src', 'main', 'bundle.ts'));
   const code = new Map<string, string>();
-  // The loop also visits the files that `link` adds.
-  for (const file of indexes.keys()) {
-    if (specifiersByPackage.has(file)) continue;
-    const linkHere = (specifier: string): string => link(file, specifier);
-    const findConstant = (specifier: string, name: string): string | undefined =>
-      specifier.startsWith('.')
-        ? plainConstantIn(sourceOf(fileOf(file, specifier)), name)
-        : undefined;
-    code.set(file, await toLazyModule(sourceOf(file), file, linkHere, findConstant));
+  // Each round compiles the files that the round before has linked to. They are linked in a fixed
+  // order afterwards, so that every build numbers the modules alike.
+  for (let done = 0; done < indexes.size;) {
+    const files = [...indexes.keys()].slice(done).filter((name) => !specifiersByPackage.has(name));
+    done = indexes.size;
+    for (const { file, text, specifiers } of await Promise.all(files.map(compileUnlinked))) {
+      const links = specifiers.map((specifier) => link(file, specifier));
+      code.set(
+        file,
+        text.replace(/\$link(\d+)/g, (_name, at: string) => links[Number(at)]!),
+      );
+    }
   }
   const { packages, metafile } = await bundlePackages(specifiersByPackage);
   for (const [name, text] of packages) code.set(name, text);
@@ -165,6 +183,8 @@ async function bundleLibrary(outdir: string): Promise<Metafile> {
     outfile: join(outdir, 'library.cjs'),
     plugins: [...LIBRARY_PLUGINS],
   });
+  // `import` would first search the whole compiler for its exports.
+  const ts = createRequire(import.meta.url)('typescript') as typeof import('typescript');
   const { outputText } = ts.transpileDeclaration(readFileSync(join(folder, 'api.ts'), 'utf8'), {});
   const types = `${outputText}export declare const openWorkspace: OpenWorkspace;\n`;
   writeFileSync(join(outdir, 'library.d.cts'), types);
