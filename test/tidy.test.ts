@@ -160,6 +160,9 @@ interface Source {
   readonly path: string;
   readonly layer: Layer;
   readonly lines: readonly string[];
+  /** See `codeOf`. */
+  readonly code: readonly string[];
+  readonly imports: readonly Import[];
 }
 
 interface Import {
@@ -180,7 +183,8 @@ function sources(): Source[] {
   return list('src').map((path) => {
     const layer = layerOf(path);
     assert.ok(layer in LAYERS, `src/${path}: no such layer`);
-    return { path, layer: layer as Layer, lines: read(`src/${path}`) };
+    const lines = read(`src/${path}`);
+    return { path, layer: layer as Layer, lines, code: codeOf(lines), imports: importsIn(lines) };
   });
 }
 
@@ -203,7 +207,7 @@ function codeOf(lines: readonly string[]): string[] {
 }
 
 /** Static, dynamic and re-exporting imports, also those that span lines. */
-function importsOf({ lines }: Source): Import[] {
+function importsIn(lines: readonly string[]): Import[] {
   const text = lines.join('\n');
   const pattern =
     /^(?:import|export)\s+(type\s)?(?:[^'"();]*?\sfrom\s+)?'([^']+)'|(typeof\s+)?\bimport\('([^']+)'\)/gm;
@@ -264,8 +268,9 @@ function fault(source: Source, { from, typesOnly }: Import): string | undefined 
   return mayUse(source.path, name) ? undefined : `${name} does not belong in ${source.path}`;
 }
 
-function bannedIn({ path, lines }: Source, bans: readonly Ban[]): string[] {
-  return codeOf(lines).flatMap((line, index) =>
+function bannedIn({ path, code }: Source, bans: readonly Ban[]): string[] {
+  if (!bans.some(([, ban]) => code.some((line) => ban.test(line)))) return [];
+  return code.flatMap((line, index) =>
     bans.filter(([, ban]) => ban.test(line)).map(([what]) => `src/${path}:${index + 1}: ${what}`),
   );
 }
@@ -286,11 +291,12 @@ function circlesIn(imports: ReadonlyMap<string, Iterable<string>>): string[] {
 }
 
 describe('tidy', () => {
-  const all = sources();
+  let all: readonly Source[];
+  before(() => (all = sources()));
 
   it('layers import downwards only, and packages where they belong', () => {
     const faults = all.flatMap((source) =>
-      importsOf(source).flatMap((found) => {
+      source.imports.flatMap((found) => {
         const why = fault(source, found);
         return why === undefined ? [] : [`src/${source.path}:${found.line}: ${why}`];
       }),
@@ -301,7 +307,7 @@ describe('tidy', () => {
   it('other layers use src/repo only through its interface, and never its tables', () => {
     const outside = all.filter(({ layer }) => layer !== 'repo');
     const imported = outside.flatMap((source) =>
-      importsOf(source).flatMap(
+      source.imports.flatMap(
         ({ from }) => /^repo\/(.*)\.js$/.exec(resolved(source.path, from))?.[1] ?? [],
       ),
     );
@@ -321,7 +327,7 @@ describe('tidy', () => {
       const folder = dirname(source.path);
       const others = below.get(folder) ?? new Set();
       below.set(folder, others);
-      for (const { from } of importsOf(source)) {
+      for (const { from } of source.imports) {
         if (from.startsWith('.')) others.add(dirname(resolved(source.path, from)));
       }
       others.delete(folder);
@@ -334,7 +340,7 @@ describe('tidy', () => {
       .filter(({ layer }) => layer === 'app')
       .map((source): [string, string[]] => [
         source.path,
-        importsOf(source)
+        source.imports
           .filter(({ from }) => from.startsWith('.'))
           .map(({ from }) => resolved(source.path, from).replace(/\.js$/, '.ts')),
       ]);
@@ -368,7 +374,7 @@ describe('tidy', () => {
       .filter(({ layer }) => SIMULATED.includes(layer))
       .flatMap((source) => [
         ...bannedIn(source, [...TIME_AND_CHANCE, ['fetch', /(?<![.\w]|async )fetch\(/]]),
-        ...importsOf(source)
+        ...source.imports
           .filter(({ from, typesOnly }) => !typesOnly && REAL_WORLD.test(from))
           .map(({ from, line }) => `src/${source.path}:${line}: ${from}`),
       ]);
@@ -378,7 +384,7 @@ describe('tidy', () => {
   it('nothing makes a sleep of its own', () => {
     const faults = all.flatMap((source) => [
       ...bannedIn(source, HAND_MADE_SLEEP),
-      ...importsOf(source)
+      ...source.imports
         // `node/disk` lies below the folder of the machine's clock, so it can't pass one to `sleep`.
         .filter(
           ({ from }) => from === 'node:timers/promises' && dirname(source.path) !== 'node/disk',
@@ -404,7 +410,7 @@ describe('tidy', () => {
       .filter(({ path }) => dirname(path) !== 'node/system')
       .flatMap((source) => [
         ...bannedIn(source, [['ask SYSTEM', /\bprocess\.platform\b|\b(os\.)?platform\(\)/]]),
-        ...importsOf(source)
+        ...source.imports
           .filter(({ from, typesOnly }) => !typesOnly && from === 'node:child_process')
           .map(({ line }) => `src/${source.path}:${line}: use node/system/childProcess.ts`),
       ]);
@@ -412,8 +418,8 @@ describe('tidy', () => {
   });
 
   it('nothing ends the process', () => {
-    const faults = all.flatMap(({ path, lines }) =>
-      codeOf(lines).flatMap((line, index) => (EXIT.test(line) ? [`src/${path}:${index + 1}`] : [])),
+    const faults = all.flatMap(({ path, code }) =>
+      code.flatMap((line, index) => (EXIT.test(line) ? [`src/${path}:${index + 1}`] : [])),
     );
     assert.deepEqual(faults, []);
   });

@@ -1,11 +1,15 @@
 /** Each command that a message, a hint or a page names exists, with the flags that stand there. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import ts from 'typescript';
+import type { Node } from 'typescript';
 import { WnCommand } from '../../src/cli/command.js';
 import { TABLE } from '../../src/main/bundle.js';
 import { ROOT } from '../support/program.js';
+
+// `import` would first search the whole compiler for its exports.
+const ts = createRequire(import.meta.url)('typescript') as typeof import('typescript');
 
 /** `wn` and two words, where a command may follow it, and the rest of the command. */
 const COMMAND =
@@ -23,9 +27,11 @@ function isSentence(word: string): boolean {
 
 /** What the program says, without its comments: strings, and templates with … for what is filled in. */
 function* textsIn(file: string): Iterable<string> {
-  const source = ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest);
+  const text = readFileSync(file, 'utf8');
+  if (!text.includes('wn ')) return;
+  const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest);
   const found: string[] = [];
-  const visit = (node: ts.Node): void => {
+  const visit = (node: Node): void => {
     if (ts.isStringLiteralLike(node)) found.push(node.text);
     else if (ts.isTemplateExpression(node)) {
       const rest = node.templateSpans.map(({ literal }) => `…${literal.text}`);

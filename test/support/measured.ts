@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict';
 
-const IS_ALONE = process.env['MEASURED'] === '1';
+/** A test whose size only serves its limit on time can use a smaller one otherwise. */
+export const IS_ALONE = process.env['MEASURED'] === '1';
 /** On a busy machine, garbage waits longer for its collection. */
 const BUSY_MEMORY_FACTOR = 1.5;
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
 import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
-import { assertMeasured } from '../../support/measured.js';
+import { assertMeasured, IS_ALONE } from '../../support/measured.js';
 import { lines } from './cases.js';
 
 /** Merges, and shows each clash in the text as `[shown|other]`. */
@@ -142,8 +142,9 @@ describe('a table', () => {
     assert.equal(merged('t.csv', base, grown, cut), `[a,c\nx,2\ny,4\n|${grown}]`);
   });
 
-  it('merges 50,000 rows that one side sorted and widened', () => {
-    const names = Array.from({ length: 50_000 }, (_, at) => `n${(at * 7_919) % 50_000}`);
+  it('merges many rows that one side sorted and widened', () => {
+    const length = IS_ALONE ? 50_000 : 5_000;
+    const names = Array.from({ length }, (_, at) => `n${(at * 7_919) % length}`);
     const table = (head: string, rows: readonly string[]) => `${head}\n${rows.join('\n')}\n`;
     const base = table(
       'name,qty',
