@@ -1,5 +1,5 @@
 /**
- * `npm run coverage` prints the share of branches in `src` that both tiers of tests reach, and lists
+ * `npm run coverage` prints the share of branches in `src` that all tiers of tests reach, and lists
  * the others in `coverage/missed.txt`. With test files as arguments, it runs only those.
  *
  * It marks the branches in a copy of the checkout. V8's own coverage would miss the bundled program

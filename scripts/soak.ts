@@ -473,7 +473,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     n: 1,
     run: runUnderWine,
   },
-  winetests: { what: 'runs of npm test on Windows under Wine', n: 1, run: runTestsUnderWine },
+  winetests: {
+    what: 'runs of the fast and the long tier under Wine',
+    n: 1,
+    run: runTestsUnderWine,
+  },
   traces: {
     what: 'recorded editing sessions, whole, a device for each person',
     n: traceNames().length,

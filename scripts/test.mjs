@@ -2,7 +2,7 @@
  * `npm test` prepares the clone and runs mocha. It ends with the slowest files, each skipped test
  * with its reason, and a line with the counts.
  *
- *   --long      runs the simulations and other long searches instead of the fast tier
+ *   --long      runs the long tier instead of the fast one; `tiers.mjs` lists their files
  *   --system    runs `test/system` instead
  *   --no-skips  counts a skipped test as failed, unless it only lacks reference data
  *   --times     lists the time of every file
@@ -14,6 +14,7 @@ import {
   chmodSync,
   existsSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
@@ -25,48 +26,12 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { setUp } from './setup.mjs';
+import { TIERS } from './tiers.mjs';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FILES_SHOWN = 10;
 const TEMPORARY_BYTES_MIN = 2 * 2 ** 30;
 
-/** These try many histories, or a fault at each step. They need only Node.js, but take minutes. */
-const LONG_FILES = [
-  'test/world/*/*.test.ts',
-  'test/world/!(roundTrips).test.ts',
-  'test/@(model|simulation)/*.test.ts',
-  'test/tree/@(overtaken|recover|mergeForms).test.ts',
-  'test/repo/@(longHistory|deps).test.ts',
-  'test/consensus/driver/mutants.test.ts',
-  'test/strong/races.test.ts',
-  'test/conform/traces.test.ts',
-  'test/crdt/text/traces.test.ts',
-];
-
-/**
- * Each tier starts with its longest files, so that no core is idle at the end. It has `moreWorkers`
- * than there are cores, because tests also wait: system tests for leases and elections in real time.
- */
-const TIERS = {
-  fast: {
-    files: [
-      'test/@(world|scenarios)/**/*.test.ts',
-      'test/!(system|world|scenarios)/**/*.test.ts',
-      'test/*.test.ts',
-    ],
-    except: LONG_FILES,
-    moreWorkers: 1,
-  },
-  long: { files: LONG_FILES, moreWorkers: 0 },
-  system: {
-    files: [
-      'test/system/@(attack|board|soak)/*.test.ts',
-      'test/system/*.test.ts',
-      'test/system/!(attack|board|soak)/**/*.test.ts',
-    ],
-    moreWorkers: 2,
-  },
-};
 const WORKERS_MAX = 8;
 
 /** The same text as in `test/support/skip.ts`. */
@@ -92,6 +57,14 @@ function fastTemporaryFolder() {
   if (!/ tmpfs rw(?!.*noexec)/.test(mounts.at(-1) ?? '')) return tmpdir();
   const { bavail, bsize } = statfsSync('/dev/shm');
   return bavail * bsize >= TEMPORARY_BYTES_MIN ? '/dev/shm' : tmpdir();
+}
+
+async function compileSources() {
+  // It needs the installed packages.
+  const { compileAhead } = await import('../test/support/typescriptHooks.mjs');
+  const names = readdirSync(join(ROOT, 'src'), { recursive: true });
+  const files = names.filter((name) => name.endsWith('.ts'));
+  await compileAhead(files.map((name) => join(ROOT, 'src', name)));
 }
 
 /** Returns the exit status. */
@@ -134,6 +107,7 @@ const options = {
   slowest: takeFlag('--times') ? Infinity : FILES_SHOWN,
 };
 setUp();
+await compileSources();
 // All temporary files go here, so that nothing stays behind after a test that failed.
 // Its real path, because macOS reaches it through a link, and Windows may abbreviate it.
 const folder = realpathSync.native(mkdtempSync(join(fastTemporaryFolder(), 'wn-')));

@@ -1,5 +1,5 @@
 /**
- * Chooses the traces that `npm test` replays: for each seeded fault, the history in which Spin
+ * Chooses the traces that the tests replay: for each seeded fault, the history in which Spin
  * finds it, played under the real rules; and some random histories, chosen for what they cover.
  */
 import { Seeded } from '../sim/random.js';

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath, URL } from 'node:url';
-import { transformSync, version } from 'esbuild';
+import { transform, transformSync, version } from 'esbuild';
 
 const TYPESCRIPT = /^file:.*\.ts(\?|$)/;
 const CACHE = join(import.meta.dirname, '../../node_modules/.cache/wn-tests');
@@ -26,6 +26,23 @@ export function load(url, context, nextLoad) {
 
 /** Keeps each result on disk, because every test process loads about a thousand files. */
 function compile(file) {
+  const { source, options, cached } = compilationOf(file);
+  if (existsSync(cached)) return readFileSync(cached, 'utf8');
+  return keep(cached, transformSync(source, options).code);
+}
+
+/** Fills the cache on all cores. Otherwise each test process would compile one file at a time. */
+export async function compileAhead(files) {
+  const missing = files.map(compilationOf).filter(({ cached }) => !existsSync(cached));
+  // A file with a syntax error fails when a test loads it.
+  await Promise.allSettled(
+    missing.map(async ({ source, options, cached }) =>
+      keep(cached, (await transform(source, options)).code),
+    ),
+  );
+}
+
+function compilationOf(file) {
   const source = file === PLANTED?.path ? PLANTED.contents : readFileSync(file, 'utf8');
   const options = {
     loader: 'ts',
@@ -36,8 +53,10 @@ function compile(file) {
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
   };
   const cached = join(CACHE, hash('sha256', JSON.stringify([version, options]) + source));
-  if (existsSync(cached)) return readFileSync(cached, 'utf8');
-  const { code } = transformSync(source, options);
+  return { source, options, cached };
+}
+
+function keep(cached, code) {
   mkdirSync(CACHE, { recursive: true });
   // Other processes must never read half a file.
   writeFileSync(`${cached}.${process.pid}`, code);

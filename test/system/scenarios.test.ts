@@ -1,5 +1,5 @@
 /**
- * Repeats scenarios with a process for each command. `npm test` runs them all within one process.
+ * Repeats scenarios with a process for each command. The other tiers run them all within one process.
  * That takes a fraction of the time, so only a third runs here, unless ALL_SCENARIOS is set.
  */
 import { crc32 } from 'node:zlib';

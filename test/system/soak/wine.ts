@@ -197,5 +197,5 @@ export function runUnderWine(): Promise<string> {
 }
 
 export function runTestsUnderWine(): Promise<string> {
-  return onNewMachine((user) => user.type({ cwd: CHECKOUT }, 'npm test'));
+  return onNewMachine((user) => user.type({ cwd: CHECKOUT }, 'npm test && npm run test:long'));
 }

@@ -73,7 +73,9 @@ export function mergeTable(
     ...dataRowsOf(tables.base),
   ];
   const rows = pairKeylessRows ? similarRows : withReplacedRowsSplit(similarRows, columns, records);
-  const keptColumns = mergeKept<TableColumn>(columns, (column, side) => isColumnEdited(column, side, rows));
+  const keptColumns = mergeKept<TableColumn>(columns, (column, side) =>
+    isColumnEdited(column, side, rows),
+  );
   const keptRows = mergeKept<Row>(rows, (row, side) => isRowEdited(row, side, columns));
   const [kept, lost] = (['later', 'earlier'] as const).map((winner) => {
     const writer = new RowWriter(tables, keptColumns.filter(isKeptBy(winner)), winner);

@@ -1,0 +1,67 @@
+/**
+ * Which tier runs which test files. The fast tier must end within three minutes on two cores,
+ * including the installation and the build. `npm test -- --times` shows what takes its time.
+ */
+
+/** These need only Node.js, but take too long for the fast tier. */
+const LONG_FILES = [
+  // Several devices run whole commands.
+  'test/world/**/*.test.ts',
+  'test/scenarios/@(up|claims|strong|members|files|jobs|history|rights|storage|doctor)/*.test.ts',
+  'test/@(doors|workspace|jobs|refusals|live|board|history|findings|rights|strong|up)/**/*.test.ts',
+  'test/commands/**/*.test.ts',
+  'test/smoke/@(backup|library|sandbox|standalone).test.ts',
+  'test/tree/@(openconflict|latestDate|lateWork).test.ts',
+  'test/repo/restamp.test.ts',
+
+  // They try many random histories, or replay recorded ones.
+  'test/@(model|simulation)/*.test.ts',
+  'test/@(crdt|tree)/**/*.property.test.ts',
+  'test/crdt/@(text|merge)/@(traces|checkpoint|cautious).test.ts',
+  'test/tree/@(overtaken|mergeForms|parseFile|crossed).test.ts',
+  'test/repo/@(deps|deletes|past).test.ts',
+  'test/consensus/@(driver|raft|strong)/@(mutants|history|evaluate.properties).test.ts',
+  'test/conform/traces.test.ts',
+  'test/node/indexTree.test.ts',
+
+  // They try a fault at each step.
+  'test/tree/recover.test.ts',
+  'test/tree/private/review.test.ts',
+  'test/repo/@(healing|indexCopy).test.ts',
+  'test/repo/log/damage.test.ts',
+  'test/sync/resume.test.ts',
+  'test/consensus/driver/faults.test.ts',
+
+  // They go to a limit of size.
+  'test/tree/@(manyFiles|newFiles|largeFiles).test.ts',
+  'test/repo/@(longHistory|floods|revocations).test.ts',
+  'test/repo/log/store.test.ts',
+  'test/sync/manysessions.test.ts',
+  'test/sync/@(storage|relay)/@(exchange|deposit).test.ts',
+  'test/engine/pages.test.ts',
+];
+
+/**
+ * Each tier starts with its longest files, so that no core is idle at the end. It has `moreWorkers`
+ * than there are cores, because tests also wait: system tests for leases and elections in real time.
+ */
+export const TIERS = {
+  fast: {
+    files: [
+      'test/@(scenarios|smoke)/**/*.test.ts',
+      'test/*.test.ts',
+      'test/!(system|scenarios|smoke)/**/*.test.ts',
+    ],
+    except: LONG_FILES,
+    moreWorkers: 0,
+  },
+  long: { files: LONG_FILES, moreWorkers: 1 },
+  system: {
+    files: [
+      'test/system/@(attack|board|soak)/*.test.ts',
+      'test/system/*.test.ts',
+      'test/system/!(attack|board|soak)/**/*.test.ts',
+    ],
+    moreWorkers: 2,
+  },
+};
