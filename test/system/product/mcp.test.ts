@@ -10,7 +10,7 @@ import type { Json } from '../../commands/machine.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
 
 const WN = join(import.meta.dirname, '../../../bin/wn.js');
-const LEASE_MS = 4_000;
+const LEASE_MS = 10_000;
 const TASKS = 12;
 
 for (const [revision, mode] of [
