@@ -16,6 +16,7 @@ import { closeRepositorySession } from '../app/workspace/context.js';
 import { moveDataBesideFiles } from '../app/workspace/sandbox.js';
 import { SCHEMA_PATH } from '../tree/fields/committedSchema.js';
 import { withRepositoryAt, type Repository } from '../app/workspace/repository.js';
+import { WnError } from '../core/errors.js';
 import { showDevice, showId } from '../core/model/ids.js';
 import { sizeText } from '../core/text/sizes.js';
 import type { SkippedPath } from '../tree/paths/names.js';
@@ -78,7 +79,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     here: Flags.boolean({ description: 'Allow the top folder of a Git checkout.' }),
     fresh: Flags.boolean({
       description:
-        'In a workspace: move its history and settings to .wn-former, and start a new workspace with the files.',
+        'In a workspace’s top folder: move its history and settings to .wn-former, and start a new workspace with the files.',
     }),
   };
   static override readonly examples = [
@@ -97,7 +98,14 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     const folder = dir ?? (tasks && !here ? defaultTaskFolder(this.context) : '.');
     const noRecoveryKey = this.flags['no-recovery-key'];
     const options = { folder, name, recoveryKey, noRecoveryKey, here, sandbox };
-    const existing = tasks || sandbox || fresh ? existingWorkspace(this.context, dir) : null;
+    // Only the workspace of this very folder is replaced, not one above it or that of WN_DIR.
+    const where = fresh ? (dir ?? '.') : dir;
+    const existing = tasks || sandbox || fresh ? existingWorkspace(this.context, where) : null;
+    if (fresh && existing === null) {
+      throw new WnError('usage', `${dir ?? 'this folder'} is not the top folder of a workspace`, {
+        hint: 'nothing was changed; run this in the top folder, or leave out --fresh for a new workspace',
+      });
+    }
     // An open batch would keep files of the data open.
     if (existing !== null) await closeRepositorySession(this.context);
     const made =
