@@ -112,6 +112,16 @@ export function isDamagedDataError(error: unknown): error is WnError {
   return error instanceof WnError && error.code === 'damage' && !isDamagedIndexError(error);
 }
 
+/** Null if `read` meets damaged data. */
+export function unlessDamaged<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (isDamagedDataError(error)) return null;
+    throw error;
+  }
+}
+
 /**
  * Returns a `WnError`, so that the caller can continue after an expected failure. Rethrows any
  * other error, since that is a bug.

@@ -9,6 +9,7 @@
  * The time is when the file got its place, so that many new files fill new pages of the index.
  */
 import { bufferOf, fromHex, fromUtf8, toHex, utf8 } from '../../core/bytes.js';
+import { unlessDamaged } from '../../core/errors.js';
 import { stampLog } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath } from '../../core/model/op.js';
@@ -161,8 +162,11 @@ export class FieldSummaryWriter {
   private namesOf(id: NodeId, { created, fields, document }: NodeRecord): string {
     const hasBodyField = shownFieldAt(fields, [ATTRIBUTE.body]) !== undefined;
     if (created?.type !== 'file' || hasBodyField || fields.size > FIELDS_MAX) return UNKNOWN;
-    const start = this.documents.savedStart(id, document, FRONT_MATTER_BYTES_MAX);
-    return namesIn(start, shownFields(fields));
+    // The text may be in a damaged log, and the index must still take the commit.
+    const start = unlessDamaged(() =>
+      this.documents.savedStart(id, document, FRONT_MATTER_BYTES_MAX),
+    );
+    return start === null ? UNKNOWN : namesIn(start, shownFields(fields));
   }
 }
 

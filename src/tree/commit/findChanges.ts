@@ -1,5 +1,5 @@
 /** Scans the working directory, pairs the moves, and takes out what a commit leaves on this device. */
-import { orNull } from '../../core/errors.js';
+import { orNull, unlessDamaged } from '../../core/errors.js';
 import { decodeText } from '../../core/text/textForm.js';
 import { withoutVersionCopies } from '../scan/recordedCopies.js';
 import { textOfEntry } from '../text/editedBase.js';
@@ -62,7 +62,7 @@ function movesIn({ replica, dir, state }: Places, found: ScanResult): DetectedMo
   }
   return findMoves(found, {
     tracked: state.entries,
-    before: (entry) => textOfEntry(replica, entry),
+    before: (entry) => unlessDamaged(() => textOfEntry(replica, entry)),
     now: (item) => {
       const bytes = orNull(() => readForDecoding(dir, item.path));
       const decoded = bytes === null ? null : decodeText(bytes);

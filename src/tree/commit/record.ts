@@ -253,6 +253,7 @@ async function recordMove(
   const parent = folderAt(recording, parentPath(item.path));
   if (parent === null) return;
   if (item.hash !== from.hash && refusesFormerText(recording, from, item.path)) return;
+  if (!isUnchanged(item, from) && refusesDamagedText(recording, from)) return;
   const { node } = from;
   const name = baseName(item.path);
   const { view } = recording.replica;

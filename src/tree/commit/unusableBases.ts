@@ -1,5 +1,5 @@
 /** Leaves out the edits that can't be compared with the version on which they were made. */
-import { isDamagedDataError } from '../../core/errors.js';
+import { unlessDamaged } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { DAMAGE_HINT } from '../../repo/log/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -40,12 +40,7 @@ export function refusesDamagedText(
   { replica, refused }: Recording,
   { node, path, base }: TreeEntry,
 ): boolean {
-  try {
-    if (base !== null) replica.view.text(node);
-    return false;
-  } catch (error) {
-    if (!isDamagedDataError(error)) throw error;
-    refused.push({ path, why: `its last version is damaged here; ${DAMAGE_HINT}` });
-    return true;
-  }
+  if (base === null || unlessDamaged(() => replica.view.text(node)) !== null) return false;
+  refused.push({ path, why: `its last version is damaged here; ${DAMAGE_HINT}` });
+  return true;
 }

@@ -139,6 +139,22 @@ describe('a compressed repository', () => {
       for (const [name, text] of notes(10_000)) assert.equal(ann.read(name), `${text}More.\n`);
     }));
 
+  it('commits moves and deletes of files whose text is damaged, and heals afterwards', () =>
+    inWorld(async (world) => {
+      const ann = await imported(world);
+      const ben = await joined(world, ann);
+      flipBit(ben, /\.segz$/);
+      const kept = notes(10_000).filter((_, at) => at % 3 !== 0);
+      for (const [name] of notes(10_000)) ben.remove(name);
+      for (const [name, text] of kept) ben.write(`old/${name}`, text);
+      ben.write('new.md', 'Something else.\n');
+      await ben.ok('commit', '--force', '-m', 'sort');
+      await ben.ok('sync');
+      await ben.ok('fsck', '--full');
+      for (const [name, text] of kept) assert.equal(ann.read(`old/${name}`), text);
+      assert.deepEqual([ann.has('0.md'), ann.has('new.md')], [false, true]);
+    }));
+
   it('keeps nothing of a purged file', () =>
     inWorld(async (world) => {
       const ann = await imported(world, [...notes(10_000), ['key.md', 'SECRET\n'.repeat(100)]]);
