@@ -1,5 +1,4 @@
 /** Raw deflate with zlib. Compresses large data on the thread pool, and limits the size of inflated data. */
-import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
 import { SEALED_BLOCK_BYTES } from '../core/limits.js';
@@ -9,8 +8,10 @@ export const nodeDeflate: Deflate = {
   async deflateRaw(bytes, effort) {
     const usual = effort === 'fast' ? { level: 1 } : {};
     // A block of a log takes a millisecond, and the way to a thread would add half as much.
-    if (effort === 'fast' && bytes.byteLength <= SEALED_BLOCK_BYTES)
-      return setImmediate(plain(zlib.deflateRawSync(bytes, usual)));
+    if (effort === 'fast' && bytes.byteLength <= SEALED_BLOCK_BYTES) {
+      await new Promise(setImmediate); // lets connections and signals be served between blocks
+      return plain(zlib.deflateRawSync(bytes, usual));
+    }
     const options = looksRandom(bytes) ? { level: 0, chunkSize: outputRoomFor(bytes) } : usual;
     // Looked up here, because that loads zlib, which most commands don't need.
     return plain(await promisify(zlib.deflateRaw)(bytes, options));

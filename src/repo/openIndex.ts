@@ -2,13 +2,8 @@
 import { isDamagedIndexError, WnError } from '../core/errors.js';
 import type { KeyValue } from '../core/ports.js';
 import { isIndexFromThisBoot, removeBootId } from './bootId.js';
-import {
-  INDEX_VERSION,
-  INDEX_VERSION_REBUILDING,
-  key,
-  storedIndexVersion,
-  Tables,
-} from './index/tables.js';
+import { INDEX_VERSION, key, Tables } from './index/tables.js';
+import { INDEX_VERSION_REBUILDING, storedIndexVersion } from './index/version.js';
 import { fitsRepository } from './indexCopy.js';
 import type { Replica } from './replica.js';
 import type { ReplicaState, ReplicaStatePorts } from './replicaState.js';

@@ -7,7 +7,8 @@ import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { readConfig, readCopyIdentity, readJoinCredentials } from './config/configFiles.js';
 import { isIndexFromThisBoot, removeBootId, writeBootId } from './bootId.js';
 import { encodeSeq } from './index/records.js';
-import { INDEX_VERSION, isResumable, key, storedIndexVersion, Tables } from './index/tables.js';
+import { INDEX_VERSION, key, Tables } from './index/tables.js';
+import { isResumable, storedIndexVersion } from './index/version.js';
 import { fitsRepository, removeIndexCopies, restoreIndexCopy } from './indexCopy.js';
 import { withWriterLock } from './lock.js';
 import {

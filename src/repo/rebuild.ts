@@ -10,13 +10,8 @@ import { logId } from '../core/model/ids.js';
 import { indexFormerTexts } from './index/formerTexts.js';
 import type { CommitWithDiskPosition } from './history/history.js';
 import { encodeSeq, PRESENCE_MARKER } from './index/records.js';
-import {
-  forbidResuming,
-  INDEX_VERSION,
-  INDEX_VERSION_REBUILDING,
-  key,
-  TABLE_NAMES,
-} from './index/tables.js';
+import { INDEX_VERSION, key, TABLE_NAMES } from './index/tables.js';
+import { forbidResuming, INDEX_VERSION_REBUILDING } from './index/version.js';
 import { removeIndexCopies } from './indexCopy.js';
 import { reportRebuild } from './lock.js';
 import { damage } from './log/records.js';

@@ -21,13 +21,8 @@ import {
 import type { Chunk } from './history/transfer.js';
 import { writeBootId } from './bootId.js';
 import { encodeSeq, PRESENCE_MARKER } from './index/records.js';
-import {
-  isResumable,
-  key,
-  INDEX_VERSION_REBUILDING,
-  type Tables,
-  storedIndexVersion,
-} from './index/tables.js';
+import { key, type Tables } from './index/tables.js';
+import { isResumable, INDEX_VERSION_REBUILDING, storedIndexVersion } from './index/version.js';
 import { basisOf, fitsRepository } from './indexCopy.js';
 import { IndexCopySchedule } from './indexCopySchedule.js';
 import { CommitIntake } from './intake.js';

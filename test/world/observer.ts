@@ -12,7 +12,8 @@ import {
   Repository,
 } from '../../src/app/workspace/repository.js';
 import { prepareCommand } from '../../src/cli/run.js';
-import { INDEX_VERSION, key, storedIndexVersion, Tables } from '../../src/repo/index/tables.js';
+import { INDEX_VERSION, key, Tables } from '../../src/repo/index/tables.js';
+import { storedIndexVersion } from '../../src/repo/index/version.js';
 import type { MemoryContext } from '../cli/memory.js';
 import type { Json } from '../commands/machine.js';
 import type { SimProcess } from './process.js';

@@ -12,7 +12,7 @@ import type { AdvertisedLogHead } from '../../repo/history/api.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import { runSync } from '../../sync/driver.js';
 import {
-  CheckpointStore,
+  type CheckpointStore,
   lastDeviceAtRemote,
   checkpointsOfRemote,
 } from '../../sync/checkpointStore.js';

@@ -12,7 +12,7 @@ import type { CapId, LogId, NodeId } from '../../core/model/ids.js';
 import type { LogPosition } from '../../core/model/op.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
-import { decodeSeq, encodeSeq, type LogNumber } from './records.js';
+import type { LogNumber } from './records.js';
 
 export type Key = string;
 
@@ -580,23 +580,4 @@ export class Tables {
   close(): Promise<void> {
     return this.stored.close();
   }
-}
-
-/** Stored in place of the version while the index is being rebuilt. */
-export const INDEX_VERSION_REBUILDING = 0;
-
-/** The version that the index was written with. Null if it was never completed. */
-export function storedIndexVersion(tables: Tables): number | null {
-  const version = tables.get(key.meta('version'));
-  return version === undefined ? null : decodeSeq(version);
-}
-
-/** True if the index has the first part of a rebuild, and this program can fold the rest. */
-export function isResumable(tables: Tables): boolean {
-  const version = tables.get(key.meta('resumable'));
-  return version !== undefined && decodeSeq(version) === INDEX_VERSION;
-}
-
-export function forbidResuming(tables: Tables): void {
-  tables.mark(key.meta('resumable'), encodeSeq(INDEX_VERSION_REBUILDING));
 }
