@@ -6,7 +6,7 @@
  * `standIns` replaces the few calls that would use a thread or start a program.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
@@ -38,11 +38,12 @@ const MAY_BE_REPLACED = new RegExp(
     .join('|'),
 );
 
-/** `require` can't load such a package, so it goes into the bundle. There it gets the stand-ins, too. */
-function isEsModule(specifier: string): boolean {
+/** `require` can't load an ES module, nor a package that is installed inside another one. */
+function needsBundling(specifier: string): boolean {
+  if (isBuiltin(specifier)) return false;
   const [name = ''] = /^(@[^/]+\/)?[^/]+/.exec(specifier) ?? [];
   const manifest = join(ROOT, 'node_modules', name, 'package.json');
-  return existsSync(manifest) && JSON.parse(readFileSync(manifest, 'utf8')).type === 'module';
+  return !existsSync(manifest) || JSON.parse(readFileSync(manifest, 'utf8')).type === 'module';
 }
 
 /** A bug to plant: `replacement` takes the place of `pattern` in a file of `src`. */
@@ -65,7 +66,7 @@ const useStandIns: Plugin = {
       return standIn === undefined ? null : { path: join(STAND_INS, standIn) };
     });
     builder.onResolve({ filter: /^[@a-z]/ }, ({ path, kind }) =>
-      kind === 'entry-point' || isEsModule(path) ? null : { path, external: true },
+      kind === 'entry-point' || needsBundling(path) ? null : { path, external: true },
     );
   },
 };
