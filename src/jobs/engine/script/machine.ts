@@ -10,6 +10,7 @@ import { PRELUDE } from './prelude.js';
 
 /** The number of idle VMs that the pool keeps for reuse. Each takes 1.4 MB. */
 const MACHINES_IDLE_MAX = 64;
+const WASM_PAGE_BYTES = 64 * 1024;
 
 /** The data and callbacks that a VM needs for the script that it runs. */
 export interface ScriptHooks {
@@ -101,6 +102,8 @@ export class QuickJsInstance {
 
 export class QuickJsPool {
   private readonly idle: QuickJsInstance[] = [];
+  /** Further idle VMs, until V8 collects them. In a large fleet, hundreds of scripts end at once. */
+  private readonly spare: WeakRef<QuickJsInstance>[] = [];
   /** The memory of a fresh machine, which is the same for all. */
   private fresh: Uint8Array | null = null;
 
@@ -108,9 +111,11 @@ export class QuickJsPool {
 
   /** Returns a new machine, or a used one whose memory was reset. */
   async take(): Promise<QuickJsInstance> {
-    const used = this.idle.pop();
+    let used: QuickJsInstance | undefined;
+    while (used === undefined && this.spare.length > 0) used = this.spare.pop()!.deref();
+    used ??= this.idle.pop();
     if (used !== undefined && this.fresh !== null) {
-      used.bytes.set(this.fresh);
+      resetMemory(used.bytes, this.fresh);
       return used;
     }
     const machine = await QuickJsInstance.create(this.wasm);
@@ -123,9 +128,17 @@ export class QuickJsPool {
   release(machine: QuickJsInstance): void {
     machine.script = NO_SCRIPT;
     const isSmall = machine.bytes.byteLength === this.fresh?.byteLength;
-    if (machine.isReusable && isSmall && this.idle.length < MACHINES_IDLE_MAX) {
-      this.idle.push(machine);
-    }
+    if (!machine.isReusable || !isSmall) return;
+    if (this.idle.length < MACHINES_IDLE_MAX) this.idle.push(machine);
+    else this.spare.push(new WeakRef(machine));
+  }
+}
+
+/** Writes only the pages that differ. Most of the stack is never used, and so takes no memory. */
+function resetMemory(memory: Uint8Array, fresh: Uint8Array): void {
+  for (let at = 0; at < fresh.byteLength; at += WASM_PAGE_BYTES) {
+    const page = fresh.subarray(at, at + WASM_PAGE_BYTES);
+    if (Buffer.compare(memory.subarray(at, at + WASM_PAGE_BYTES), page) !== 0) memory.set(page, at);
   }
 }
 
