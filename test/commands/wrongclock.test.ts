@@ -1,6 +1,5 @@
 /** Commits made while a clock was ahead: they wait for their time, and for nothing else. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../src/core/errors.js';
 import { CLOCK_DRIFT_MAX_MS } from '../../src/core/limits.js';
@@ -28,7 +27,7 @@ describe('a workspace that was made while the clock was ahead', function () {
       const invite = ['invite', '--act', 'write', '--via', desk.folder, '--out', ticket];
       await sharedClock(desk).whileAhead(3 * HOUR_MS, () => desk.ok(...invite));
       const lap = new Machine(desk.root, 'lap');
-      const told = /but the workspace was made at .*wait until .*run wn init there/;
+      const told = /but the workspace was made at .*wait until .*run wn init --fresh there/;
       for (const line of [['join', ticket, lap.folder], ['sync']]) {
         const { exit, failure } = await lap.run(...line);
         assert.equal(exit, 3);
@@ -47,10 +46,8 @@ describe('a workspace that was made while the clock was ahead', function () {
       }
       assert.deepEqual([lap.read('a.md'), desk.read('lap.md')], ['a\n', 'new\n']);
 
-      const anew = join(desk.root, 'anew');
-      cpSync(desk.folder, anew, { recursive: true, filter: (path) => !path.endsWith('.wn') });
-      await desk.ok('-C', anew, 'init');
-      assert.notEqual((await desk.ok('-C', anew, 'commit')).commit, null);
+      await desk.ok('init', '--fresh');
+      assert.notEqual((await desk.ok('commit')).commit, null);
     } finally {
       removeFolder(desk.root);
     }
