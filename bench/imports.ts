@@ -126,6 +126,9 @@ function treeRows(folder: string): Row[] {
   const clones = medians((number) =>
     desks.map(({ tool, cwd }) => tool.clone(cwd, `${cwd}-clone-${number}`)),
   );
+  // A figure counts only if the work was done.
+  for (const { tool, cwd } of desks.slice(0, 1))
+    execFileSync('diff', ['-rq', '-x', tool.store, cwd, `${cwd}-clone-0`], { stdio: 'inherit' });
   return [
     cpuRow(`first commit of 5,800 real files (${Math.round(bytes / MB)} MB)`, commits),
     comparedRow('size of the repository after it', shares, (n) => `${n.toFixed(2)} × the files`),
