@@ -358,13 +358,19 @@ export class Replica extends ReplicaState {
 
   /** Folds the written parts of a large change like those of a killed process: a few at a time. */
   private async foldOwnFromLog(): Promise<void> {
-    const log = this.history.log(this.author.writingLog());
+    const id = this.author.writingLog();
+    const log = this.history.log(id);
     assert(log !== null, 'the log of a change must be in the index');
-    const { onDisk } = this;
+    const [{ onDisk }, lastSeq] = [this, log.stored.seq];
     this.abandon();
     this.fold.onDisk = onDisk;
     try {
       await indexRestOfLog(this, { dev: log.dev, epoch: log.epoch });
+      if (this.history.log(id)?.stored.seq !== lastSeq) {
+        throw new WnError('damage', 'the commit was written, but can’t be read back', {
+          hint: 'your files are untouched; to check the repository: wn fsck',
+        });
+      }
       this.fold.save();
     } catch (error) {
       if (!(error instanceof WnError) || error.code !== 'interrupted') throw error;

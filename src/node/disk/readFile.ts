@@ -50,14 +50,14 @@ export function readRange(
   return readBytes(fd, from, Math.max(0, Math.min(to, stat.size) - from), allocate);
 }
 
-/** Up to `length` bytes, in memory of their own. */
+/** Up to `length` bytes. `allocate` may return a larger buffer. */
 export function readBytes(
   fd: number,
   from: number,
   length: number,
   allocate = unfilled,
 ): Uint8Array {
-  const bytes = new Uint8Array(allocate(length));
+  const bytes = new Uint8Array(allocate(length), 0, length);
   let done = 0;
   while (done < bytes.byteLength) {
     const got = fs.readSync(fd, bytes, done, bytes.byteLength - done, from + done);
