@@ -311,6 +311,9 @@ export function ingestRuns(
     await prepareArrivalsFile(replica);
     let moved = movedLogs(history);
     const restamped = restampedLogs(history).map(({ epoch }) => epoch);
+    // Once such a log is on disk, the next sync wouldn't drop its originals.
+    const hasNewRestamped = (): boolean => restampedLogs(history).length > restamped.length;
+    const logs = new Set(runs.map(({ dev, epoch }) => logId(dev, epoch)));
     for (const run of runs) {
       if (isSuperseded(history, run, moved)) continue;
       if (isLong) replica.progress.show('receiving', held + counts.added + counts.pending, total);
@@ -320,7 +323,8 @@ export function ingestRuns(
         replica.intake.entryWait.giveUp();
         await flushAndSettle(replica);
         quota = new PendingCommitQuota(history, awaitsEntry);
-      } else if (replica.tables.changeCount > UNWRITTEN_CHANGES_MAX) {
+      } else if (replica.tables.changeCount > UNWRITTEN_CHANGES_MAX && !hasNewRestamped()) {
+        noteArrivals(replica, logs);
         await replica.flush(null);
         await replica.progress.step('receiving', held + counts.added + counts.pending, total);
       }
@@ -330,9 +334,7 @@ export function ingestRuns(
       if (fault?.why === FORK_REFUSAL) counts.forks += 1;
       if (isMovedEpoch(run.epoch)) moved = movedLogs(history);
     }
-    if (counts.added + counts.pending > 0) {
-      noteArrivals(replica, new Set(runs.map(({ dev, epoch }) => logId(dev, epoch))));
-    }
+    if (counts.added + counts.pending > 0) noteArrivals(replica, logs);
     await (counts.added > 0 ? flushAndSettle(replica) : replica.flush(null));
     for (const made of restampedLogs(history))
       if (!restamped.includes(made.epoch)) await dropRestampedOriginals(replica, made);
