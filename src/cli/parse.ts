@@ -35,20 +35,10 @@ interface Spec {
   /** The flags of a line without any. All such lines share this object. */
   readonly unset: Readonly<Record<string, unknown>>;
   /** The arguments, if each is a plain word or a list of words. Otherwise null. */
-  readonly words: readonly WordSpec[] | null;
-}
-
-interface WordSpec {
-  readonly name: string;
-  readonly required: boolean;
-  readonly multiple: boolean;
+  readonly words: readonly (readonly [name: string, arg: ArgInput[string]])[] | null;
 }
 
 const specs = new WeakMap<ParsableCommand, Spec>();
-
-function specOf(command: ParsableCommand): Spec {
-  return getOrInsert(specs, command, () => buildSpec(command));
-}
 
 function buildSpec(command: ParsableCommand): Spec {
   const args: ArgInput = {};
@@ -82,17 +72,9 @@ function buildSpec(command: ParsableCommand): Spec {
     }
   }
   const unset = Object.freeze(Object.fromEntries(defaults));
-  return { args, flags, always, byChar, byWord, defaults, unset, words: wordsOf(args) };
-}
-
-function wordsOf(args: ArgInput): readonly WordSpec[] | null {
-  const all = Object.entries(args);
-  if (all.some(([, arg]) => arg.options !== undefined || arg.default !== undefined)) return null;
-  return all.map(([name, arg]) => ({
-    name,
-    required: arg.required === true,
-    multiple: arg.multiple === true,
-  }));
+  const words = Object.entries(args);
+  const arePlain = words.every(([, arg]) => arg.options === undefined && arg.default === undefined);
+  return { args, flags, always, byChar, byWord, defaults, unset, words: arePlain ? words : null };
 }
 
 /**
@@ -108,7 +90,7 @@ function plainArgs(
   }
   const args: Record<string, unknown> = {};
   let next = 0;
-  for (const { name, required, multiple } of words) {
+  for (const [name, { required, multiple }] of words) {
     const given = multiple ? argv.slice(next) : argv.slice(next, next + 1);
     if (given.length === 0 && required) return null;
     if (given.length > 0) args[name] = multiple ? given : given[0];
@@ -156,7 +138,7 @@ export function parseCommandLine(
   command: ParsableCommand,
   argv: readonly string[],
 ): ParsedCommandLine | Promise<ParsedCommandLine> {
-  const spec = specOf(command);
+  const spec = getOrInsert(specs, command, () => buildSpec(command));
   const plain = plainArgs(spec, argv);
   return plain === null ? parseFlags(command, spec, argv) : { args: plain, flags: spec.unset };
 }

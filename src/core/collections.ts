@@ -143,3 +143,10 @@ export function* batches<T>(
   }
   if (batch.length > 0) yield batch;
 }
+
+/** Leaves out the lists that are empty or missing, as results do for the lists that are rare. */
+export function nonEmpty<Lists extends Record<string, readonly unknown[] | undefined>>(
+  lists: Lists,
+): { [Name in keyof Lists]?: NonNullable<Lists[Name]> } {
+  return Object.fromEntries(Object.entries(lists).filter(([, list]) => list?.length)) as object;
+}

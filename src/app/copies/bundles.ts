@@ -14,7 +14,7 @@ import type { Context } from '../workspace/context.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { openCurrentRepository, openRepositoryToHeal } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
-import { entryWaitWarnings } from '../results/entryWait.js';
+import { entryWaitWarnings } from '../results/waits.js';
 import { quarantineCountIfGrown } from '../results/quarantined.js';
 import {
   missingContentNotes,

@@ -1,6 +1,8 @@
 /** The checks of `wn doctor` for the service of `wn up`, and for disks. */
 import { sizeText } from '../../core/text/sizes.js';
 import { freeDiskBytes, ROOM_BYTES_MIN } from '../../node/disk/faults.js';
+import { readScrubState } from '../../repo/upkeep/api.js';
+import { countWithNoun, timeAgoText } from '../results/counted.js';
 import { readUpState } from '../live/upState.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
@@ -30,4 +32,31 @@ export function checkDisk(
   else if (freeBytes < LOW_DISK_BYTES)
     findings.push(warning(`the disk of this copy has only ${sizeText(freeBytes)} free`, repair));
   return orOk(findings, 'has room');
+}
+
+/** Damage in this copy comes from the list of findings. */
+export function checkDamage(
+  { replica: { ports } }: Repository,
+  probes: readonly RemoteProbe[],
+): readonly Finding[] {
+  const findings = probes
+    .filter(({ isDamaged }) => isDamaged)
+    .map(({ name }) =>
+      problem(
+        `${name} has damaged data`,
+        `to heal it, run here or on another device: wn sync ${name}; for details, run there: wn fsck`,
+      ),
+    );
+  for (const { name, damagedFiles = 0 } of probes) {
+    const what = `${name} has ${countWithNoun(damagedFiles, 'damaged file')}`;
+    if (damagedFiles > 0)
+      findings.push(
+        problem(what, `to heal it, run here or on another device: wn sync ${name}`, name),
+      );
+  }
+  const state = readScrubState(ports.storage);
+  // A small copy is read whole at each sync, which needs no line.
+  if (state === null || state.isSmall || state.passMs === null) return findings;
+  const age = timeAgoText(ports.clock.wallMs() - state.passMs);
+  return [...findings, ok(`the last check of all stored data ended ${age}`)];
 }

@@ -81,10 +81,8 @@ export function checkVersions(
   probes: readonly RemoteProbe[],
 ): readonly Finding[] {
   const peers = new Map<string, { readonly name: string; readonly program: string | undefined }>();
-  for (const { device, name, self, right, version } of listDevicesByTicket(replica, {
-    limit: 0,
-    after: undefined,
-  }).items) {
+  const { items } = listDevicesByTicket(replica, { limit: 0, after: undefined });
+  for (const { device, name, self, right, version } of items) {
     if (!self && right?.valid === true && version !== undefined)
       peers.set(device, { name: deviceNameOrShortKey(device, name), program: version });
   }

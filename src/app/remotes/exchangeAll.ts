@@ -30,7 +30,7 @@ import { seedNewRemotes } from './seeding.js';
 import { isWnUrl } from './connect/address.js';
 import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
-import { entryWaitWarnings } from '../results/entryWait.js';
+import { entryWaitWarnings } from '../results/waits.js';
 import { quarantineCountIfGrown, quarantineText } from '../results/quarantined.js';
 import {
   missingContentNotes,

@@ -7,7 +7,7 @@ import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import type { Endpoint } from './endpoint.js';
 import type { ExchangeContext } from './exchangeContext.js';
-import { waitingMoveWarnings } from '../results/waitingMoves.js';
+import { waitingMoveWarnings } from '../results/waits.js';
 import { checkForDamage } from '../workspace/healing.js';
 
 /** Enough to find the fork, fetch the other branch, and collect the signatures of both sides. */

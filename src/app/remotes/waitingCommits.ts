@@ -7,8 +7,7 @@ import type { Replica } from '../../repo/replica.js';
 import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
 import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
-import { entryWaitWarnings } from '../results/entryWait.js';
-import { waitingMoveWarnings } from '../results/waitingMoves.js';
+import { entryWaitWarnings, waitingMoveWarnings } from '../results/waits.js';
 import { wasDeviceRevoked } from './refusals.js';
 
 export interface CommitWait {

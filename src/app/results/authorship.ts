@@ -44,6 +44,16 @@ export function deviceIdAndName(replica: Replica, device: DeviceId): DeviceIdAnd
   return { device: showDevice(device), deviceName };
 }
 
+export interface ClaimOwner {
+  readonly owner: string;
+  readonly ownerName: string | null;
+}
+
+export function ownerOf(replica: Replica, owner: DeviceId): ClaimOwner {
+  const { device, deviceName } = deviceIdAndName(replica, owner);
+  return { owner: device, ownerName: deviceName };
+}
+
 export function deviceAndMember(replica: Replica, device: DeviceId): DeviceAndMember {
   const member = memberNameOf(replica, device);
   const deviceName = ownNameOf(replica, device);

@@ -1,4 +1,5 @@
 /** The result of every command that commits, including undo and redo. */
+import { nonEmpty } from '../../core/collections.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import type { BoundFile } from '../../tree/commit/boundFiles.js';
@@ -83,40 +84,26 @@ export function commitResult(
   committed: CommitOutcome,
   notices: CommitNotices = {},
 ): CommitCommandResult {
-  const { commit, ops, refused, late = [], invalid = [], remade = 0, strong } = committed;
-  const { unwritten = [], unsynced = [] } = committed.materialised ?? {};
+  const { commit, ops, refused, late, invalid, remade = 0, strong } = committed;
+  const { unwritten, unsynced } = committed.materialised ?? {};
+  const id = commit?.id ?? strong?.request ?? null;
+  const hlc = commit?.header.hlc ?? strong?.hlc ?? null;
   const claimed = claimedFilesOf(committed);
   return {
-    ...idAndTimeOf(committed),
+    commit: id === null ? null : showId(id),
+    hlc: hlc === null ? null : showHlc(hlc),
     ops,
     level: commit === null && strong !== undefined ? 'strong' : 'local',
     refused,
-    ...(late.length > 0 && { late }),
-    ...(invalid.length > 0 && { invalid }),
+    ...nonEmpty({ late, invalid }),
     ...(remade > 0 && { remade }),
-    ...(unwritten.length > 0 && { unwritten }),
-    ...(unsynced.length > 0 && { unsynced }),
-    ...(claimed.length > 0 && { claimed }),
-    ...Object.fromEntries(Object.entries(notices).filter(([, list]) => list.length > 0)),
+    ...nonEmpty({ unwritten, unsynced, claimed, ...notices }),
     ...(strong && strongPartResult(strong)),
   };
 }
 
-/** Those of the ordinary commit, or else of the strong one. */
-function idAndTimeOf({
-  commit,
-  strong,
-}: CommitOutcome): Pick<CommitCommandResult, 'commit' | 'hlc'> {
-  const id = commit?.id ?? strong?.request ?? null;
-  const hlc = commit?.header.hlc ?? strong?.hlc ?? null;
-  return { commit: id === null ? null : showId(id), hlc: hlc === null ? null : showHlc(hlc) };
-}
-
 /** The changed files that others have claimed, each once. */
-function claimedFilesOf({
-  claimed = [],
-  strong,
-}: CommitOutcome): NonNullable<CommitOutcome['claimed']> {
+function claimedFilesOf({ claimed = [], strong }: CommitOutcome): readonly ClaimedFile[] {
   const all = [...claimed, ...(strong?.claimed ?? [])];
   return [...new Map(all.map((file) => [file.path, file])).values()];
 }
@@ -126,7 +113,7 @@ function strongPartResult({
   term,
   receipt,
   bound,
-  undecided = [],
+  undecided,
   values = new Map(),
 }: StrongCommitInfo): Partial<CommitCommandResult> {
   const shown = [...values].map(([name, value]) => [name, fieldValueForJson(value)] as const);
@@ -135,8 +122,7 @@ function strongPartResult({
     term,
     outcome: 'accepted',
     ...(receipt !== null && { receipt }),
-    ...(bound.length > 0 && { bound }),
-    ...(undecided.length > 0 && { undecided }),
+    ...nonEmpty({ bound, undecided }),
     ...(shown.length > 0 && { values: Object.fromEntries(shown) }),
   };
 }

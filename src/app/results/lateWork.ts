@@ -7,7 +7,7 @@ import type { Replica } from '../../repo/replica.js';
 import { commitsOfLateWork, type LateConflict } from '../../tree/conflicts/lateWork.js';
 import { textEdits } from '../../tree/history/inverseText.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { deviceIdAndName } from './authorship.js';
+import { ownerOf, type ClaimOwner } from './authorship.js';
 import { opResult, opText, type OpResult } from './operations.js';
 
 export interface LateWorkResult {
@@ -16,22 +16,17 @@ export interface LateWorkResult {
   /** The token of the claim that the work was done under. */
   readonly token: number;
   /** The holder who began without the work. */
-  readonly next: {
-    readonly owner: string;
-    readonly ownerName: string | null;
-    readonly token: number;
-  };
+  readonly next: ClaimOwner & { readonly token: number };
   /** The late commits that changed this file, oldest first. */
   readonly commits: readonly string[];
 }
 
 export function lateWorkResult(replica: Replica, work: LateConflict): LateWorkResult {
   const { claim, next, changes } = work;
-  const { device: owner, deviceName: ownerName } = deviceIdAndName(replica, next.owner);
   return {
     claim: lastKnownPath(replica.view, claim.node),
     token: claim.token,
-    next: { owner, ownerName, token: next.token },
+    next: { ...ownerOf(replica, next.owner), token: next.token },
     commits: changes.map((ref) => showId(replica.history.record(ref)?.id ?? '')),
   };
 }

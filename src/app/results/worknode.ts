@@ -17,7 +17,7 @@ import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import type { Task } from '../../tree/tasks/references.js';
 import { readFields } from '../../tree/text/readFields.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
-import { authorship, deviceIdAndName, type Authorship } from './authorship.js';
+import { authorship, ownerOf, type Authorship, type ClaimOwner } from './authorship.js';
 import { fieldName } from './operations.js';
 
 export interface WorknodeResult extends Partial<Authorship>, ClaimAndOwnedFields {
@@ -139,12 +139,7 @@ export interface ClaimAndOwnedFields {
    * Fields that only strong commits may write, each with the index of the entry that wrote it last.
    */
   readonly owned?: Readonly<Record<string, number>>;
-  readonly claim?: {
-    readonly owner: string;
-    readonly ownerName: string | null;
-    readonly token: number;
-    readonly until: string;
-  };
+  readonly claim?: ClaimOwner & { readonly token: number; readonly until: string };
 }
 
 /** Empty for a worknode without strong state. */
@@ -167,9 +162,4 @@ export function claimAndOwnedFields(
       },
     }),
   };
-}
-
-function ownerOf(replica: Replica, owner: string): { owner: string; ownerName: string | null } {
-  const { device, deviceName } = deviceIdAndName(replica, owner);
-  return { owner: device, ownerName: deviceName };
 }

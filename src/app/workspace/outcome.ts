@@ -2,6 +2,7 @@
  * The result of a command, as an exit code and a JSON document. The command's `render` makes the
  * text for people. Prints nothing.
  */
+import { toHex } from '../../core/bytes.js';
 import {
   EXIT_BY_ERROR_CODE,
   EXIT,
@@ -65,31 +66,23 @@ export function endingOf<Result>(returned: Outcome<Result>): CommandEnding<Resul
 }
 
 export function endingOfError(error: WnError): CommandEnding {
-  return error.result === undefined
-    ? { failure: error, exit: error.exit }
-    : { failure: error, exit: error.exit, result: error.result };
-}
-
-function toJson(value: unknown): unknown {
-  if (typeof value === 'bigint') {
-    return Number.isSafeInteger(Number(value)) ? Number(value) : value.toString();
-  }
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
-  if (value instanceof Set) return [...(value as Set<unknown>)].sort();
-  if (value instanceof Map) return Object.fromEntries(value as Map<string, unknown>);
-  return value;
+  const { exit, result } = error;
+  return { failure: error, exit, ...(result !== undefined && { result }) };
 }
 
 /**
  * The replacer for `JSON.stringify`. Reads bytes from `this[key]`, because a Buffer's own `toJSON`
  * has already converted `value`.
  */
-function replacer(this: unknown, key: string, value: unknown): unknown {
-  return toJson(
-    (this as Record<string, unknown>)[key] instanceof Uint8Array
-      ? (this as Record<string, unknown>)[key]
-      : value,
-  );
+function replacer(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  const original = this[key];
+  if (original instanceof Uint8Array) return toHex(original);
+  if (typeof value === 'bigint') {
+    return Number.isSafeInteger(Number(value)) ? Number(value) : value.toString();
+  }
+  if (value instanceof Set) return [...(value as Set<unknown>)].sort();
+  if (value instanceof Map) return Object.fromEntries(value as Map<string, unknown>);
+  return value;
 }
 
 /** True if `JSON.stringify` needs no replacer. Without one it is several times faster. */

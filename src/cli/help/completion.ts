@@ -2,6 +2,7 @@
  * Completion scripts for bash, zsh and fish. Each script contains all commands and flags, so that
  * the tab key starts no process. The shell itself completes paths.
  */
+import { groupBy } from '../../core/collections.js';
 import type { CommandDescription, FlagDescription } from './describe.js';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
@@ -26,12 +27,7 @@ function flagWords(flag: FlagDescription): string[] {
 
 /** Groups commands by their first word. */
 function tree(commands: readonly CommandDescription[]): Map<string, CommandDescription[]> {
-  const topics = new Map<string, CommandDescription[]>();
-  for (const command of commands) {
-    const [first = ''] = command.id.split(' ');
-    topics.set(first, [...(topics.get(first) ?? []), command]);
-  }
-  return topics;
+  return groupBy(commands, ({ id }) => id.split(' ')[0]!);
 }
 
 function secondWords(commands: readonly CommandDescription[]): string[] {

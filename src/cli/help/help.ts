@@ -31,13 +31,8 @@ export function usageLine(command: CommandDescription): string {
     ...command.args.map(argLabel),
     ...required.map((flag) => `--${flag.name} ${flagValue(flag)}`),
   ];
-  if (
-    command.flags.some(
-      (flag) => flag.helpGroup !== GLOBAL_FLAGS_HELP_GROUP && flag.required !== true,
-    )
-  ) {
+  if (command.flags.some((flag) => !isGlobalFlag(flag) && flag.required !== true))
     parts.push('[flags]');
-  }
   if (command.trailing !== undefined) parts.push(`[-- ${command.trailing}…]`);
   return parts.join(' ');
 }
