@@ -10,6 +10,11 @@ export function bufferOf({ buffer, byteOffset, byteLength }: Uint8Array): Buffer
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 
+/** The same bytes as a plain Uint8Array, whose `slice` copies, unlike a Buffer's. */
+export function plainBytes({ buffer, byteOffset, byteLength }: Uint8Array): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength);
+}
+
 /** The functions that `toString` calls after it has looked up the encoding, which takes as long. */
 interface SlicingBuffer extends Buffer {
   hexSlice(start: number, end: number): string;

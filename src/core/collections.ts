@@ -34,9 +34,7 @@ export function groupBy<K, V>(items: Iterable<V>, keyOf: (item: V) => K): Map<K,
 
 /** Returns the number that `numbers` has for `key`. Adds a new key with the next unused number. */
 export function internKey<K>(key: K, numbers: Map<K, number>): number {
-  let number = numbers.get(key);
-  if (number === undefined) numbers.set(key, (number = numbers.size));
-  return number;
+  return getOrInsert(numbers, key, () => numbers.size);
 }
 
 /** In a sorted list of `length` items, the index of the first one that isn't before a value. */
@@ -121,6 +119,11 @@ export class RecentCache<K, V> {
     this.fresh.clear();
     this.old.clear();
   }
+}
+
+/** Splits a list into parts of `count` items. The last may be shorter. */
+export function slicesOf<T>(items: readonly T[], count: number): readonly (readonly T[])[] {
+  return [...batches(items, () => 1, count)];
 }
 
 /** Splits items into batches of limited size and count. Each has at least one item. */

@@ -62,7 +62,7 @@ export type ErrorCode = keyof typeof EXIT_BY_ERROR_CODE;
 
 export interface WnErrorOptions {
   /** What to do next, as one sentence or a command. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   /** More facts for `--json` (`error.owner`, …). */
   readonly details?: Readonly<Record<string, unknown>>;
   /** A result that accompanies the failure (exit 3, exit 16 of `fsck`). */
@@ -96,6 +96,20 @@ export class WnError extends Error {
   }
 }
 
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean {
+  return error instanceof WnError && codes.includes(error.code);
+}
+
+/** Whether `error` is a `WnError` with one of these values in `details.reason`. */
+export function hasReason(error: unknown, ...reasons: readonly unknown[]): boolean {
+  return error instanceof WnError && reasons.includes(error.details['reason']);
+}
+
+/** The message of anything that was thrown. */
+export function errorText(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** The same failure with other advice. */
 export function withHint(error: WnError, hint: string): WnError {
   return new WnError(error.code, error.message, { hint, details: error.details, cause: error });
@@ -114,10 +128,15 @@ export function isDamagedDataError(error: unknown): error is WnError {
 
 /** Null if `read` meets damaged data. */
 export function unlessDamaged<T>(read: () => T): T | null {
+  return nullIfThrows(isDamagedDataError, read);
+}
+
+/** The result of `run`. Null if it throws an error that `isExpected`. */
+export function nullIfThrows<T>(isExpected: (error: unknown) => boolean, run: () => T): T | null {
   try {
-    return read();
+    return run();
   } catch (error) {
-    if (isDamagedDataError(error)) return null;
+    if (isExpected(error)) return null;
     throw error;
   }
 }
@@ -141,12 +160,7 @@ export function nullOn(...codes: readonly ErrorCode[]): (error: unknown) => null
 
 /** The result of `run`. Null if it throws a `WnError`; with `code`, only one that has this code. */
 export function orNull<T>(run: () => T, code?: ErrorCode): T | null {
-  try {
-    return run();
-  } catch (error) {
-    if (error instanceof WnError && (code === undefined || error.code === code)) return null;
-    throw error;
-  }
+  return nullIfThrows((error) => error instanceof WnError && (!code || error.code === code), run);
 }
 
 /**
@@ -168,12 +182,7 @@ export function isBadSector(error: unknown): boolean {
 
 /** The result of `read`. Null if the disk couldn't read the bytes. */
 export function unlessBadSector<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (isBadSector(error)) return null;
-    throw error;
-  }
+  return nullIfThrows(isBadSector, read);
 }
 
 export function damagedIndexError(cause?: unknown): WnError {
@@ -185,7 +194,7 @@ export function damagedIndexError(cause?: unknown): WnError {
 }
 
 export function isDamagedIndexError(error: unknown): boolean {
-  return error instanceof WnError && error.code === 'damage' && error.details['reason'] === 'index';
+  return hasCode(error, 'damage') && hasReason(error, 'index');
 }
 
 /**

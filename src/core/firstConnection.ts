@@ -1,5 +1,6 @@
 /** The one dialler: tries several ways side by side, and keeps the first connection. */
 import { WnError } from './errors.js';
+import { whenAborted } from './listeners.js';
 import type { Clock, SecureChannel } from './ports.js';
 import { sleep } from './retry.js';
 
@@ -53,7 +54,7 @@ export async function firstConnection<Connection, Attempt>(
     await close(connection);
     throw givenUpError();
   };
-  let giveUp = stopOthers;
+  let forgetSignal = (): void => undefined;
   startNext();
   try {
     return await new Promise((resolve, reject) => {
@@ -64,13 +65,11 @@ export async function firstConnection<Connection, Attempt>(
         const failures = runs.flatMap(({ attempt, error }) => (error ? [{ attempt, error }] : []));
         if (failures.length === runs.length) resolve({ failures });
       };
-      giveUp = () => {
+      forgetSignal = whenAborted(signal, () => {
         stopOthers();
         // Most attempts end at once, and their errors say more. The others aren't waited for.
         clock.after(0, () => runs.forEach((run) => onFailure(run, run.error ?? givenUpError())));
-      };
-      signal?.addEventListener('abort', giveUp);
-      if (signal?.aborted === true) giveUp();
+      });
       if (runs.length === 0) resolve({ failures: [] });
       for (const run of runs) {
         dial(run).then(
@@ -80,7 +79,7 @@ export async function firstConnection<Connection, Attempt>(
       }
     });
   } finally {
-    signal?.removeEventListener('abort', giveUp);
+    forgetSignal();
     stopOthers();
   }
 }

@@ -5,7 +5,9 @@
  */
 import type { CapLookup } from '../caps/attenuate.js';
 import { capLookupFromChain } from '../caps/ticket.js';
+import { getOrInsert } from '../core/collections.js';
 import { isDamagedIndexError } from '../core/errors.js';
+import { Listeners } from '../core/listeners.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { sleep } from '../core/retry.js';
 import { tryCatchUp } from '../repo/openIndex.js';
@@ -56,7 +58,7 @@ export class SharedReplica {
   private readonly listeners = new Set<() => void>();
   /** Set while `notify` calls listeners. */
   private sharedAnswers: Map<string, unknown> | null = null;
-  private readonly promptListeners = new Set<() => void>();
+  private readonly promptListeners = new Listeners();
   /** `due`: listeners must still be notified. `sent`: they were, less than `FORWARD_MS` ago. */
   private notification: 'none' | 'due' | 'sent' = 'none';
   /**
@@ -95,14 +97,11 @@ export class SharedReplica {
   }
 
   /** Like `listen`, without the pause between notifications, and maybe during a write. */
-  listenPromptly(listener: () => void): () => void {
-    this.promptListeners.add(listener);
-    return () => void this.promptListeners.delete(listener);
-  }
+  readonly listenPromptly = this.promptListeners.add;
 
   /** Notifies all listeners. Changes that follow within a short time cause one more notification. */
   announce(): void {
-    for (const listener of this.promptListeners) listener();
+    this.promptListeners.notify();
     const isQuiet = this.notification === 'none';
     this.notification = 'due';
     if (isQuiet) this.clock.after(0, () => this.notifyIfDue());
@@ -146,7 +145,7 @@ export class SharedReplica {
   }
 
   private async notify(): Promise<void> {
-    for (const listener of this.promptListeners) listener();
+    this.promptListeners.notify();
     const waiting = [...this.listeners];
     while (waiting.length > 0) {
       await this.lock.reading();
@@ -163,9 +162,7 @@ export class SharedReplica {
   /** Listeners that are notified in one turn ask the same of the replica, which can't change meanwhile. */
   answerOnce<T>(question: string, answer: () => T): T {
     const answers = this.sharedAnswers;
-    if (answers === null) return answer();
-    if (!answers.has(question)) answers.set(question, answer());
-    return answers.get(question) as T;
+    return answers === null ? answer() : (getOrInsert(answers, question, answer) as T);
   }
 
   /** Runs a write that doesn't belong to a session. */

@@ -1,4 +1,5 @@
 /** The sessions in which other devices follow a live workspace now, whichever side has dialled. */
+import { Listeners } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { AdvertisedLogHead } from '../../repo/history/api.js';
 import type { VouchRequest } from '../../sync/session/vouching.js';
@@ -19,10 +20,10 @@ export interface FollowSession {
 
 export class FollowSessions {
   private readonly sessions = new Set<FollowSession>();
-  private readonly listeners = new Set<(session: FollowSession) => void>();
+  private readonly listeners = new Listeners<[FollowSession]>();
   /** What each session's peer has last said about the other anchors. */
   private readonly vouches = new Set<{ device: DeviceId | null; anchors: readonly DeviceId[] }>();
-  private readonly vouchListeners = new Set<() => void>();
+  private readonly vouchListeners = new Listeners();
 
   /** For a session that this side has dialled. Call `end` when the session is over. */
   hearVouches(device: DeviceId | null): VouchRequest & { readonly end: () => void } {
@@ -31,7 +32,7 @@ export class FollowSessions {
       heard.anchors = anchors;
       if (anchors.length > 0) this.vouches.add(heard);
       else if (!this.vouches.delete(heard)) return;
-      for (const listener of this.vouchListeners) listener();
+      this.vouchListeners.notify();
     };
     return { hasUnconfirmed: false, onVouch: ({ anchors }) => note(anchors), end: () => note([]) };
   }
@@ -43,30 +44,24 @@ export class FollowSessions {
   }
 
   /** Returns a function to stop. */
-  listenForVouches(listener: () => void): () => void {
-    this.vouchListeners.add(listener);
-    return () => void this.vouchListeners.delete(listener);
-  }
+  readonly listenForVouches = this.vouchListeners.add;
 
   of(device: DeviceId): readonly FollowSession[] {
     return [...this.sessions].filter((session) => session.device === device);
   }
 
   /** Calls `listener` when a session begins, moves commits or ends. Returns a function to stop. */
-  listen(listener: (session: FollowSession) => void): () => void {
-    this.listeners.add(listener);
-    return () => void this.listeners.delete(listener);
-  }
+  readonly listen = this.listeners.add;
 
   /** Call this once both sides are up to date, and after each later progress. */
   update(session: FollowSession | null): void {
     if (session === null) return;
     this.sessions.add(session);
-    for (const listener of this.listeners) listener(session);
+    this.listeners.notify(session);
   }
 
   remove(session: FollowSession | null): void {
     if (session === null || !this.sessions.delete(session)) return;
-    for (const listener of this.listeners) listener(session);
+    this.listeners.notify(session);
   }
 }

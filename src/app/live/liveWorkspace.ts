@@ -11,6 +11,7 @@ import { setMaxListeners } from 'node:events';
 import { existsSync } from 'node:fs';
 import { BackgroundTask, type BackgroundWork } from '../../core/backgroundTask.js';
 import { WnError } from '../../core/errors.js';
+import { Listeners } from '../../core/listeners.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { catchIndexDamage } from '../../repo/openIndex.js';
 import { SharedReplica } from '../../sync/shared.js';
@@ -78,7 +79,7 @@ export class LiveWorkspace {
   readonly sessions = new FollowSessions();
   private readonly closing = new AbortController();
   private readonly tasks = new Set<BackgroundTask>();
-  private readonly configListeners = new Set<() => void>();
+  private readonly configListeners = new Listeners();
   private readonly poller: BackgroundTask;
   private readonly stopCompressing: () => Promise<void>;
   private indexWatch: FolderWatch | null = null;
@@ -135,10 +136,7 @@ export class LiveWorkspace {
   }
 
   /** Calls `listener` on such a notification for the configuration. Returns a function to stop. */
-  onConfigChange(listener: () => void): () => void {
-    this.configListeners.add(listener);
-    return () => void this.configListeners.delete(listener);
-  }
+  readonly onConfigChange = this.configListeners.add;
 
   /** Runs `work` between two writes. Until its first `await`, it sees one durable state. */
   read<T>(work: () => T): Promise<T> {
@@ -283,7 +281,7 @@ export class LiveWorkspace {
     const { clock, watchFolders } = this.context;
     this.indexWatch = watchFolders(this.repository.location.data, (path) => {
       if (path !== INDEX_FOLDER && path !== '') this.getsNotifications = true;
-      if (path === 'config') for (const listener of this.configListeners) listener();
+      if (path === 'config') this.configListeners.notify();
       if (!path.startsWith(INDEX_FOLDER)) return;
       this.poller.schedule(Math.max(0, this.lastPollMs + POLL_GAP_MS - clock.monotonicMs()));
     });

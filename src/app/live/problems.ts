@@ -1,5 +1,6 @@
 /** What doesn't work in a live workspace now. Background work sets a problem, and clears it again. */
 import type { WnError } from '../../core/errors.js';
+import { Listeners } from '../../core/listeners.js';
 import type { Clock } from '../../core/ports.js';
 
 export type LiveProblemKind =
@@ -27,11 +28,10 @@ export interface LiveProblem {
 }
 
 /** Receives a problem that is new or has a new message, and null when one is solved. */
-type ProblemListener = (problem: LiveProblem | null) => void;
 
 export class LiveProblems {
   private readonly problems = new Map<string, LiveProblem>();
-  private readonly listeners = new Set<ProblemListener>();
+  private readonly listeners = new Listeners<[LiveProblem | null]>();
 
   constructor(private readonly clock: Clock) {}
 
@@ -58,14 +58,11 @@ export class LiveProblems {
       const sinceMs = before?.sinceMs ?? this.clock.wallMs();
       this.problems.set(key, { kind, subject, message, ...(hint && { hint }), sinceMs });
     }
-    for (const listener of this.listeners) listener(this.problems.get(key) ?? null);
+    this.listeners.notify(this.problems.get(key) ?? null);
   }
 
   /** Returns a function that stops the calls. */
-  listen(listener: ProblemListener): () => void {
-    this.listeners.add(listener);
-    return () => void this.listeners.delete(listener);
-  }
+  readonly listen = this.listeners.add;
 }
 
 export function problemText({ message, hint }: LiveProblem): string {

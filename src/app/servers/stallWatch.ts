@@ -2,6 +2,7 @@
  * Notices that an anchor's disk hangs while its process still runs. Such an anchor would keep its
  * callers waiting, so it first falls silent and then hangs up, and they turn to another anchor.
  */
+import { Listeners } from '../../core/listeners.js';
 import type { Clock } from '../../core/ports.js';
 import { sleep } from '../../core/retry.js';
 import type { ServerLog } from './log.js';
@@ -17,7 +18,7 @@ export class StallWatch {
   isHung = false;
   /** The unfinished writes, oldest first. */
   private readonly writes = new Set<{ readonly sinceMs: number }>();
-  private readonly listeners = new Set<() => void>();
+  private readonly listeners = new Listeners();
   private countedMs = 0;
   private isChecking = false;
 
@@ -50,10 +51,7 @@ export class StallWatch {
   }
 
   /** Returns a function that stops the calls of `listener`. */
-  onHang(listener: () => void): () => void {
-    this.listeners.add(listener);
-    return () => void this.listeners.delete(listener);
-  }
+  readonly onHang = this.listeners.add;
 
   private get waitedMs(): number {
     const [oldest] = this.writes;
@@ -81,6 +79,6 @@ export class StallWatch {
       why: `a write has waited for ${Math.floor(waitedMs / 1000)} s; nothing that was acknowledged is lost`,
       next: 'check the disk; the anchor refuses all callers, and goes on by itself once the disk answers',
     });
-    for (const listener of [...this.listeners]) listener();
+    this.listeners.notify();
   }
 }

@@ -1,6 +1,7 @@
 /**
  * What the board keeps for each device that works on it, and the events that it sends to browsers.
  */
+import { Listeners } from '../../core/listeners.js';
 import { showId } from '../../core/model/ids.js';
 import { semaphore } from '../../core/pool.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
@@ -24,8 +25,6 @@ import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { fetchRevivedBlobs } from '../../app/remotes/oldVersions.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { withHandIn } from '../../app/strong/withHandIn.js';
-
-type Listener = (news: BoardEvent) => void;
 
 /** A device that works on the board: this machine's own, or a guest. */
 export class BoardSession {
@@ -107,7 +106,7 @@ const CLAIM_CHANGES: ReadonlySet<FileEventKind> = new Set([
 
 /** Tells the open pages of one workspace which parts they must load again. */
 export class EventFeed {
-  private readonly listeners = new Set<Listener>();
+  private readonly listeners = new Listeners<[BoardEvent]>();
 
   constructor(private readonly live: LiveWorkspace) {}
 
@@ -116,13 +115,10 @@ export class EventFeed {
   }
 
   /** Returns a function that removes the listener. */
-  listen(listener: Listener): () => void {
-    this.listeners.add(listener);
-    return () => void this.listeners.delete(listener);
-  }
+  readonly listen = this.listeners.add;
 
   publish(news: BoardEvent): void {
-    for (const listener of [...this.listeners]) listener(news);
+    this.listeners.notify(news);
   }
 
   /** Publishes the changes of the workspace until `signal` is aborted. */

@@ -9,6 +9,7 @@
 import { equalBytes, utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
+import { Listeners } from '../../core/listeners.js';
 import type { Commit } from '../../core/model/commit.js';
 import { logId, type LogId, type NodeId } from '../../core/model/ids.js';
 import type { Path, Storage } from '../../core/ports.js';
@@ -74,7 +75,7 @@ export class KnownDamage {
   /** Commits that have arrived for damaged segments, by `commitKey`, until their segment is whole. */
   readonly replacements = new Map<string, Commit>();
   private readonly suspected = new Set<Path>();
-  private readonly listeners = new Set<() => void>();
+  private readonly listeners = new Listeners();
   private cached = { bytes: new Uint8Array() as Uint8Array, state: NO_DAMAGE };
 
   constructor(
@@ -131,7 +132,7 @@ export class KnownDamage {
     this.suspected.add(file);
     // On a full or read-only disk, only this process knows.
     this.storage.append(SUSPECTS, utf8(`${file}\n`)).catch(() => undefined);
-    this.notify();
+    this.listeners.notify();
   }
 
   get hasSuspects(): boolean {
@@ -147,10 +148,7 @@ export class KnownDamage {
   }
 
   /** Calls `listener` after this process has named a suspect or changed the record, maybe in a write. */
-  listen(listener: () => void): () => void {
-    this.listeners.add(listener);
-    return () => void this.listeners.delete(listener);
-  }
+  readonly listen = this.listeners.add;
 
   /** Needs the writer lock, like all methods below. Durable once resolved. */
   async update(change: Partial<DamageState>, healed?: Partial<HealedCounts>): Promise<void> {
@@ -161,7 +159,7 @@ export class KnownDamage {
     await this.storage.replace(KNOWN, utf8(text));
     if (healed !== undefined && !this.lacksData)
       for (const file of await this.storage.list(SET_ASIDE_FOLDER)) await this.storage.remove(file);
-    this.notify();
+    this.listeners.notify();
   }
 
   /** Null clears the subject's damage. */
@@ -206,10 +204,6 @@ export class KnownDamage {
   /** An empty read is the quickest way to see that there is no file, which is the usual case. */
   private read(path: Path): Uint8Array | null {
     return this.storage.readSync(path, 0, 0) && this.storage.readSync(path);
-  }
-
-  private notify(): void {
-    for (const listener of this.listeners) listener();
   }
 }
 
