@@ -14,7 +14,7 @@ import { resetToConf } from './reconfigure.js';
 import { becomeFollower } from './roles.js';
 import type { Raft, Settings } from './state.js';
 import { ProgressTracker } from './tracker.js';
-import { APPLY_THREAD, NONE, type RaftConfig, type HardState } from './types.js';
+import { NONE, type RaftConfig, type HardState } from './types.js';
 
 /**
  * Returns a follower with its stored state and no known leader. Throws `damage` if hard state and
@@ -27,12 +27,11 @@ export function createRaft(config: RaftConfig): Raft {
   const r: Raft = {
     id: settings.id,
     settings,
-    log: new RaftLog(settings.storage, settings.maxCommittedSizePerReady),
+    log: new RaftLog(settings.storage),
     term: 0,
     vote: NONE,
     role: 'follower',
     lead: NONE,
-    isLearner: false,
     tracker: new ProgressTracker(settings.maxInflightMsgs, settings.maxInflightBytes),
     messages: [],
     messagesAfterAppend: [],
@@ -51,7 +50,7 @@ export function createRaft(config: RaftConfig): Raft {
   if (config.applied !== undefined && config.applied > 0) {
     // The entry was committed. The hard state may not say so, because commit indexes aren't synced.
     r.log.commitTo(config.applied);
-    r.log.appliedTo(config.applied, 0);
+    r.log.appliedTo(config.applied);
   }
   becomeFollower(r, r.term, NONE);
   r.settings.onStep?.(r, 'InitState');
@@ -60,7 +59,6 @@ export function createRaft(config: RaftConfig): Raft {
 
 function settingsOf(config: RaftConfig): Settings {
   const settings: Settings = {
-    asyncStorageWrites: false,
     maxSizePerMsg: RAFT_MSG_BYTES_MAX,
     maxCommittedSizePerReady: RAFT_APPLYING_BYTES_MAX,
     maxUncommittedSize: RAFT_UNCOMMITTED_BYTES_MAX,
@@ -68,14 +66,11 @@ function settingsOf(config: RaftConfig): Settings {
     maxInflightBytes: RAFT_INFLIGHT_BYTES_MAX,
     preVote: true,
     checkQuorum: true,
-    stepDownOnRemoval: true,
     disableProposalForwarding: false,
-    disableConfChangeValidation: false,
-    onNotice: () => undefined,
     ...config,
   };
   const { id, heartbeatTick, electionTick } = settings;
-  assert(Number.isSafeInteger(id) && id > NONE && id < APPLY_THREAD, `no member id: ${id}`);
+  assert(Number.isSafeInteger(id) && id > NONE, `no member id: ${id}`);
   assert(heartbeatTick > 0 && electionTick > heartbeatTick, 'elections before heartbeats');
   assert(settings.maxInflightMsgs > 0, 'no message may be under way');
   assert(settings.maxInflightBytes >= settings.maxSizePerMsg, 'no whole message may be under way');

@@ -12,17 +12,12 @@ export type CampaignType = 'preElection' | 'election' | 'transfer';
 /**
  * Starts an election, unless this member leads, can't win or has an unapplied configuration change.
  */
-export function campaignIfEligible(r: Raft, campaignType: CampaignType): void {
-  if (r.role === 'leader') return;
-  if (!isPromotable(r)) {
-    r.settings.onNotice({ kind: 'unpromotable' });
-    return;
-  }
-  if (hasUnappliedConfChange(r)) {
-    r.settings.onNotice({ kind: 'confChangePending' });
-    return;
-  }
-  campaign(r, campaignType);
+export function campaignIfEligible(
+  r: Raft,
+  campaignType: CampaignType = r.settings.preVote ? 'preElection' : 'election',
+): void {
+  if (r.role !== 'leader' && isPromotable(r) && !hasUnappliedConfChange(r))
+    campaign(r, campaignType);
 }
 
 /**

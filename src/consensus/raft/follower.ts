@@ -36,9 +36,6 @@ export function stepFollower(r: Raft, m: Message): StepResult {
     case 'MsgTransferLeader':
       if (r.lead !== NONE) send(r, 'MsgTransferLeader', r.lead, { from: m.from });
       break;
-    case 'MsgForgetLeader':
-      r.lead = NONE;
-      break;
     case 'MsgTimeoutNow':
       // Skips the pre-vote, because the leader itself asked for the election.
       campaignIfEligible(r, 'transfer');

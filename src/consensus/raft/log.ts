@@ -1,6 +1,6 @@
 /**
  * Raft's view of the log: stored entries, then unstable ones that aren't stored yet. Invariant:
- * applied <= applying <= committed <= lastIndex.
+ * applied <= committed <= lastIndex.
  */
 import { assert, WnError } from '../../core/errors.js';
 import { entriesSize, entrySize, limitSize, type EntryId } from './entries.js';
@@ -19,20 +19,12 @@ export class RaftLog {
   readonly unstable: Unstable;
   committed: Index;
   applied: Index;
-  /** Last entry handed out for applying; the application may still be working on it. */
-  #applying: Index;
-  /** Size of the entries handed out but not applied, and its limit. */
-  #applyingBytes = 0;
-  readonly #applyingBytesMax: number;
-  #applyingPaused = false;
 
-  constructor(storage: LogStorage, applyingBytesMax: number) {
+  constructor(storage: LogStorage) {
     this.#storage = storage;
-    this.#applyingBytesMax = applyingBytesMax;
     this.unstable = new Unstable(storage.lastIndex() + 1);
     this.committed = storage.firstIndex() - 1;
     this.applied = this.committed;
-    this.#applying = this.committed;
   }
 
   firstIndex(): Index {
@@ -176,48 +168,25 @@ export class RaftLog {
     this.unstable.restore(snapshot);
   }
 
-  /** Returns committed entries to apply; only stored ones unless `allowUnstable`. */
-  nextCommitted(allowUnstable: boolean): readonly RaftEntry[] {
-    if (!this.hasNextCommitted(allowUnstable)) return [];
-    const room = this.#applyingBytesMax - this.#applyingBytes;
-    assert(room > 0, 'applying was not paused at its bound');
-    const entries = this.slice(this.#applying + 1, this.#appliable(allowUnstable) + 1, room);
+  /** Returns committed entries to apply that fit `maxBytes`. */
+  nextCommitted(maxBytes: number): readonly RaftEntry[] {
+    if (!this.hasNextCommitted) return [];
+    const entries = this.slice(this.applied + 1, this.committed + 1, maxBytes);
     assert(entries !== null, 'an entry was compacted before it was applied');
     return entries;
   }
 
-  hasNextCommitted(allowUnstable: boolean): boolean {
+  get hasNextCommitted(): boolean {
     // The snapshot must be applied before the entries after it.
-    if (this.#applyingPaused || this.unstable.snapshot !== null) return false;
-    return this.#applying < this.#appliable(allowUnstable);
+    return this.unstable.snapshot === null && this.applied < this.committed;
   }
 
-  #appliable(allowUnstable: boolean): Index {
-    return allowUnstable ? this.committed : Math.min(this.committed, this.unstable.offset - 1);
-  }
-
-  /**
-   * Records that `entries` from `nextCommitted` were handed out. Pauses if the size limit cut them
-   * short.
-   */
-  acceptApplying(entries: readonly RaftEntry[], allowUnstable: boolean): void {
-    const last = entries.at(-1)?.index ?? this.#applying;
-    this.#applying = last;
-    this.#applyingBytes += entriesSize(entries);
-    this.#applyingPaused =
-      this.#applyingBytes >= this.#applyingBytesMax || last < this.#appliable(allowUnstable);
-  }
-
-  /** Records that entries up to `index`, with a total size of `bytes`, were applied. */
-  appliedTo(index: Index, bytes: number): void {
+  appliedTo(index: Index): void {
     assert(
       index >= this.applied && index <= this.committed,
       `applied ${index} of [${this.applied}, ${this.committed}]`,
     );
     this.applied = index;
-    this.#applying = Math.max(this.#applying, index);
-    this.#applyingBytes = Math.max(0, this.#applyingBytes - bytes);
-    this.#applyingPaused = this.#applyingBytes >= this.#applyingBytesMax;
   }
 }
 

@@ -1,13 +1,6 @@
 /** Creates and classifies messages. `step.ts` handles them. */
 import { assert } from '../../core/errors.js';
-import {
-  APPEND_THREAD,
-  APPLY_THREAD,
-  NONE,
-  type RaftId,
-  type Message,
-  type MessageType,
-} from './types.js';
+import { NONE, type Message, type MessageType } from './types.js';
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
@@ -22,30 +15,15 @@ export function newMessage(type: MessageType, fields: Partial<Message> = {}): Me
     index: 0,
     entries: [],
     commit: 0,
-    vote: NONE,
     snapshot: null,
     reject: false,
     rejectHint: 0,
     transfer: false,
     reads: 0,
     context: NO_BYTES,
-    responses: [],
     ...fields,
   };
 }
-
-const LOCAL: ReadonlySet<MessageType> = new Set<MessageType>([
-  'MsgHup',
-  'MsgBeat',
-  'MsgCheckQuorum',
-  'MsgUnreachable',
-  'MsgSnapStatus',
-  'MsgForgetLeader',
-  'MsgStorageAppend',
-  'MsgStorageAppendResp',
-  'MsgStorageApply',
-  'MsgStorageApplyResp',
-]);
 
 const RESPONSES: ReadonlySet<MessageType> = new Set<MessageType>([
   'MsgAppResp',
@@ -53,22 +31,10 @@ const RESPONSES: ReadonlySet<MessageType> = new Set<MessageType>([
   'MsgPreVoteResp',
   'MsgHeartbeatResp',
   'MsgReadIndexResp',
-  'MsgUnreachable',
-  'MsgStorageAppendResp',
-  'MsgStorageApplyResp',
 ]);
-
-/** Returns true for types that never travel over a network. Received ones must be refused. */
-export function isLocal(type: MessageType): boolean {
-  return LOCAL.has(type);
-}
 
 export function isResponse(type: MessageType): boolean {
   return RESPONSES.has(type);
-}
-
-export function isStorageThread(id: RaftId): boolean {
-  return id === APPEND_THREAD || id === APPLY_THREAD;
 }
 
 export function voteResponseType(type: MessageType): 'MsgVoteResp' | 'MsgPreVoteResp' {

@@ -11,14 +11,13 @@ import { assert } from '../../core/errors.js';
 import { createRaft } from './create.js';
 import { isJoint } from './confChange.js';
 import { encodeConfChange } from './confCodec.js';
-import { isLocal, isResponse, isStorageThread, newMessage } from './messages.js';
-import { storageAppendMessages, storageAppendResponse, storageApplyMessages } from './threads.js';
-import { storageApplyResponse } from './threads.js';
-import { canProposeConfChange } from './propose.js';
+import { campaignIfEligible } from './election.js';
+import { isResponse, newMessage } from './messages.js';
+import { canProposeConfChange, reduceUncommittedSize } from './propose.js';
 import { applyConfChange } from './reconfigure.js';
 import { becomeFollower } from './roles.js';
 import { hardStateOf, softStateOf, type Raft } from './state.js';
-import { step, tick } from './step.js';
+import { appliedTo, step, tick } from './step.js';
 import type { RaftConfig, ConfChange, ConfState, EntryType, HardState } from './types.js';
 import { NONE, type Message, type Ready, type SoftState, type StepResult } from './types.js';
 
@@ -27,8 +26,8 @@ export class RaftNode {
   readonly raft: Raft;
   #softState: SoftState;
   #hardState: HardState;
-  /** Messages to itself that the machine handles after the current `Ready` is done. */
-  #onAdvance: readonly Message[] | null = null;
+  /** The `Ready` that the driver works on, and this member's answers to itself that wait for it. */
+  #pending: { readonly ready: Ready; readonly toSelf: readonly Message[] } | null = null;
 
   /** Throws `WnError('damage')` if the stored state contradicts itself. */
   constructor(config: RaftConfig) {
@@ -43,7 +42,7 @@ export class RaftNode {
 
   /** Starts an election now. */
   campaign(): void {
-    step(this.raft, newMessage('MsgHup', { from: this.raft.id }));
+    campaignIfEligible(this.raft);
   }
 
   /** Leader only: becomes a follower, as after losing its quorum. */
@@ -93,13 +92,11 @@ export class RaftNode {
   }
 
   /**
-   * Handles a message from another member or a response from a storage thread. Throws `damage` if
-   * the message proves that a disk lost acknowledged data.
+   * Handles a message from another member. Throws `damage` if the message proves that a disk lost
+   * acknowledged data.
    */
   step(message: Message): StepResult {
-    const ofThread = isStorageThread(message.from);
-    if (isLocal(message.type) && !ofThread) return 'localMessage';
-    const known = ofThread || this.raft.tracker.progress.has(message.from);
+    const known = this.raft.tracker.progress.has(message.from);
     if (isResponse(message.type) && !known) return 'unknownMember';
     return step(this.raft, message);
   }
@@ -116,47 +113,51 @@ export class RaftNode {
     const { log } = r;
     return (
       r.messages.length + r.messagesAfterAppend.length + r.readStates.length > 0 ||
-      log.unstable.hasNextEntries ||
-      log.unstable.nextSnapshot() !== null ||
-      log.hasNextCommitted(this.#appliesUnstable) ||
+      log.unstable.hasEntries ||
+      log.unstable.snapshot !== null ||
+      log.hasNextCommitted ||
       this.#changedSoftState() !== null ||
       this.#changedHardState() !== null
     );
   }
 
-  /**
-   * Returns the next work for the driver. Call `advance` before the next `ready`, except with
-   * `asyncStorageWrites`.
-   */
+  /** Returns the next work for the driver. Call `advance` before the next `ready`. */
   ready(): Ready {
+    assert(this.#pending === null, 'a second Ready before advancing');
     const r = this.raft;
     const hardState = this.#changedHardState();
-    const entries = r.log.unstable.nextEntries();
-    const work = {
+    const entries = r.log.unstable.entries();
+    const ready: Ready = {
       softState: this.#changedSoftState(),
       hardState,
       readStates: r.readStates,
       entries,
-      snapshot: r.log.unstable.nextSnapshot(),
-      committedEntries: r.log.nextCommitted(this.#appliesUnstable),
+      snapshot: r.log.unstable.snapshot,
+      committedEntries: r.log.nextCommitted(r.settings.maxCommittedSizePerReady),
       mustSync: entries.length > 0 || this.#mustSync(hardState),
+      messages: [...r.messages, ...r.messagesAfterAppend.filter(({ to }) => to !== r.id)],
     };
-    const ready = { ...work, messages: [...r.messages, ...this.#storageMessages(work)] };
-    this.#accept(ready);
+    this.#pending = { ready, toSelf: r.messagesAfterAppend.filter(({ to }) => to === r.id) };
+    this.#softState = ready.softState ?? this.#softState;
+    this.#hardState = hardState ?? this.#hardState;
+    r.readStates = [];
+    r.messages = [];
+    r.messagesAfterAppend = [];
+    r.settings.onStep?.(r, 'Ready');
     return ready;
   }
 
   /** Confirms that the last `Ready` was stored, sent and applied. */
   advance(): void {
-    assert(this.#onAdvance !== null, 'advanced without a Ready');
-    const messages = this.#onAdvance;
-    this.#onAdvance = null;
-    for (const message of messages) step(this.raft, message);
-  }
-
-  /** With asynchronous writes, only stored entries are applied. */
-  get #appliesUnstable(): boolean {
-    return !this.raft.settings.asyncStorageWrites;
+    assert(this.#pending !== null, 'advanced without a Ready');
+    const r = this.raft;
+    const { ready, toSelf } = this.#pending;
+    this.#pending = null;
+    r.log.unstable.markStored(ready.entries);
+    for (const message of toSelf) step(r, message);
+    const applied = ready.committedEntries.at(-1) ?? ready.snapshot?.metadata;
+    if (applied !== undefined) appliedTo(r, applied.index);
+    reduceUncommittedSize(r, ready.committedEntries);
   }
 
   #changedSoftState(): SoftState | null {
@@ -174,34 +175,5 @@ export class RaftNode {
   #mustSync(changed: HardState | null): boolean {
     const { term, vote } = this.#hardState;
     return changed !== null && (changed.term !== term || changed.vote !== vote);
-  }
-
-  #storageMessages(work: Omit<Ready, 'messages'>): readonly Message[] {
-    const r = this.raft;
-    if (!r.settings.asyncStorageWrites)
-      return r.messagesAfterAppend.filter(({ to }) => to !== r.id);
-    return [...storageAppendMessages(r, work), ...storageApplyMessages(r, work)];
-  }
-
-  #accept(ready: Ready): void {
-    const r = this.raft;
-    if (ready.softState !== null) this.#softState = ready.softState;
-    if (ready.hardState !== null) this.#hardState = ready.hardState;
-    if (!r.settings.asyncStorageWrites) {
-      assert(this.#onAdvance === null, 'a second Ready before advancing');
-      this.#onAdvance = [
-        ...r.messagesAfterAppend.filter(({ to }) => to === r.id),
-        ...storageAppendResponse(r, ready),
-        ...storageApplyResponse(r, ready),
-      ];
-    }
-    r.readStates = [];
-    r.messages = [];
-    r.messagesAfterAppend = [];
-    r.log.unstable.acceptInProgress();
-    if (ready.committedEntries.length > 0) {
-      r.log.acceptApplying(ready.committedEntries, this.#appliesUnstable);
-    }
-    r.settings.onStep?.(r, 'Ready');
   }
 }

@@ -20,19 +20,20 @@ export class Progress {
   state: ProgressState = 'probe';
   /** Index of the snapshot in flight; 0 in other states. */
   pendingSnapshot: Index = 0;
-  /** True if the member answered since the leader's last quorum check. */
-  recentActive: boolean;
+  /**
+   * True if the member answered since the leader's last quorum check. A new member counts as active,
+   * so that the leader doesn't step down before hearing from it.
+   */
+  recentActive = true;
   /** True while a probe is out or the window is full. Appends then wait for an answer. */
   flowPaused = false;
-  isLearner: boolean;
+  isLearner = false;
   readonly inflights: Inflights;
   /** Highest commit index sent to the member. */
   #sentCommit: Index = 0;
 
-  constructor(next: Index, isLearner: boolean, recentActive: boolean, inflights: Inflights) {
+  constructor(next: Index, inflights: Inflights) {
     this.next = next;
-    this.isLearner = isLearner;
-    this.recentActive = recentActive;
     this.inflights = inflights;
   }
 
@@ -53,8 +54,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // Assumes that a sent snapshot has arrived. If it failed, the caller sets `pendingSnapshot` to
-    // 0 first.
+    // Assumes that a sent snapshot has arrived.
     const arrived = this.state === 'snapshot' ? this.pendingSnapshot : 0;
     this.#enter('probe');
     this.next = Math.max(this.match, arrived) + 1;

@@ -1,5 +1,5 @@
 /** A leader's handling of proposals: size limits, and one configuration change at a time. */
-import { WnError } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { changeConf, isJoint } from './confChange.js';
 import { decodeConfChange } from './confCodec.js';
 import { payloadsSize } from './entries.js';
@@ -11,12 +11,8 @@ import { NONE, type ConfChange, type RaftEntry, type StepResult } from './types.
 
 /** Throws `WnError('invalid')` for a configuration change that can't be decoded. */
 export function handleProposal(r: Raft, proposed: readonly RaftEntry[]): StepResult {
-  if (!r.tracker.progress.has(r.id)) return 'notMember';
   if (r.leadTransferee !== NONE) return 'transferring';
-  if (!fits(r, payloadsSize(proposed))) {
-    r.settings.onNotice({ kind: 'uncommittedFull' });
-    return 'uncommittedFull';
-  }
+  if (!fits(r, payloadsSize(proposed))) return 'uncommittedFull';
   const changes = proposed.map(({ type, data }) =>
     type === 'confChange' ? decodeConfChange(data) : null,
   );
@@ -42,11 +38,7 @@ function fits(r: Raft, size: number): boolean {
 const EMPTY: RaftEntry = { term: 0, index: 0, type: 'normal', data: NO_BYTES };
 
 function admitsChange(r: Raft, change: ConfChange, at: number): boolean {
-  const reason = refusal(r, change);
-  if (reason !== null && !r.settings.disableConfChangeValidation) {
-    r.settings.onNotice({ kind: 'confChangeRefused', reason });
-    return false;
-  }
+  if (!isApplicable(r, change)) return false;
   r.pendingConfIndex = r.log.lastIndex() + at + 1;
   r.settings.onStep?.(r, { proposed: change });
   return true;
@@ -58,21 +50,15 @@ export function canProposeConfChange(r: Raft): boolean {
 }
 
 /**
- * Returns the reason to refuse a change, or null. With no change pending, the active configuration
- * is the last one in the log. So a change that can be applied here can be applied everywhere, and a
- * change that would stop its members never enters the log.
+ * With no change pending, the active configuration is the last one in the log. So a change that can
+ * be applied here can be applied everywhere, and a change that would stop its members never enters
+ * the log.
  */
-function refusal(r: Raft, change: ConfChange): string | null {
+function isApplicable(r: Raft, change: ConfChange): boolean {
   const { conf } = r.tracker;
-  if (r.pendingConfIndex > r.log.applied) return 'another change is not applied yet';
-  if (!isJoint(conf) && change.changes.length === 0) return 'nothing to change or to leave';
-  try {
-    changeConf(conf, change);
-    return null;
-  } catch (error) {
-    if (error instanceof WnError) return error.message;
-    throw error;
-  }
+  if (r.pendingConfIndex > r.log.applied) return false;
+  if (!isJoint(conf) && change.changes.length === 0) return false;
+  return orNull(() => changeConf(conf, change)) !== null;
 }
 
 /** Appends entries of the current term to the leader's own log. */

@@ -1,6 +1,6 @@
 /** Activates a configuration, from an applied change or a snapshot. */
 import { assert } from '../../core/errors.js';
-import { changeConf, checkConfState } from './confChange.js';
+import { changeConf, checkConfState, membersOf, votersOf } from './confChange.js';
 import { broadcastAppend, maybeCommit, sendAppend } from './replicate.js';
 import { becomeFollower } from './roles.js';
 import type { Raft } from './state.js';
@@ -23,11 +23,7 @@ export function restoreFromSnapshot(r: Raft, snapshot: Snapshot): boolean {
   const { index, term, confState } = snapshot.metadata;
   if (index <= r.log.committed) return false;
   assert(r.role === 'follower', `a ${r.role} was to restore a snapshot`);
-  const { voters, votersOutgoing, learners } = confState;
-  if (![...voters, ...votersOutgoing, ...learners].includes(r.id)) {
-    r.settings.onNotice({ kind: 'foreignSnapshot', index });
-    return false;
-  }
+  if (!membersOf(confState).includes(r.id)) return false;
   if (r.log.matches({ index, term })) {
     r.log.commitTo(index);
     return false;
@@ -49,12 +45,8 @@ function switchTo(r: Raft, conf: ConfState, kept: ReadonlySet<RaftId>): void {
   r.settings.onStep?.(r, { activated: conf });
   r.tracker.switchTo(conf, kept, r.log.lastIndex());
   const own = r.tracker.progress.get(r.id);
-  r.isLearner = own?.isLearner ?? false;
   if (r.role !== 'leader') return;
-  if (own === undefined || own.isLearner) {
-    if (r.settings.stepDownOnRemoval) becomeFollower(r, r.term, NONE);
-    return;
-  }
+  if (own === undefined || own.isLearner) return becomeFollower(r, r.term, NONE);
   // A smaller quorum may commit more at once. New members get entries without waiting for a
   // heartbeat.
   if (maybeCommit(r)) {
@@ -63,6 +55,5 @@ function switchTo(r: Raft, conf: ConfState, kept: ReadonlySet<RaftId>): void {
   } else {
     for (const id of r.tracker.progress.keys()) if (id !== r.id) sendAppend(r, id, false);
   }
-  const votes = [...conf.voters, ...conf.votersOutgoing].includes(r.leadTransferee);
-  if (!votes) r.leadTransferee = NONE;
+  if (!votersOf(conf).includes(r.leadTransferee)) r.leadTransferee = NONE;
 }

@@ -21,7 +21,6 @@ export interface Raft {
   vote: RaftId;
   role: Role;
   lead: RaftId;
-  isLearner: boolean;
   tracker: ProgressTracker;
 
   /** Messages to other members, sent with the next `Ready` (but see `mayPrecedePersistence`). */

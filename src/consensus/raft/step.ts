@@ -1,25 +1,25 @@
 /**
  * Entry point for messages and ticks: compares the message's term first, then dispatches by type.
  */
-import { entriesSize } from './entries.js';
 import { stepCandidate } from './candidate.js';
 import { handleVoteRequest, isInLeaderLease, campaignIfEligible } from './election.js';
 import { stepFollower } from './follower.js';
-import { stepLeader } from './leader.js';
-import { newMessage, NO_BYTES } from './messages.js';
-import { handleProposal, reduceUncommittedSize } from './propose.js';
+import { checkQuorum, stepLeader } from './leader.js';
+import { NO_BYTES } from './messages.js';
+import { handleProposal } from './propose.js';
+import { broadcastHeartbeat } from './replicate.js';
 import { becomeFollower } from './roles.js';
 import { send } from './send.js';
 import { isPromotable, type Raft } from './state.js';
-import { NONE, type RaftEntry, type Index, type Message } from './types.js';
-import type { Snapshot, StepResult } from './types.js';
+import { NONE, type Index, type Message } from './types.js';
+import type { StepResult } from './types.js';
 
 export function tick(r: Raft): void {
   r.electionElapsed++;
   if (r.role === 'leader') tickLeader(r);
   else if (isPromotable(r) && r.electionElapsed >= r.randomizedElectionTimeout) {
     r.electionElapsed = 0;
-    step(r, newMessage('MsgHup', { from: r.id }));
+    campaignIfEligible(r);
   }
 }
 
@@ -27,13 +27,13 @@ function tickLeader(r: Raft): void {
   r.heartbeatElapsed++;
   if (r.electionElapsed >= r.settings.electionTick) {
     r.electionElapsed = 0;
-    if (r.settings.checkQuorum) step(r, newMessage('MsgCheckQuorum', { from: r.id }));
+    if (r.settings.checkQuorum) checkQuorum(r);
     // The transfer took too long and has failed, so this leader accepts proposals again.
     r.leadTransferee = NONE;
   }
   if (r.role === 'leader' && r.heartbeatElapsed >= r.settings.heartbeatTick) {
     r.heartbeatElapsed = 0;
-    step(r, newMessage('MsgBeat', { from: r.id }));
+    broadcastHeartbeat(r);
   }
 }
 
@@ -45,24 +45,9 @@ export function step(r: Raft, m: Message): StepResult {
     stepStale(r, m);
     return 'ok';
   }
-  switch (m.type) {
-    case 'MsgHup':
-      campaignIfEligible(r, r.settings.preVote ? 'preElection' : 'election');
-      return 'ok';
-    case 'MsgStorageAppendResp':
-      if (m.index !== 0) r.log.unstable.stableTo({ term: m.logTerm, index: m.index });
-      if (m.snapshot !== null) appliedSnapshot(r, m.snapshot);
-      return 'ok';
-    case 'MsgStorageApplyResp':
-      appliedEntries(r, m.entries);
-      return 'ok';
-    case 'MsgVote':
-    case 'MsgPreVote':
-      handleVoteRequest(r, m);
-      return 'ok';
-    default:
-      return stepRole(r, m);
-  }
+  if (m.type !== 'MsgVote' && m.type !== 'MsgPreVote') return stepRole(r, m);
+  handleVoteRequest(r, m);
+  return 'ok';
 }
 
 function stepRole(r: Raft, m: Message): StepResult {
@@ -93,8 +78,8 @@ function stepUp(r: Raft, m: Message): boolean {
 
 /** Handles a message from an earlier term; most are ignored. */
 function stepStale(r: Raft, m: Message): void {
-  const { checkQuorum, preVote } = r.settings;
-  if ((checkQuorum || preVote) && (m.type === 'MsgHeartbeat' || m.type === 'MsgApp')) {
+  const ignoresVoteRequests = r.settings.checkQuorum || r.settings.preVote;
+  if (ignoresVoteRequests && (m.type === 'MsgHeartbeat' || m.type === 'MsgApp')) {
     // An old leader is still sending. A vote request can't depose it, because it would be ignored.
     // The term in this answer makes it step down.
     send(r, 'MsgAppResp', m.from);
@@ -102,29 +87,13 @@ function stepStale(r: Raft, m: Message): void {
     // The sender may have a later term but a shorter log than the group. Without an answer, all
     // members could wait for each other.
     send(r, 'MsgPreVoteResp', m.from, { term: r.term, reject: true });
-  } else if (m.type === 'MsgStorageAppendResp' && m.snapshot !== null) {
-    // An append in progress may still overwrite entries stored in an earlier term, so those don't
-    // count as stable. A snapshot contains only committed entries, so its term doesn't matter.
-    appliedSnapshot(r, m.snapshot);
   }
 }
 
-function appliedEntries(r: Raft, entries: readonly RaftEntry[]): void {
-  const last = entries.at(-1);
-  if (last === undefined) return;
-  appliedTo(r, last.index, entriesSize(entries));
-  reduceUncommittedSize(r, entries);
-}
-
-function appliedSnapshot(r: Raft, { metadata: { index } }: Snapshot): void {
-  r.log.unstable.stableSnapshotTo(index);
-  appliedTo(r, index, 0);
-}
-
-function appliedTo(r: Raft, index: Index, bytes: number): void {
-  const applied = Math.max(index, r.log.applied);
-  r.log.appliedTo(applied, bytes);
-  if (r.role !== 'leader' || !r.tracker.conf.autoLeave || applied < r.pendingConfIndex) return;
+/** Records that the driver has applied the log up to `index`. */
+export function appliedTo(r: Raft, index: Index): void {
+  r.log.appliedTo(index);
+  if (r.role !== 'leader' || !r.tracker.conf.autoLeave || index < r.pendingConfIndex) return;
   // This fails only during a leadership transfer. Then the new leader leaves the joint
   // configuration, or, if the transfer fails, this leader does so at the next applied entry.
   handleProposal(r, [{ term: 0, index: 0, type: 'confChange', data: NO_BYTES }]);

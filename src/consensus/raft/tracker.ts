@@ -12,13 +12,11 @@ export class ProgressTracker {
   /** Progress of every member, ascending by id. */
   progress: ReadonlyMap<RaftId, Progress> = new Map();
   readonly #votes = new Map<RaftId, boolean>();
-  readonly #maxInflightMsgs: number;
-  readonly #maxInflightBytes: number;
 
-  constructor(maxInflightMsgs: number, maxInflightBytes: number) {
-    this.#maxInflightMsgs = maxInflightMsgs;
-    this.#maxInflightBytes = maxInflightBytes;
-  }
+  constructor(
+    private readonly maxInflightMsgs: number,
+    private readonly maxInflightBytes: number,
+  ) {}
 
   /** Activates `conf`. Members in `kept` keep their progress. */
   switchTo(conf: ConfState, kept: ReadonlySet<RaftId>, lastIndex: Index): void {
@@ -26,21 +24,17 @@ export class ProgressTracker {
     const progress = new Map<RaftId, Progress>();
     for (const id of membersOf(conf)) {
       const known = kept.has(id) ? this.progress.get(id) : undefined;
-      const member = known ?? this.#newProgress(lastIndex);
+      const member =
+        known ??
+        new Progress(
+          Math.max(lastIndex, 1),
+          new Inflights(this.maxInflightMsgs, this.maxInflightBytes),
+        );
       member.isLearner = learners.has(id);
       progress.set(id, member);
     }
     this.conf = conf;
     this.progress = progress;
-  }
-
-  /**
-   * Creates the progress of a new member. The member counts as active at first, so that the leader
-   * doesn't step down before hearing from it.
-   */
-  #newProgress(lastIndex: Index): Progress {
-    const inflights = new Inflights(this.#maxInflightMsgs, this.#maxInflightBytes);
-    return new Progress(Math.max(lastIndex, 1), false, true, inflights);
   }
 
   /** True if a single voter decides alone. */

@@ -5,7 +5,7 @@
  */
 import type { Raft } from './state.js';
 
-/** A member's number within Raft, from 1 to 2^53 - 3. The caller maps it to a device. */
+/** A member's number within Raft, from 1. The caller maps it to a device. */
 export type RaftId = number;
 /** Counts from 1; 0 before the first election. */
 export type Term = number;
@@ -14,12 +14,6 @@ export type Index = number;
 
 /** No member, as in "no leader known" or "no vote cast". */
 export const NONE: RaftId = 0;
-/**
- * Receivers of storage work with `asyncStorageWrites`: the driver's two storage threads, not
- * members.
- */
-export const APPEND_THREAD: RaftId = Number.MAX_SAFE_INTEGER;
-export const APPLY_THREAD: RaftId = Number.MAX_SAFE_INTEGER - 1;
 
 /** The data of a `confChange` entry is an encoded `ConfChange` (`confCodec.ts`), or empty. */
 export type EntryType = 'normal' | 'confChange';
@@ -92,18 +86,6 @@ export interface Snapshot {
 }
 
 export type MessageType =
-  // Local messages, never sent over a network.
-  | 'MsgHup'
-  | 'MsgBeat'
-  | 'MsgCheckQuorum'
-  | 'MsgUnreachable'
-  | 'MsgSnapStatus'
-  | 'MsgForgetLeader'
-  | 'MsgStorageAppend'
-  | 'MsgStorageAppendResp'
-  | 'MsgStorageApply'
-  | 'MsgStorageApplyResp'
-  // Sent between members.
   | 'MsgProp'
   | 'MsgApp'
   | 'MsgAppResp'
@@ -124,7 +106,7 @@ export interface Message {
   readonly type: MessageType;
   readonly to: RaftId;
   readonly from: RaftId;
-  /** 0 for local messages, proposals and read requests. */
+  /** 0 for proposals and read requests. */
   readonly term: Term;
   /** MsgApp: term of the entry before `entries`. Votes: term of the candidate's last entry. */
   readonly logTerm: Term;
@@ -134,11 +116,6 @@ export interface Message {
   readonly index: Index;
   readonly entries: readonly RaftEntry[];
   readonly commit: Index;
-  /**
-   * Only in MsgStorageAppend. Together with `term` and `commit`, the hard state to store, unless
-   * `term` is 0.
-   */
-  readonly vote: RaftId;
   readonly snapshot: Snapshot | null;
   readonly reject: boolean;
   /** Refused MsgAppResp: the largest index at which the logs may match, of term `logTerm`. */
@@ -152,8 +129,6 @@ export interface Message {
   readonly reads: number;
   /** Reads: the caller's identifier of the request. */
   readonly context: Uint8Array;
-  /** MsgStorageAppend, MsgStorageApply: messages to deliver once the work is done. */
-  readonly responses: readonly Message[];
 }
 
 export type Role = 'follower' | 'candidate' | 'leader' | 'preCandidate';
@@ -173,19 +148,15 @@ export interface ReadState {
 }
 
 /**
- * Work for the driver. Without `asyncStorageWrites`, do these steps in order:
+ * Work for the driver. Do these steps in order, and pass no message, tick or proposal meanwhile:
  *
  * 1. Send the `messages` that `mayPrecedePersistence` allows, or keep them for step 3.
  * 2. Store `entries`, `snapshot` and `hardState`. New entries replace any stored at or after the
  * first one's index. With `mustSync`, wait until all this is durable.
  * 3. Send the other `messages`.
  * 4. Apply `snapshot`, then `committedEntries` in order. Call `applyConfChange` for each
- * configuration change that the application accepts, before the next `tick`, `step` or `ready`.
+ * configuration change that the application accepts.
  * 5. Call `advance()`.
- *
- * With `asyncStorageWrites`, steps 2, 4 and 5 arrive as messages to `APPEND_THREAD` and
- * `APPLY_THREAD`. A thread handles its messages in order and delivers a message's `responses` when
- * the work is done. For a MsgStorageAppend with responses, the data must be durable first.
  */
 export interface Ready {
   /** Null unless changed. */
@@ -202,7 +173,7 @@ export interface Ready {
 }
 
 /**
- * Raft's synchronous read access to the stored log, including entries whose storing is in progress.
+ * Raft's synchronous read access to the stored log.
  * The log may only change as a `Ready` asks, and by compaction up to an applied index. An error
  * (such as an unreadable disk) passes through Raft and leaves the machine unusable.
  */
@@ -239,11 +210,9 @@ export interface RaftConfig {
   readonly random: (below: number) => number;
   /** Last index that the application has applied durably. If 0 or missing, the snapshot's index. */
   readonly applied?: Index;
-  /** Hands out storage work as messages that may overlap, instead of one `Ready` at a time. */
-  readonly asyncStorageWrites?: boolean;
   /** Size limit of the entries in one MsgApp; a single larger entry is still sent. */
   readonly maxSizePerMsg?: number;
-  /** Size limit of committed entries handed out but not yet applied. */
+  /** Size limit of the committed entries in one `Ready`. */
   readonly maxCommittedSizePerReady?: number;
   /** Size limit of a leader's uncommitted payloads; beyond it, proposals are dropped. */
   readonly maxUncommittedSize?: number;
@@ -253,36 +222,18 @@ export interface RaftConfig {
   /** Thesis §9.6 and §6.2. On by default; conformance cases may turn them off. */
   readonly preVote?: boolean;
   readonly checkQuorum?: boolean;
-  /**
-   * A leader that loses its vote in a change becomes a follower. On by default; conformance cases
-   * may turn it off.
-   */
-  readonly stepDownOnRemoval?: boolean;
   /** Makes followers refuse proposals instead of forwarding them to the leader. */
   readonly disableProposalForwarding?: boolean;
-  /** Only for callers that check changes themselves: applying an invalid one stops the member. */
-  readonly disableConfChangeValidation?: boolean;
-  /** Receives events that may interest an operator. */
-  readonly onNotice?: (notice: RaftNotice) => void;
   /** Receives each step of the machine, for tests that compare it with a specification. */
   readonly onStep?: (raft: Raft, step: RaftTraceEvent) => void;
 }
 
-/** An unusual event that isn't the caller's error. */
-export type RaftNotice =
-  | { readonly kind: 'unpromotable' }
-  | { readonly kind: 'confChangePending' }
-  | { readonly kind: 'quorumInactive' }
-  | { readonly kind: 'uncommittedFull' }
-  | { readonly kind: 'confChangeRefused'; readonly reason: string }
-  | { readonly kind: 'foreignSnapshot'; readonly index: Index };
-
 /** Result of a step. Unless it is `ok`, nothing has changed. */
-export type StepResult = 'ok' | DropReason | 'localMessage' | 'unknownMember';
+export type StepResult = 'ok' | DropReason | 'unknownMember';
 
 /** Reason why a proposal or read was dropped; the caller may try again. */
 export type DropReason =
-  'noLeader' | 'notForwarded' | 'notMember' | 'transferring' | 'uncommittedFull' | 'tooManyReads';
+  'noLeader' | 'notForwarded' | 'transferring' | 'uncommittedFull' | 'tooManyReads';
 
 export type RaftTraceEvent =
   | 'InitState'

@@ -1,5 +1,5 @@
 /**
- * Runs etcd's scripted Raft cases and compares their output. INFO and DEBUG lines are ignored,
+ * Runs etcd's scripted Raft cases and compares their output. Lines of etcd's log are ignored,
  * because this Raft writes no log.
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -12,6 +12,11 @@ import { runQuorum } from './quorum.js';
 
 /** Cases for features that this Raft doesn't have, with the reason. */
 export const DECLARED_OUT: Readonly<Record<string, string>> = {
+  'async_storage_writes.txt': 'the driver handles one Ready at a time',
+  'async_storage_writes_append_aba_race.txt': 'the driver handles one Ready at a time',
+  'confchange_disable_validation.txt': 'a leader always checks a change',
+  'confchange_v1_remove_leader.txt': 'a removed leader always steps down',
+  'forget_leader.txt': 'a follower gives up its leader only by a time-out',
   'forget_leader_read_only_lease_based.txt': 'reads never rely on leases, so on clocks',
 };
 
@@ -68,7 +73,9 @@ function outcome(run: (directive: Directive) => string, directive: Directive): s
 }
 
 function comparable(text: string): string {
-  const lines = text.split('\n').filter((line) => line !== '' && !/^\s*(INFO|DEBUG) /.test(line));
+  const lines = text
+    .split('\n')
+    .filter((line) => line !== '' && !/^\s*(WARN|INFO|DEBUG) /.test(line));
   return lines.length === 0 ? 'ok\n' : lines.map((line) => `${line}\n`).join('');
 }
 

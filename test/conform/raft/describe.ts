@@ -2,8 +2,6 @@
 import { decodeConfChange } from '../../../src/consensus/raft/confCodec.js';
 import type { Progress, ProgressState } from '../../../src/consensus/raft/progress.js';
 import {
-  APPEND_THREAD,
-  APPLY_THREAD,
   NONE,
   type ConfChangeSingle,
   type ConfState,
@@ -71,38 +69,28 @@ export function describeEntries(entries: readonly RaftEntry[]): string {
 }
 
 function describeTarget(id: RaftId): string {
-  if (id === NONE) return 'None';
-  if (id === APPEND_THREAD) return 'AppendThread';
-  return id === APPLY_THREAD ? 'ApplyThread' : id.toString(16);
+  return id === NONE ? 'None' : id.toString(16);
 }
 
-export function describeMessage(m: Message, indent = ''): string {
+export function describeMessage(m: Message): string {
   const head =
-    `${indent}${describeTarget(m.from)}->${describeTarget(m.to)} ${m.type} ` +
+    `${describeTarget(m.from)}->${describeTarget(m.to)} ${m.type} ` +
     `Term:${m.term} Log:${m.logTerm}/${m.index}`;
   return [
     head,
     m.reject ? ` Rejected (Hint: ${m.rejectHint})` : '',
     m.commit === 0 ? '' : ` Commit:${m.commit}`,
-    m.vote === NONE ? '' : ` Vote:${m.vote}`,
-    describeCarried(m.entries, indent),
-    m.snapshot === null ? '' : `\n${indent}  Snapshot: ${describeSnapshot(m.snapshot)}`,
-    describeResponses(m.responses, indent),
+    describeCarried(m.entries),
+    m.snapshot === null ? '' : `\n  Snapshot: ${describeSnapshot(m.snapshot)}`,
   ].join('');
 }
 
-function describeCarried(entries: readonly RaftEntry[], indent: string): string {
+function describeCarried(entries: readonly RaftEntry[]): string {
   const [first] = entries;
   if (first === undefined) return '';
   if (entries.length === 1) return ` Entries:[${describeEntry(first)}]`;
-  const lines = entries.map((entry) => `\n${indent}  ${describeEntry(entry)}`);
-  return ` Entries:[${lines.join('')}\n${indent}]`;
-}
-
-function describeResponses(responses: readonly Message[], indent: string): string {
-  if (responses.length === 0) return '';
-  const lines = responses.map((response) => `\n${describeMessage(response, `${indent}  `)}`);
-  return ` Responses:[${lines.join('')}\n${indent}]`;
+  const lines = entries.map((entry) => `\n  ${describeEntry(entry)}`);
+  return ` Entries:[${lines.join('')}\n]`;
 }
 
 export function describeReady(ready: Ready): string {

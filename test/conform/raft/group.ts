@@ -1,21 +1,19 @@
 /**
- * The members of a scripted case, with their messages and storage work. Everything waits until the
+ * The members of a scripted case, with their messages. Everything waits until the
  * script asks for it. A member's state machine appends the data that it applies.
  */
 import { EMPTY_CONF } from '../../../src/consensus/raft/confChange.js';
 import { decodeConfChange } from '../../../src/consensus/raft/confCodec.js';
 import { MemoryStorage } from '../../consensus/raft/memory.js';
-import { isStorageThread, NO_BYTES } from '../../../src/consensus/raft/messages.js';
+import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import { RaftNode } from '../../../src/consensus/raft/node.js';
 import {
-  APPEND_THREAD,
   type RaftConfig,
   type RaftEntry,
   type HardState,
   type RaftId,
   type Message,
   type MessageType,
-  type RaftNotice,
   type Snapshot,
   type StepResult,
 } from '../../../src/consensus/raft/types.js';
@@ -34,7 +32,6 @@ const DEFAULTS = {
   maxInflightBytes: Infinity,
   preVote: false,
   checkQuorum: false,
-  stepDownOnRemoval: false,
 } as const;
 
 export const EMPTY_SNAPSHOT: Snapshot = {
@@ -51,9 +48,6 @@ export interface Member {
   readonly id: RaftId;
   readonly node: RaftNode;
   readonly storage: MemoryStorage;
-  readonly options: Options;
-  appendWork: Message[];
-  applyWork: Message[];
   /** The state after each applied entry. The last one is sent as a snapshot. */
   readonly history: Snapshot[];
 }
@@ -86,77 +80,23 @@ export class Group {
       id,
       storage,
       random: () => 0,
-      onNotice: (notice) => this.#notice(member, notice),
     });
-    const member: Member = { id, node, storage, options, appendWork: [], applyWork: [], history };
-    this.members.push(member);
-  }
-
-  #notice({ id, node }: Member, notice: RaftNotice): void {
-    const text = noticeText(id, node, notice);
-    if (text !== null) this.output.log('WARN', text);
+    this.members.push({ id, node, storage, history });
   }
 
   processReady(member: Member): void {
-    const { node, options } = member;
+    const { node } = member;
     const ready = node.ready();
     this.output.write(describeReady(ready));
-    if (options.asyncStorageWrites === true) {
-      for (const message of ready.messages) this.#enqueue(member, message);
-      return;
-    }
     storeWork(member, ready.hardState, ready.entries, ready.snapshot);
     applyWork(member, ready.committedEntries);
     this.messages.push(...ready.messages);
     node.advance();
   }
 
-  #enqueue(member: Member, message: Message): void {
-    if (!isStorageThread(message.to)) this.messages.push(message);
-    else if (message.to === APPEND_THREAD) member.appendWork.push(message);
-    else member.applyWork.push(message);
-  }
-
-  processAppendThread(member: Member): void {
-    const work = member.appendWork.shift();
-    if (work === undefined) {
-      this.output.write('no append work to perform');
-      return;
-    }
-    this.#begin(work);
-    const { term, vote, commit } = work;
-    const hardState = term === 0 ? null : { term, vote, commit };
-    storeWork(member, hardState, work.entries, work.snapshot);
-    this.#finish(work);
-  }
-
-  processApplyThread(member: Member): void {
-    const work = member.applyWork.shift();
-    if (work === undefined) {
-      this.output.write('no apply work to perform');
-      return;
-    }
-    this.#begin(work);
-    applyWork(member, work.entries);
-    this.#finish(work);
-  }
-
-  #begin(work: Message): void {
-    this.output.write(`Processing:\n${describeMessage({ ...work, responses: [] })}\n`);
-  }
-
-  #finish({ responses }: Message): void {
-    const lines = responses.map((response) => `${describeMessage(response)}\n`);
-    this.output.write(`Responses:\n${lines.join('')}`);
-    this.messages.push(...responses);
-  }
-
-  waitingFor({ id, drop }: Recipient, type?: MessageType): readonly Message[] {
+  waitingFor(id: RaftId, type?: MessageType): readonly Message[] {
     return this.messages.filter(
-      (message) =>
-        message.to === id &&
-        !(drop && isOwn(message)) &&
-        (type === undefined || message.type === type),
+      (message) => message.to === id && (type === undefined || message.type === type),
     );
   }
 
@@ -164,7 +104,7 @@ export class Group {
   deliver(recipients: readonly Recipient[], type?: MessageType): number {
     let count = 0;
     for (const recipient of recipients) {
-      const waiting = new Set(this.waitingFor(recipient, type));
+      const waiting = new Set(this.waitingFor(recipient.id, type));
       this.messages = this.messages.filter((message) => !waiting.has(message));
       count += waiting.size;
       for (const message of waiting) {
@@ -200,30 +140,11 @@ export class Group {
       );
       each(
         'receiving messages',
-        ({ id }) => this.waitingFor({ id, drop: false }).length > 0,
+        ({ id }) => this.waitingFor(id).length > 0,
         ({ id }) => indented(() => void this.deliver([{ id, drop: false }])),
-      );
-      each(
-        'processing append thread',
-        (m) => m.appendWork.length > 0,
-        (m) => {
-          while (m.appendWork.length > 0) indented(() => this.processAppendThread(m));
-        },
-      );
-      each(
-        'processing apply thread',
-        (m) => m.applyWork.length > 0,
-        (m) => {
-          while (m.applyWork.length > 0) indented(() => this.processApplyThread(m));
-        },
       );
     }
   }
-}
-
-/** Messages to the member itself can't get lost. */
-function isOwn({ from, to }: Message): boolean {
-  return from === to || isStorageThread(from) || isStorageThread(to);
 }
 
 /** Returns etcd's error text for a step that changed nothing. */
@@ -231,30 +152,10 @@ export function refusalOf(result: StepResult): string | null {
   switch (result) {
     case 'ok':
       return null;
-    case 'localMessage':
-      return 'raft: cannot step raft local message';
     case 'unknownMember':
       return 'raft: cannot step as peer not found';
     default:
       return 'raft proposal dropped';
-  }
-}
-
-function noticeText(id: RaftId, { raft }: RaftNode, notice: RaftNotice): string | null {
-  const who = id.toString(16);
-  switch (notice.kind) {
-    case 'unpromotable':
-      return `${who} is unpromotable and can not campaign`;
-    case 'confChangePending':
-      return `${who} cannot campaign at term ${raft.term} since there are still pending configuration changes to apply`;
-    case 'quorumInactive':
-      return `${who} stepped down to follower since quorum is not active`;
-    case 'uncommittedFull':
-      return `${who} appending new entries to log would exceed uncommitted entry size limit; dropping proposal`;
-    // etcd reports these at level INFO, or in Go's notation.
-    case 'confChangeRefused':
-    case 'foreignSnapshot':
-      return null;
   }
 }
 

@@ -18,7 +18,7 @@ import { FIRST_FORM, ROLE_NAMES } from './describe.js';
 import { EMPTY_SNAPSHOT, Group, refusalOf, Unsupported } from './group.js';
 import type { Member, Options } from './group.js';
 import { toLevel } from './output.js';
-import { forgetLeader, reportUnreachable, transferLeader } from '../../consensus/raft/events.js';
+import { reportUnreachable, transferLeader } from '../../consensus/raft/events.js';
 
 type Command = (group: Group, directive: Directive) => string | null | void;
 
@@ -53,14 +53,9 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     writeLog(group, member);
   },
   'deliver-msgs': deliverMessages,
-  'forget-leader': (group, directive) => forgetLeader(first(group, directive).node),
   'log-level': (group, directive) => {
     group.output.level = toLevel(plainKeys(directive)[0] ?? '');
   },
-  'process-append-thread': (group, directive) =>
-    forEach(group, directive, 'processing append thread', (m) => group.processAppendThread(m)),
-  'process-apply-thread': (group, directive) =>
-    forEach(group, directive, 'processing apply thread', (m) => group.processApplyThread(m)),
   'process-ready': (group, directive) =>
     forEach(group, directive, 'handling Ready', (m) => group.processReady(m)),
   propose: (group, directive) =>
@@ -130,11 +125,8 @@ function addNodes(group: Group, directive: Directive): void {
   const bytes = value('max-committed-size-per-ready');
   const options: Options = {
     applied: index,
-    asyncStorageWrites: flag('async-storage-writes'),
     preVote: flag('prevote'),
     checkQuorum: flag('checkquorum'),
-    disableConfChangeValidation: flag('disable-conf-change-validation'),
-    stepDownOnRemoval: flag('step-down-on-removal'),
     ...(inflight === undefined ? {} : { maxInflightMsgs: toNumber(inflight) }),
     ...(bytes === undefined ? {} : { maxCommittedSizePerReady: toNumber(bytes) }),
   };

@@ -15,10 +15,6 @@ export class Output {
     if (!this.isQuiet) this.#text += text;
   }
 
-  log(level: Level, text: string): void {
-    if (LEVELS.indexOf(level) >= LEVELS.indexOf(this.level)) this.write(`${level} ${text}\n`);
-  }
-
   indented(run: () => void): void {
     const before = this.#text;
     this.#text = '';

@@ -1,4 +1,4 @@
-/** Events that a driver may report to Raft, as messages that never travel. */
+/** Events that tests bring about at a member, and that no network delivers. */
 import { newMessage } from '../../../src/consensus/raft/messages.js';
 import type { RaftNode } from '../../../src/consensus/raft/node.js';
 import { step } from '../../../src/consensus/raft/step.js';
@@ -11,15 +11,20 @@ export function transferLeader({ raft }: RaftNode, transferee: RaftId): void {
 
 /** Forgets the leader, so that this follower can vote before the leader's lease ends. */
 export function forgetLeader({ raft }: RaftNode): void {
-  step(raft, newMessage('MsgForgetLeader'));
+  if (raft.role === 'follower') raft.lead = 0;
 }
 
-/** Reports that the last messages to a member were lost. */
+/** Makes a leader probe a member again, as after a lost append. */
 export function reportUnreachable({ raft }: RaftNode, id: RaftId): void {
-  step(raft, newMessage('MsgUnreachable', { from: id }));
+  const progress = raft.tracker.progress.get(id);
+  if (raft.role === 'leader' && progress?.state === 'replicate') progress.becomeProbe();
 }
 
-/** Reports whether a snapshot reached a member. Call this for every `MsgSnap`. */
-export function reportSnapshot({ raft }: RaftNode, id: RaftId, arrived: boolean): void {
-  step(raft, newMessage('MsgSnapStatus', { from: id, reject: !arrived }));
+/** Makes a leader give up a snapshot. The product sends none, so only tests can lose one. */
+export function reportLostSnapshot({ raft }: RaftNode, id: RaftId): void {
+  const progress = raft.tracker.progress.get(id);
+  if (progress?.state !== 'snapshot') return;
+  progress.pendingSnapshot = 0;
+  progress.becomeProbe();
+  progress.flowPaused = true;
 }

@@ -11,8 +11,6 @@ import { MemoryStorage } from './memory.js';
 import { mayPrecedePersistence, NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import { RaftNode } from '../../../src/consensus/raft/node.js';
 import {
-  APPEND_THREAD,
-  APPLY_THREAD,
   type RaftConfig,
   type ConfState,
   type RaftEntry,
@@ -32,18 +30,10 @@ export type Options = Partial<Omit<RaftConfig, 'id' | 'storage' | 'random'>>;
 export type Stage = 'taken' | 'sent early' | 'stored' | 'sent' | 'applied';
 export const STAGES: readonly Stage[] = ['taken', 'sent early', 'stored', 'sent', 'applied'];
 
-/** Work for the append thread, with the messages to send afterwards. */
-interface Write {
-  readonly message: Message;
-  readonly after: readonly Message[];
-}
-
 export class Member {
   readonly id: RaftId;
   readonly storage = new MemoryStorage();
   node: RaftNode;
-  writes: Write[] = [];
-  applies: Message[] = [];
   applied: Index;
   #confState: ConfState;
 
@@ -67,8 +57,6 @@ export class Member {
     const { index, confState } = MemoryStorage.prototype.snapshot.call(this.storage).metadata;
     this.applied = index;
     this.#confState = confState;
-    this.writes = [];
-    this.applies = [];
     this.node = new RaftNode({
       electionTick: 10,
       heartbeatTick: 1,
@@ -191,9 +179,9 @@ export class Group {
     const ready = member.node.ready();
     const steps: Record<Stage, () => void> = {
       taken: () => this.#takeReads(ready),
-      'sent early': () => this.#send(ready.messages.filter(mayPrecedePersistence)),
+      'sent early': () => void this.wire.push(...ready.messages.filter(mayPrecedePersistence)),
       stored: () => member.store(ready),
-      sent: () => this.#send(ready.messages.filter((m) => !mayPrecedePersistence(m))),
+      sent: () => void this.wire.push(...ready.messages.filter((m) => !mayPrecedePersistence(m))),
       applied: () => member.apply(ready.committedEntries),
     };
     for (const at of STAGES) {
@@ -204,57 +192,11 @@ export class Group {
     this.check(member);
   }
 
-  /** Handles a `Ready` with asynchronous writes: queues the work for `write` and `applyNext`. */
-  takeReady(member: Member): void {
-    const ready = member.node.ready();
-    this.#takeReads(ready);
-    const [appends, others] = split(ready.messages, ({ to }) => to === APPEND_THREAD);
-    const [applies, outside] = split(others, ({ to }) => to === APPLY_THREAD);
-    const [early, late] = split(outside, mayPrecedePersistence);
-    assert.ok(late.length === 0 || appends.length > 0, 'a vote is asked for with a hard state');
-    this.#send(early);
-    member.applies.push(...applies);
-    for (const message of appends) {
-      member.writes.push({ message, after: [...late, ...message.responses] });
-    }
-    this.check(member);
-  }
-
-  /** Completes the append thread's next work. */
-  write(member: Member): void {
-    const next = member.writes.shift();
-    if (next === undefined) return;
-    const { term, vote, commit, entries, snapshot } = next.message;
-    member.store({ hardState: term === 0 ? null : { term, vote, commit }, entries, snapshot });
-    this.#send(next.after);
-  }
-
-  /** Completes the apply thread's next work. */
-  applyNext(member: Member): void {
-    const next = member.applies.shift();
-    if (next === undefined) return;
-    member.apply(next.entries);
-    this.#send(next.responses);
-  }
-
   #takeReads({ readStates }: Ready): void {
     for (const { index, context } of readStates) {
       const asked = this.#reads.get(Buffer.from(context).toString()) ?? Infinity;
       assert.ok(index >= asked, `a read at ${index} misses what was committed up to ${asked}`);
       this.readsServed++;
-    }
-  }
-
-  /** Delivers a member's messages to itself at once, and queues all others. */
-  #send(messages: readonly Message[]): void {
-    for (const message of messages) {
-      const self = this.members.get(message.to);
-      if (message.from === message.to || message.from >= APPLY_THREAD) {
-        self?.node.step(message);
-        if (self !== undefined) this.check(self);
-      } else {
-        this.wire.push(message);
-      }
     }
   }
 
@@ -281,12 +223,7 @@ export class Group {
   settle(rounds = 1_000): void {
     for (let round = 0; round < rounds; round++) {
       for (const member of this.all) {
-        if (member.node.raft.settings.asyncStorageWrites) {
-          while (member.node.hasReady()) this.takeReady(member);
-          while (member.writes.length > 0) this.write(member);
-          while (member.applies.length > 0) this.applyNext(member);
-        }
-        while (member.node.hasReady()) this.processOne(member);
+        while (member.node.hasReady()) this.processReady(member);
       }
       if (this.wire.length === 0) return;
       const wire = this.wire;
@@ -294,11 +231,6 @@ export class Group {
       for (const message of wire) this.deliver(message);
     }
     assert.fail('the group does not come to rest');
-  }
-
-  processOne(member: Member): void {
-    if (member.node.raft.settings.asyncStorageWrites) this.takeReady(member);
-    else this.processReady(member);
   }
 
   /** Advances all clocks by a tick and handles everything that follows, `count` times. */
@@ -353,10 +285,6 @@ export class Group {
   checkLogsMatch(): void {
     for (const a of this.all) for (const b of this.all) if (a.id < b.id) checkMatch(a, b);
   }
-}
-
-function split<T>(items: readonly T[], test: (item: T) => boolean): [T[], T[]] {
-  return [items.filter(test), items.filter((item) => !test(item))];
 }
 
 function checkMatch(a: Member, b: Member): void {

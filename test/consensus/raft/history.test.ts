@@ -7,13 +7,11 @@ const SEEDS = rounds(40);
 const STEPS = 3_000;
 
 describe('raft: random histories', () => {
-  for (const asyncStorageWrites of [false, true]) {
-    it(`are safe, and end well (${asyncStorageWrites ? 'asynchronous' : 'synchronous'} writes)`, () => {
-      let reads = 0;
-      for (const seed of [SEED, ...Array(SEEDS).keys()]) {
-        reads += runSeeded({ seed, steps: STEPS, asyncStorageWrites }).readsServed;
-      }
-      assert.ok(reads > 0, 'some reads were served');
-    });
-  }
+  it('are safe, and end well', () => {
+    let reads = 0;
+    for (const seed of [SEED, ...Array(SEEDS).keys()]) {
+      reads += runSeeded({ seed, steps: STEPS }).readsServed;
+    }
+    assert.ok(reads > 0, 'some reads were served');
+  });
 });

@@ -10,12 +10,11 @@ import { utf8 } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import type { Seeded } from '../../sim/random.js';
 import { conf, Group, STAGES, type Member, type Options } from './group.js';
-import { forgetLeader, reportSnapshot, reportUnreachable, transferLeader } from './events.js';
+import { forgetLeader, reportLostSnapshot, reportUnreachable, transferLeader } from './events.js';
 
 export interface Plan {
   readonly seed: number;
   readonly steps: number;
-  readonly asyncStorageWrites: boolean;
 }
 
 type Act = (group: Group, member: Member, random: Seeded, count: number) => void;
@@ -42,8 +41,8 @@ const MEMBERS = 5;
 /** Time in ticks within which a repaired group must commit; several election timeouts. */
 const HEALED_TICKS = 400;
 
-export function runHistory({ seed, steps, asyncStorageWrites }: Plan): Group {
-  const options: Options = { asyncStorageWrites, maxSizePerMsg: 60, maxInflightMsgs: 4 };
+export function runHistory({ seed, steps }: Plan): Group {
+  const options: Options = { maxSizePerMsg: 60, maxInflightMsgs: 4 };
   const group = new Group(conf([1, 2, 3]), options, seed);
   for (let id = 4; id <= MEMBERS; id++) group.add(id);
   const { random } = group;
@@ -66,9 +65,7 @@ function draw(random: Seeded): Act {
 }
 
 function work(group: Group, member: Member): void {
-  if (member.writes.length > 0 && group.random.bool()) group.write(member);
-  else if (member.applies.length > 0 && group.random.bool()) group.applyNext(member);
-  else if (member.node.hasReady()) group.processOne(member);
+  if (member.node.hasReady()) group.processReady(member);
   group.check(member);
 }
 
@@ -87,8 +84,7 @@ function duplicateOne(group: Group, random: Seeded): void {
 }
 
 function crash(group: Group, member: Member, random: Seeded): void {
-  const { asyncStorageWrites } = member.node.raft.settings;
-  if (asyncStorageWrites || !member.node.hasReady()) group.crash(member);
+  if (!member.node.hasReady()) group.crash(member);
   else group.processReady(member, random.pick(STAGES));
 }
 
@@ -133,7 +129,7 @@ function compact(member: Member, random: Seeded): void {
 function reportToLeader(member: Member, random: Seeded): void {
   const id = random.int(1, MEMBERS);
   if (random.bool()) reportUnreachable(member.node, id);
-  else reportSnapshot(member.node, id, false);
+  else reportLostSnapshot(member.node, id);
 }
 
 /** Unblocks all links and checks that the group commits new entries within a limited time. */
@@ -161,7 +157,7 @@ function heal(group: Group): void {
 function reportSnapshots({ node }: Member): void {
   const { role, tracker } = node.raft;
   for (const [id, { state }] of tracker.progress) {
-    if (role === 'leader' && state === 'snapshot') reportSnapshot(node, id, false);
+    if (role === 'leader' && state === 'snapshot') reportLostSnapshot(node, id);
   }
 }
 
@@ -175,6 +171,6 @@ export function runSeeded(plan: Plan): Group {
     return runHistory(plan);
   } catch (error) {
     const what = error instanceof WnError || error instanceof Error ? error.stack : String(error);
-    throw new Error(`seed ${plan.seed}, async ${plan.asyncStorageWrites}: ${what}`);
+    throw new Error(`seed ${plan.seed}: ${what}`);
   }
 }

@@ -36,29 +36,13 @@ describe('raft: the unstable end of a log', () => {
   it('is stored anew from where another leader replaced it', () => {
     const unstable = new Unstable(5);
     unstable.truncateAndAppend([entry(5, 1), entry(6, 1), entry(7, 1)]);
-    unstable.acceptInProgress();
-    assert.deepEqual(unstable.nextEntries(), []);
     unstable.truncateAndAppend([entry(6, 2)]);
-    assert.deepEqual(unstable.nextEntries(), [entry(6, 2)]);
-    unstable.acceptInProgress();
+    assert.deepEqual(unstable.entries(), [entry(5, 1), entry(6, 2)]);
+    assert.throws(() => unstable.markStored([entry(5, 1)]), /changed while/);
+    unstable.markStored(unstable.entries());
+    assert.deepEqual([unstable.offset, unstable.entries()], [7, []]);
     unstable.truncateAndAppend([entry(4, 3), entry(5, 3)]);
-    assert.deepEqual(terms(unstable.nextEntries()), [3, 3]);
-  });
-
-  it('is not taken for stored where what was stored is another entry', () => {
-    const unstable = new Unstable(5);
-    unstable.truncateAndAppend([entry(5, 1), entry(6, 2)]);
-    for (const id of [
-      { index: 6, term: 1 },
-      { index: 7, term: 2 },
-      { index: 4, term: 1 },
-    ]) {
-      unstable.stableTo(id);
-      assert.deepEqual(terms(unstable.slice(5, 7)), [1, 2]);
-    }
-    unstable.stableTo({ index: 5, term: 1 });
-    assert.equal(unstable.offset, 6);
-    assert.deepEqual(terms(unstable.nextEntries()), [2]);
+    assert.deepEqual([unstable.offset, terms(unstable.entries())], [4, [3, 3]]);
   });
 });
 
@@ -73,7 +57,7 @@ describe('raft: a log half stored', () => {
           const all = sizes.map((size, at) => entry(at + 1, 1, size));
           const storage = new MemoryStorage();
           storage.append(all.slice(0, stored));
-          const log = new RaftLog(storage, Infinity);
+          const log = new RaftLog(storage);
           log.append(all.slice(stored));
           for (let lo = 1; lo <= all.length; lo++) {
             const expected = limitSize(all.slice(lo - 1), maxBytes);
@@ -88,7 +72,7 @@ describe('raft: a log half stored', () => {
     const storage = new MemoryStorage();
     storage.append([entry(1, 1), entry(2, 2), entry(3, 3)]);
     storage.compact(2);
-    const log = new RaftLog(storage, Infinity);
+    const log = new RaftLog(storage);
     assert.deepEqual(
       [1, 2, 3, 4].map((index) => log.term(index)),
       [null, 2, 3, null],
@@ -99,7 +83,7 @@ describe('raft: a log half stored', () => {
   it('is cut where it contradicts a leader, and only there', () => {
     const storage = new MemoryStorage();
     storage.append([entry(1, 1), entry(2, 1), entry(3, 1)]);
-    const log = new RaftLog(storage, Infinity);
+    const log = new RaftLog(storage);
     assert.equal(log.maybeAppend({ index: 1, term: 2 }, [entry(2, 2)], 2), null);
     // A late message with fewer entries removes nothing.
     assert.equal(log.maybeAppend({ index: 0, term: 0 }, [entry(1, 1)], 1), 1);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { newMessage, NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import { ReadIndexQueue } from '../../../src/consensus/raft/reads.js';
-import type { ConfChange, RaftEntry, RaftNotice } from '../../../src/consensus/raft/types.js';
+import type { ConfChange, RaftEntry } from '../../../src/consensus/raft/types.js';
 import { utf8 } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import { RAFT_READS_MAX } from '../../../src/consensus/limits.js';
@@ -50,8 +50,7 @@ describe('raft: one change of configuration at a time', () => {
   });
 
   it('one that no configuration would admit never gets into the log', () => {
-    const notices: RaftNotice[] = [];
-    const group = new Group(conf([1]), { onNotice: (notice) => notices.push(notice) });
+    const group = new Group(conf([1]));
     const leader = group.elect(1);
     const refused: readonly ConfChange[] = [
       { transition: 'auto', changes: [{ type: 'remove', id: 1 }], context: NO_BYTES },
@@ -60,10 +59,7 @@ describe('raft: one change of configuration at a time', () => {
     ];
     for (const change of refused) leader.node.proposeConfChange(change);
     group.settle();
-    assert.deepEqual(
-      notices.map(({ kind }) => kind),
-      Array(3).fill('confChangeRefused'),
-    );
+    assert.deepEqual(leader.entries().slice(-3), ['1:', '1:', '1:']);
     assert.deepEqual(leader.node.raft.tracker.conf, conf([1]));
     // The configuration is joint already, so it allows neither another change nor an empty joint one.
     leader.node.proposeConfChange({ ...adding(2), transition: 'explicit' });
@@ -72,33 +68,25 @@ describe('raft: one change of configuration at a time', () => {
       leader.node.proposeConfChange(change);
       group.settle();
     }
-    assert.equal(notices.length, 5);
+    assert.deepEqual(leader.entries().slice(-2), ['1:', '1:']);
     assert.deepEqual(leader.node.raft.tracker.conf.votersOutgoing, [1]);
   });
 
   it('a member with a committed one that it has not applied asks for no votes', () => {
-    const notices: RaftNotice[] = [];
-    const options = {
-      asyncStorageWrites: true,
-      onNotice: (notice: RaftNotice) => notices.push(notice),
-    };
-    const group = new Group(conf([1, 2, 3]), options);
+    const group = new Group(conf([1, 2, 3]));
     const leader = group.elect(1);
     const slow = group.member(2);
-    // Work of member 2's apply thread waits from here on.
-    const applyNext = group.applyNext.bind(group);
-    const waiting: (() => void)[] = [];
-    group.applyNext = (member) => {
-      if (member !== slow) return applyNext(member);
-      const held = slow.applies.splice(0);
-      waiting.push(() => (slow.applies.push(...held), held.forEach(() => applyNext(slow))));
-    };
+    group.isolate(2);
     leader.node.proposeConfChange(adding(4));
-    group.tick(2);
+    group.settle();
+    const { log } = leader.node.raft;
+    const entries = log.entries(3, Infinity) ?? [];
+    const append = { index: 2, logTerm: 1, entries, commit: log.committed };
+    slow.node.step(newMessage('MsgApp', { from: 1, to: 2, term: leader.term, ...append }));
+    assert.deepEqual([slow.applied, slow.committed], [2, 3]);
     slow.node.campaign();
     assert.equal(slow.role, 'follower');
-    assert.equal(notices.at(-1)?.kind, 'confChangePending');
-    for (const apply of waiting) apply();
+    group.processReady(slow);
     slow.node.campaign();
     assert.equal(slow.role, 'preCandidate');
   });
@@ -224,9 +212,8 @@ describe('raft: bounds', () => {
 });
 
 describe('raft: what must not be', () => {
-  it('a message to oneself, or from one nobody knows, is refused from the network', () => {
+  it('an answer from a member that nobody knows is refused', () => {
     const { node } = new Group(conf([1, 2, 3])).member(1);
-    assert.equal(node.step(newMessage('MsgHup', { from: 2 })), 'localMessage');
     assert.equal(node.step(newMessage('MsgAppResp', { from: 9, term: 1 })), 'unknownMember');
     assert.equal(node.raft.term, 0);
   });
@@ -252,19 +239,5 @@ describe('raft: what must not be', () => {
       () => group.crash(group.member(1)),
       (error: unknown) => error instanceof WnError && error.code === 'damage',
     );
-  });
-
-  it('entries stored in an earlier term are not taken for stored', () => {
-    const { node } = new Group(conf([1, 2, 3]), { asyncStorageWrites: true }).member(1);
-    const entry: RaftEntry = { term: 1, index: 2, type: 'normal', data: utf8('x') };
-    const head = { from: 2, to: 1, term: 1 };
-    node.step(newMessage('MsgApp', { ...head, index: 1, logTerm: 1, entries: [entry] }));
-    const [append] = node.ready().messages;
-    node.step(newMessage('MsgHeartbeat', { from: 3, to: 1, term: 2 }));
-    for (const response of append?.responses ?? []) if (response.to === 1) node.step(response);
-    assert.ok(node.raft.log.unstable.hasEntries);
-    const [again] = node.ready().messages.filter(({ type }) => type === 'MsgStorageAppend');
-    for (const response of again?.responses ?? []) if (response.to === 1) node.step(response);
-    assert.ok(!node.raft.log.unstable.hasEntries);
   });
 });

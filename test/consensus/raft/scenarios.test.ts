@@ -187,10 +187,10 @@ describe('raft: leaders and votes', () => {
     group.settle();
     assert.deepEqual(group.member(2).node.raft.tracker.conf.voters, [1, 2, 3]);
     group.isolate(1);
-    assert.ok(group.member(3).node.raft.isLearner);
+    assert.deepEqual(group.member(3).node.raft.tracker.conf.learners, [3]);
     group.tick(40);
     assert.equal(group.member(2).role, 'leader');
-    assert.ok(!group.member(3).node.raft.isLearner);
+    assert.deepEqual(group.member(3).node.raft.tracker.conf.learners, []);
   });
 
   it('a leader that is removed steps down once that is applied', () => {
@@ -207,16 +207,6 @@ describe('raft: leaders and votes', () => {
     assert.ok(group.leader !== undefined && group.leader.id !== 1);
   });
 
-  it('a removed leader that may stay in office takes no proposals', () => {
-    const group = new Group(conf([1, 2, 3]), { stepDownOnRemoval: false });
-    const leader = group.elect(1);
-    const changes = [{ type: 'remove', id: 1 }] as const;
-    leader.node.proposeConfChange({ transition: 'auto', changes, context: NO_BYTES });
-    group.settle();
-    assert.equal(leader.role, 'leader');
-    assert.equal(leader.node.propose(utf8('after')), 'notMember');
-  });
-
   it('a learner does not campaign, even if it is told to', () => {
     const learner = new Group(conf([1, 2], [3])).member(3);
     learner.node.campaign();
@@ -224,7 +214,7 @@ describe('raft: leaders and votes', () => {
   });
 
   it('only a probe with entries makes the leader wait for an answer', () => {
-    const progress = new Progress(2, false, true, new Inflights(8, 1024));
+    const progress = new Progress(2, new Inflights(8, 1024));
     progress.sentEntries(0, 0);
     assert.equal(progress.flowPaused, false);
     progress.sentEntries(1, 10);
@@ -241,25 +231,19 @@ describe('raft: leaders and votes', () => {
   });
 
   it('a vote is not asked for before the log that it tells of is stored', () => {
-    const group = new Group(conf([1, 2, 3]), { ...PLAIN, asyncStorageWrites: true });
+    const group = new Group(conf([1, 2, 3]), PLAIN);
     const [a, c] = [group.member(1), group.elect(3)];
     c.node.propose(utf8('kept by 2 and 3'));
     // Member 1 receives the entry and its disk hangs. The others store and commit the entry.
-    group.takeReady(c);
+    group.processReady(c);
     for (const message of group.wire.splice(0)) group.deliver(message);
-    while (a.node.hasReady()) group.takeReady(a);
-    for (const id of [3, 2]) {
-      const member = group.member(id);
-      while (member.node.hasReady()) group.takeReady(member);
-      while (member.writes.length > 0) group.write(member);
-    }
+    group.processReady(group.member(2));
     for (const message of group.wire.splice(0)) group.deliver(message);
     assert.equal(c.committed, 3);
-    // Member 1 requests votes with that entry. The messages arrive, then it crashes.
+    // Member 1 requests votes with that entry, and crashes before it has stored anything.
     a.node.campaign();
-    group.takeReady(a);
+    group.processReady(a, 'stored');
     for (const message of group.wire.splice(0)) if (message.to === 2) group.deliver(message);
-    group.crash(a);
     // It starts again in the same term, without the entry. Votes for the longer log must not count.
     a.node.campaign();
     group.isolate(3);

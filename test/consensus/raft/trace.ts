@@ -123,7 +123,7 @@ function messageFields(m: Message): Readonly<Record<string, string | number | bo
     logTerm: isSnapshot ? 0 : m.logTerm,
     index: isSnapshot ? 0 : m.index,
     commit,
-    vote: String(m.vote),
+    vote: '0',
     reject: m.reject || isStale,
     rejectHint: m.rejectHint,
   };
