@@ -85,7 +85,7 @@ describe('one of two voters', () => {
   });
 
   it('doesn’t finish a change of the anchors that the other lacks', async () => {
-    const waited = untilMajorityHas(context, { repository } as never, two.voters.slice(1), 1, -1);
+    const waited = untilMajorityHas({ context, repository } as never, two.voters.slice(1), 1, -1);
     await assert.rejects(waited, { code: /unknown_outcome|no_quorum/ });
   });
 });

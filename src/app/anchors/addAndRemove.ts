@@ -32,7 +32,6 @@ import { withConfiguredS3Endpoint } from '../remotes/connect/storageAddress.js';
 import { decidingRemoteOf, storageAddressOf } from '../remotes/decidingStorage.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { GrantEnd } from '../results/grantEnd.js';
-import type { Context } from '../workspace/context.js';
 import { exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
@@ -96,21 +95,15 @@ export interface AddAnchorOptions {
  * where the first one stopped.
  */
 export async function addAnchor(
-  context: Context,
   group: ConsensusClient,
   { url, keepFounder, also = [], timeoutMs }: AddAnchorOptions,
 ): Promise<AddAnchorResult> {
   const { repository } = group;
   const seconds = also.map((typed) =>
-    checkSecondAddress(
-      context,
-      repository,
-      storageAddressOf(remoteFor(context, repository, url).url),
-      typed,
-    ),
+    checkSecondAddress(group, storageAddressOf(remoteFor(group, url).url), typed),
   );
   if (url === '.') {
-    const notes = await letRepositoryDecide(context, group, timeoutMs);
+    const notes = await letRepositoryDecide(group, timeoutMs);
     const device = showDevice(repository.replica.device);
     return {
       device,
@@ -122,23 +115,20 @@ export async function addAnchor(
       ...withNotes(notes),
     };
   }
-  const given = remoteFor(context, repository, url);
+  const given = remoteFor(group, url);
   const { storage = null, ssh = null } = endpointOrNull(given, repository.location.root) ?? {};
   // `HOST:5000` is more likely an anchor's address without its key than a folder.
   if (ssh !== null && !/^\d+,?$/.test(ssh.path)) {
     if (keepFounder) throw decidesAloneError('a copy that ssh reaches');
-    const { device, remote, notes } = await letSshCopyDecide(context, group, given, timeoutMs);
+    const { device, remote, notes } = await letSshCopyDecide(group, given, timeoutMs);
     const place = { device: showDevice(device), address: remote.url, remote: remote.name };
     const end = endOfVote(repository, device);
     return { ...place, voters: 1, founderLeft: true, ssh: true, ...end, ...withNotes(notes) };
   }
   if (storage !== null) {
     if (keepFounder) throw decidesAloneError('a storage');
-    const notes = [
-      ...(await letStorageDecide(context, group, { remote: given, storage, timeoutMs })),
-    ];
-    for (const second of seconds)
-      notes.push(await declareSecondAddress(context, repository, second, timeoutMs));
+    const notes = await letStorageDecide(group, given, storage, timeoutMs);
+    for (const second of seconds) notes.push(await declareSecondAddress(group, second, timeoutMs));
     const [device, address] = [showDevice(STORAGE_DEVICE), given.url];
     return {
       device,
@@ -150,43 +140,43 @@ export async function addAnchor(
       ...withNotes(notes),
     };
   }
-  return addServer(context, group, { url: given.url, keepFounder, timeoutMs });
+  return addServer(group, { url: given.url, keepFounder, timeoutMs });
 }
 
 /** Adds a server that runs `wn anchor`. */
 async function addServer(
-  context: Context,
   group: ConsensusClient,
   { url, keepFounder, timeoutMs }: AddAnchorOptions,
 ): Promise<AddAnchorResult> {
-  const { repository } = group;
+  const { context, repository } = group;
   const address = anchorAddress(repository, url);
   const right = await rightToVote(repository, address.device);
-  const seat = await requestHosting(context, repository, address, right.chain);
+  const seat = await requestHosting(group, address, right.chain);
   // Commits the grant only after the anchor has agreed to host, so that an anchor that refuses or
   // is unreachable gets no right.
   const anchor = { device: address.device, seat, address: address.url };
   const chain = await grantRightToVote(group, right, anchor, timeoutMs);
-  const remote = await push(context, repository, anchor.address);
+  const remote = await push(group, anchor.address);
   const before = await placesInUse(group);
   if (decidingRemoteOf(repository) !== null) {
     await takeDecisionsBack(group, timeoutMs);
     // Raft carries no move, so the anchor gets it by a sync.
-    await push(context, repository, anchor.address);
+    await push(group, anchor.address);
   }
   const { configuration } = (await group.ledger()).state;
-  const moved = await removeIfMoved(context, group, anchor, timeoutMs);
-  if (moved) await push(context, repository, anchor.address);
+  const moved = await removeIfMoved(group, anchor, timeoutMs);
+  if (moved) await push(group, anchor.address);
   // If the founder voted together with anchors, a user chose to keep it as a voter.
   const wasFounderKept = moved && configuration.voters.length > 1;
-  const joining = { anchor, chain, keepFounder: keepFounder || wasFounderKept, timeoutMs };
-  const { voters } = await group.whileVoting(() => join(context, group, joining));
+  const { voters } = await group.whileVoting(() =>
+    join(group, anchor, chain, keepFounder || wasFounderKept, timeoutMs),
+  );
   // Anchors hear of a new one from each other, unless none of them was in the group any more.
   const hadAnchors = configuration.voters.some(
     (one) => one.address !== '' && one.device !== anchor.device,
   );
   const former = before.filter((one) => endpointOrNull(one, context.cwd)?.device !== anchor.device);
-  const notes = hadAnchors ? [] : await tellFormerPlaces(context, repository, former);
+  const notes = hadAnchors ? [] : await tellFormerPlaces(group, former);
   const remotes = await currentRemotes(repository.replica);
   const founderLeft = !voters.some((member) => member.address === '');
   return {
@@ -205,7 +195,8 @@ function withNotes(notes: readonly string[]): Pick<AddAnchorResult, 'notes'> {
 }
 
 /** The remote with this name or address. For a new address, a remote that isn't added yet. */
-function remoteFor({ cwd, env }: Context, repository: Repository, nameOrUrl: string): Remote {
+function remoteFor({ context, repository }: ConsensusClient, nameOrUrl: string): Remote {
+  const { cwd, env } = context;
   const { remotes } = repository.replica.config;
   const named = [...remotes, decidingRemoteOf(repository)].find((one) => one?.name === nameOrUrl);
   if (named != null) return named;
@@ -249,8 +240,7 @@ function anchorAddress({ replica, location }: Repository, url: string): AnchorAd
 }
 
 async function requestHosting(
-  context: Context,
-  { replica }: Repository,
+  { context, repository: { replica } }: ConsensusClient,
   address: AnchorAddress,
   caps: CapChain,
 ): Promise<Seat> {
@@ -262,7 +252,7 @@ async function requestHosting(
 }
 
 /** Sends the history to the anchor, and adds it as a remote. Throws if the history can't arrive. */
-async function push(context: Context, repository: Repository, url: string): Promise<string> {
+async function push({ context, repository }: ConsensusClient, url: string): Promise<string> {
   const { replica } = repository;
   const remote = remoteAt(replica, url);
   await putRemote(replica, remote);
@@ -277,7 +267,6 @@ type Anchor = Pick<Member, 'device' | 'seat' | 'address'>;
  * This repository decides meanwhile if no other anchor votes. False if the anchor hasn't moved.
  */
 async function removeIfMoved(
-  context: Context,
   group: ConsensusClient,
   { device, seat, address }: Anchor,
   timeoutMs: number,
@@ -290,23 +279,18 @@ async function removeIfMoved(
     isLearner ||
     configuration.voters.some((other) => other.id !== known.id && other.address !== '')
   )
-    await removeAnchor(context, group, showDevice(device), timeoutMs);
-  else await takeOver(context, group, timeoutMs);
+    await removeAnchor(group, showDevice(device), timeoutMs);
+  else await takeOver(group, timeoutMs);
   return true;
-}
-
-interface JoinOptions {
-  readonly anchor: Anchor;
-  readonly chain: CapChain;
-  readonly keepFounder: boolean;
-  readonly timeoutMs: number;
 }
 
 /** Adds an anchor as a learner, and promotes it once it has caught up. */
 async function join(
-  context: Context,
   group: ConsensusClient,
-  { anchor, chain, keepFounder, timeoutMs }: JoinOptions,
+  anchor: Anchor,
+  chain: CapChain,
+  keepFounder: boolean,
+  timeoutMs: number,
 ): Promise<Configuration> {
   const { device, seat } = anchor;
   const isThisAnchor = (member: Member): boolean =>
@@ -322,7 +306,7 @@ async function join(
     await configure(group, [{ change: 'add', member, caps }], timeoutMs);
     ({ state } = await group.ledger());
   }
-  await untilMajorityHas(context, group, [anchor], state.index, timeoutMs);
+  await untilMajorityHas(group, [anchor], state.index, timeoutMs);
   const learner = state.configuration.learners.find(isThisAnchor);
   if (learner === undefined) return state.configuration;
   const founder = state.configuration.voters.find(({ address }) => address === '');
@@ -331,7 +315,7 @@ async function join(
   const configuration = await configure(group, changes, timeoutMs);
   // Waits until the anchor has the new configuration. The founder may be leaving, and then nobody
   // could send it to the anchor later.
-  await untilMajorityHas(context, group, [anchor], configuration.index, timeoutMs);
+  await untilMajorityHas(group, [anchor], configuration.index, timeoutMs);
   return configuration;
 }
 
@@ -361,7 +345,6 @@ export interface RemoveAnchorResult {
  * `who` is a device's id or name, an address, or a remote's name. Throws `not_found` or `conflict`.
  */
 export async function removeAnchor(
-  context: Context,
   group: ConsensusClient,
   who: string,
   timeoutMs: number,
@@ -369,14 +352,11 @@ export async function removeAnchor(
 ): Promise<RemoveAnchorResult> {
   const { replica } = group.repository;
   const before = (await group.ledger()).state.configuration;
-  if (await withdrawSecondAddress(context, group.repository, who, timeoutMs))
+  if (await withdrawSecondAddress(group, who, timeoutMs))
     return { device: showDevice(STORAGE_DEVICE), voters: 1, secondAddress: true };
   const storage = decidingRemoteOf(group.repository);
-  if (
-    storage !== null &&
-    (storage.name === who || storage.url === who || findMember(replica, before, who))
-  ) {
-    const [warning] = await letRepositoryDecide(context, group, timeoutMs);
+  if (storage !== null && (isNamed(storage, who) || findMember(replica, before, who))) {
+    const [warning] = await letRepositoryDecide(group, timeoutMs);
     return {
       device: showDevice(STORAGE_DEVICE),
       voters: 1,
@@ -385,8 +365,7 @@ export async function removeAnchor(
     };
   }
   // The ledger has no address for that copy.
-  const sshVoter = decidingSshRemoteOf(group.repository, before);
-  if (sshVoter?.name === who || sshVoter?.url === who) throw onlyVoterError();
+  if (isNamed(decidingSshRemoteOf(group.repository, before), who)) throw onlyVoterError();
   // Starting a voter adds an entry to the log, so a lone voter checks the argument first.
   if (storage !== null || (await group.route.local.isCurrent())) removable(replica, before, who);
   const { removed, voters } = await group.whileVoting(async () => {
@@ -396,18 +375,18 @@ export async function removeAnchor(
     const gone = findMember(replica, changed, who) ? undefined : findMember(replica, before, who);
     const member = gone ?? removable(replica, changed, who);
     if (gone === undefined) {
-      await checkRemainingVoters(context, group, changed, member, timeoutMs);
+      await checkRemainingVoters(group, changed, member, timeoutMs);
       changed = await configure(group, [{ change: 'remove', id: member.id }], timeoutMs);
     }
     // The user may switch the anchor off after this returns, so the others must know of the change
     // by then.
     const left = changed.voters.filter(({ address }) => address !== '');
-    if (left.length > 0) await untilMajorityHas(context, group, left, changed.index, timeoutMs);
+    if (left.length > 0) await untilMajorityHas(group, left, changed.index, timeoutMs);
     return { removed: member, voters: changed.voters.length };
   });
   const warning =
     savesLastCopies && removed.address !== ''
-      ? await saveLastCopies(context, group, removed, timeoutMs)
+      ? await saveLastCopies(group, removed, timeoutMs)
       : null;
   return { device: showDevice(removed.device), voters, ...(warning !== null && { warning }) };
 }
@@ -423,17 +402,20 @@ export async function previewAnchorRemoval(
   const storage = decidingRemoteOf(repository);
   if (storage !== null) {
     const removed = { device: showDevice(STORAGE_DEVICE), voters: 1 };
-    if ([storage.name, storage.url].includes(who) || findMember(replica, configuration, who))
+    if (isNamed(storage, who) || findMember(replica, configuration, who))
       return { ...removed, storage: true };
-    const isSecond = ({ name, url, sameAs }: Remote): boolean =>
-      sameAs !== undefined && [name, url].includes(who);
+    const isSecond = (remote: Remote): boolean =>
+      remote.sameAs !== undefined && isNamed(remote, who);
     if (replica.config.remotes.some(isSecond)) return { ...removed, secondAddress: true };
   }
-  const sshVoter = decidingSshRemoteOf(repository, configuration);
-  if (sshVoter?.name === who || sshVoter?.url === who) throw onlyVoterError();
+  if (isNamed(decidingSshRemoteOf(repository, configuration), who)) throw onlyVoterError();
   const { id, device } = removable(replica, configuration, who);
   const voters = configuration.voters.filter((voter) => voter.id !== id).length;
   return { device: showDevice(device), voters };
+}
+
+function isNamed(remote: Remote | null, nameOrUrl: string): boolean {
+  return remote?.name === nameOrUrl || remote?.url === nameOrUrl;
 }
 
 function findMember(
@@ -475,8 +457,7 @@ function onlyVoterError(): WnError {
  * and block all other requests.
  */
 async function checkRemainingVoters(
-  context: Context,
-  { repository: { replica } }: ConsensusClient,
+  { context, repository: { replica } }: ConsensusClient,
   { voters }: Configuration,
   leaving: Member,
   timeoutMs: number,

@@ -7,7 +7,6 @@ import { sleep } from '../../core/retry.js';
 import { fetchStatusFromMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
 import { sendStrongRequest } from '../group/send.js';
-import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 
 /** Resolves once the change is complete, including the end of the joint configuration. */
@@ -39,18 +38,17 @@ export async function finishedConfiguration(
 
 /** Resolves once a majority of these anchors has the entry `index`. */
 export async function untilMajorityHas(
-  context: Context,
   group: ConsensusClient,
   anchors: readonly Pick<Member, 'device' | 'address'>[],
   index: number,
   timeoutMs: number,
 ): Promise<void> {
-  const { replica } = group.repository;
-  const { clock } = replica.ports;
+  const { context, repository } = group;
+  const { clock } = repository.replica.ports;
   const untilMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
     const asked = anchors.map((anchor) =>
-      fetchStatusFromMember(context, replica, anchor, timeoutMs),
+      fetchStatusFromMember(context, repository.replica, anchor, timeoutMs),
     );
     if (isMajorityOf(await Promise.all(asked), (status) => (status?.commit ?? -1) >= index)) return;
     if (clock.monotonicMs() > untilMs) throw changeUnfinished();

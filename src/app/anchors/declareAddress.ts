@@ -9,6 +9,7 @@ import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
 import { slotWriterName, workspaceFolderName } from '../../sync/storage/names.js';
 import { EMPTY_SEGMENT, sealSegment } from '../../sync/storage/segment.js';
+import { ConsensusClient } from '../group/client.js';
 import { entitledSigner } from '../group/requests/rights.js';
 import { completeAddress } from '../remotes/changeAddress.js';
 import { openStorage } from '../remotes/connect/openStorage.js';
@@ -27,8 +28,7 @@ import { adminOf } from './votingRight.js';
 
 /** Throws `usage` for an address that can't be the deciding storage. Call it before anything changes. */
 export function checkSecondAddress(
-  context: Context,
-  repository: Repository,
+  { context, repository }: ConsensusClient,
   first: StorageAddress | null,
   typed: string,
 ): string {
@@ -45,8 +45,7 @@ export function checkSecondAddress(
  * tested from here is taken at the user's word. Returns a note. Throws `usage` for another storage.
  */
 export async function declareSecondAddress(
-  context: Context,
-  repository: Repository,
+  { context, repository }: ConsensusClient,
   url: string,
   timeoutMs: number,
 ): Promise<string> {
@@ -103,8 +102,7 @@ export async function declareTicketAddresses(
 
 /** False if `typed` is no declared address. */
 export async function withdrawSecondAddress(
-  context: Context,
-  repository: Repository,
+  { context, repository }: ConsensusClient,
   typed: string,
   timeoutMs: number,
 ): Promise<boolean> {

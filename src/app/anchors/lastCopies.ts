@@ -12,8 +12,6 @@ import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
-import type { Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
 import { anchorLagText, countCommitsOnlyAt, fetchHoldings, type Holdings } from './holdings.js';
 
 /** A round that only pushes commits counts as idle, since an anchor may refuse them each time. */
@@ -21,12 +19,11 @@ const IDLE_ROUNDS_MAX = 2;
 
 /** Returns a warning if the removed anchor may still have the last copy of something. Else null. */
 export async function saveLastCopies(
-  context: Context,
   group: ConsensusClient,
   removed: MemberAddress,
   timeoutMs: number,
 ): Promise<string | null> {
-  const { repository } = group;
+  const { context, repository } = group;
   const { replica } = repository;
   const { voters } = (await group.ledger()).state.configuration;
   const remaining = voters.filter(({ address }) => address !== '');
@@ -42,9 +39,8 @@ export async function saveLastCopies(
     const chunks = missingAtAll(keepers).filter((hash) => source?.missingChunks.has(hash) !== true);
     const commits = source === null ? 0 : countCommitsOnlyAt(replica, [source], keepers);
     const lacking = anchorLagText({ commits, chunks: chunks.length });
-    const route = { from: source === null ? [] : [removed], to: remaining, connectMs: timeoutMs };
     if (lacking !== '' && idleRounds < IDLE_ROUNDS_MAX) {
-      if (!(await carry(context, repository, route, chunks))) idleRounds += 1;
+      if (!(await carry(group, source && removed, remaining, chunks, timeoutMs))) idleRounds += 1;
       continue;
     }
     if (lacking === '' && source !== null) return null;
@@ -74,18 +70,13 @@ function missingAtAll(keepers: readonly Holdings[]): readonly string[] {
   return [...asked].filter((hash) => current.every(({ missingChunks }) => missingChunks.has(hash)));
 }
 
-interface Route {
-  readonly from: readonly MemberAddress[];
-  readonly to: readonly MemberAddress[];
-  readonly connectMs: number;
-}
-
 /** Pulls new commits and these chunks, and pushes them on. True if new data arrived here, or chunks there. */
 async function carry(
-  context: Context,
-  { replica, work }: Repository,
-  { from, to, connectMs }: Route,
+  { context, repository: { replica, work } }: ConsensusClient,
+  from: MemberAddress | null,
+  to: readonly MemberAddress[],
   chunks: readonly string[],
+  connectMs: number,
 ): Promise<boolean> {
   const shared = new SharedReplica(replica, context.clock);
   const { signal } = context.interruption;
@@ -96,8 +87,7 @@ async function carry(
     moved += report.received + report.blobsReceived + report.blobsSent;
   };
   const hashes = (): readonly string[] => chunks.filter((hash) => !replica.blobs.holds(hash));
-  for (const anchor of from)
-    await replica.wanted.requesting({ hashes }, () => exchange(anchor, 'pull'));
+  if (from !== null) await replica.wanted.requesting({ hashes }, () => exchange(from, 'pull'));
   await Promise.all(to.map((anchor) => exchange(anchor, 'push')));
   await work.updateFiles();
   return moved > 0;

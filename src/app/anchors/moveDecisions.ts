@@ -36,7 +36,6 @@ import { exchangeWithRemotes, exchangeOrThrow } from '../remotes/exchangeAll.js'
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
-import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { collectDecisions } from './collectDecisions.js';
@@ -45,23 +44,18 @@ import { handOver, isAcceptedMove } from './seatCall.js';
 import { checkNoOtherRepositoryVotes, takeOver } from './takeOver.js';
 import { adminOf } from './votingRight.js';
 
-export interface StorageMove {
-  /** A configured remote, or one that is added once the storage has passed its test. */
-  readonly remote: Remote;
-  readonly storage: StorageAddress;
-  readonly timeoutMs: number;
-}
-
 /**
  * Throws `usage` for a storage that can't decide, `denied`, `conflict` or `unreachable`. After a
- * failure, a second call continues where the first one stopped. Returns notes for the user.
+ * failure, a second call continues where the first one stopped. A `remote` that isn't configured is
+ * added once the storage has passed its test. Returns notes for the user.
  */
 export async function letStorageDecide(
-  context: Context,
   group: ConsensusClient,
-  { remote, storage, timeoutMs }: StorageMove,
-): Promise<readonly string[]> {
-  const { repository } = group;
+  remote: Remote,
+  storage: StorageAddress,
+  timeoutMs: number,
+): Promise<string[]> {
+  const { context, repository } = group;
   const { replica } = repository;
   checkAddress(remote, storage);
   const admin = await adminOf(repository);
@@ -81,13 +75,13 @@ export async function letStorageDecide(
     await putRemote(replica, remote);
     const to = { device: STORAGE_DEVICE, seat, address: addressForAll(remote, storage) };
     if (present === null) {
-      notes.push(...(await replaceAnchors(context, group, timeoutMs)));
+      notes.push(...(await replaceAnchors(group, timeoutMs)));
       await moveFromHere(group, to, admin);
     } else await moveFromStorage(group, to, admin, timeoutMs, renamed);
     await announceFormat(repository, 'A storage');
   }
   const others = former.filter(({ url }) => !leadsToStorage(url, storage));
-  if (renamed === undefined) notes.push(...(await tellFormerPlaces(context, repository, others)));
+  if (renamed === undefined) notes.push(...(await tellFormerPlaces(group, others)));
   else notes.push(renamedNote(renamed, addressForAll(remote, storage)));
   await exchangeOrThrow(context, repository, remote);
   await currentRemotes(replica);
@@ -96,37 +90,33 @@ export async function letStorageDecide(
 
 /** Makes this repository the only voter, whoever decides now. Otherwise like `letStorageDecide`. */
 export async function letRepositoryDecide(
-  context: Context,
   group: ConsensusClient,
   timeoutMs: number,
 ): Promise<readonly string[]> {
-  const { repository } = group;
   const former = await placesInUse(group);
-  const notes = await gatherDecisionsHere(context, group, timeoutMs);
-  return [...notes, ...(await tellFormerPlaces(context, repository, former))];
+  const notes = await gatherDecisionsHere(group, timeoutMs);
+  return [...notes, ...(await tellFormerPlaces(group, former))];
 }
 
 /** Like `letRepositoryDecide`, but doesn't tell the former places. */
 export async function gatherDecisionsHere(
-  context: Context,
   group: ConsensusClient,
   timeoutMs: number,
 ): Promise<readonly string[]> {
   if (decidingRemoteOf(group.repository) !== null) await takeDecisionsBack(group, timeoutMs);
-  return replaceAnchors(context, group, timeoutMs);
+  return replaceAnchors(group, timeoutMs);
 }
 
 /** Returns a warning for each anchor that may still have the last copy of something. */
 async function replaceAnchors(
-  context: Context,
   group: ConsensusClient,
   timeoutMs: number,
 ): Promise<readonly string[]> {
   const { voters } = (await group.ledger()).state.configuration;
-  await takeOver(context, group, timeoutMs);
+  await takeOver(group, timeoutMs);
   const warnings: string[] = [];
   for (const anchor of voters.filter(({ address }) => address !== '')) {
-    const warning = await saveLastCopies(context, group, anchor, timeoutMs);
+    const warning = await saveLastCopies(group, anchor, timeoutMs);
     if (warning !== null) warnings.push(warning);
   }
   return warnings;
@@ -147,8 +137,7 @@ export async function placesInUse(group: ConsensusClient): Promise<readonly Remo
  * Returns a note for each place that failed.
  */
 export async function tellFormerPlaces(
-  context: Context,
-  repository: Repository,
+  { context, repository }: ConsensusClient,
   places: readonly Remote[],
 ): Promise<readonly string[]> {
   if (places.length === 0) return [];

@@ -3,6 +3,8 @@
  * lost for good, or after its decisions have forked. Only the device that made the workspace, or with a roster an owner's, may do this, or a user with the recovery
  * key. First fetches ledger entries from everybody within reach.
  */
+import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
+import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { WnError } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
@@ -12,7 +14,6 @@ import {
   vouchForRecoveredEntries,
   type RecoveryOptions,
 } from '../../consensus/ledger/succession.js';
-import type { Context } from '../workspace/context.js';
 import type { ConsensusClient } from '../group/client.js';
 import { missingHistoryError } from '../group/ledgerCopy.js';
 import {
@@ -20,7 +21,7 @@ import {
   lacksMajorityWithout,
   membersWithoutVoteRight,
 } from '../group/membership.js';
-import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { decidingRemoteOf, isRolledBackStorage } from '../remotes/decidingStorage.js';
 import { wasDeviceRevoked } from '../remotes/refusals.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
@@ -69,19 +70,19 @@ export interface RecoverLostGroupOptions {
 
 /** Throws `conflict` if the group still decides, `denied` or `invalid`. */
 export async function recoverLostGroup(
-  context: Context,
   group: ConsensusClient,
   { key, timeoutMs, dryRun = false }: RecoverLostGroupOptions,
 ): Promise<GroupRecoveryResult> {
   const { replica, signer } = group.repository;
-  await recoveryAuthority(context, group, key);
+  const { lockTimeoutMs } = group.context;
+  await recoveryAuthority(group, key);
   await checkGroupIsLost(group, timeoutMs);
   const before = (await group.ledger()).state.configuration;
   const dropped = await collectDecisions(group, timeoutMs);
   const { state } = await group.ledger();
   // The entries may show that others decide by now, who weren't asked yet.
   if (!sameConfiguration(before, state.configuration))
-    return recoverLostGroup(context, group, { key, timeoutMs, dryRun });
+    return recoverLostGroup(group, { key, timeoutMs, dryRun });
   const storage = decidingRemoteOf(group.repository);
   // A storage that a patient pull could read may only be slow.
   if (storage !== null && dropped.every(({ place }) => place !== storage.name))
@@ -101,11 +102,11 @@ export async function recoverLostGroup(
     };
   if (replacement !== null) await takeRecovery(replica, replacement, true);
   // The entries that have come since may have changed the owners.
-  const by = await recoveryAuthority(context, group, key);
+  const by = await recoveryAuthority(group, key);
   const { ports, device } = replica;
   const seat = await readOrMakeSeat(ports);
   const own = await signer();
-  const result = await ledgerStoreOf(replica).grow(context.lockTimeoutMs, async (ledger) => {
+  const result = await ledgerStoreOf(replica).grow(lockTimeoutMs, async (ledger) => {
     const old = ledger.state;
     const voter = { device, seat, address: '' };
     const options = { nowMs: ports.clock.wallMs(), voter, signer: own, by };
@@ -166,13 +167,13 @@ async function isMajorityRevoked(group: ConsensusClient): Promise<boolean> {
 
 /** Throws `denied`, `invalid` or `not_found`. */
 async function recoveryAuthority(
-  context: Context,
   group: ConsensusClient,
   file: string | undefined,
 ): Promise<RecoveryOptions['by']> {
   const { replica, signer } = group.repository;
   if (replica.genesis === null) throw missingHistoryError();
-  const key = file === undefined ? await signer() : readRecoveryKey(context, replica, file).key;
+  const key =
+    file === undefined ? await signer() : readRecoveryKey(group.context, replica, file).key;
   const identity = (await group.ledger()).state.group;
   const by = recoveryRightOf(replica, identity, key);
   if (by === null) {
@@ -187,4 +188,39 @@ async function recoveryAuthority(
   throw new WnError('denied', 'this device has no valid right here', {
     hint: 'nothing was changed; give it one first, with the same key: wn recover --key FILE',
   });
+}
+
+/**
+ * `wn anchors recover --follow-storage`: gives up the decisions that the deciding storage has lost.
+ * Changes only this copy, so it needs no special right. Throws `conflict` if nothing is lost.
+ */
+export async function followStorage(
+  group: ConsensusClient,
+  timeoutMs: number,
+): Promise<GroupRecoveryResult> {
+  const { replica } = group.repository;
+  const { storage } = replica.ports;
+  const { lockTimeoutMs } = group.context;
+  const remote = decidingRemoteOf(group.repository);
+  const fault = remote && (await group.refresh(timeoutMs).then(() => null, rethrowIfBug));
+  if (remote === null || fault === null) {
+    throw new WnError('conflict', 'no storage has lost decisions that this copy has', {
+      hint: 'nothing was changed; to see who decides: wn anchors status',
+    });
+  }
+  if (!isRolledBackStorage(fault)) throw fault;
+  const store = ledgerStoreOf(replica);
+  const removeLedger = async (): Promise<void> => {
+    for (const path of [LEDGER_CHECKPOINT_PATH, LEDGER_LOG_PATH]) await storage.remove(path);
+    store.forget();
+  };
+  const renew = (): Promise<void> => replica.renew(() => store.append(lockTimeoutMs, removeLedger));
+  await replica.transact(renew, lockTimeoutMs);
+  const { error } = await group.exchange(remote, 'pull', timeoutMs);
+  if (error !== null) throw error;
+  await group.updateFiles();
+  const { state } = await group.ledger();
+  const id = showId(state.group.id);
+  const dropped = [{ place: 'this copy', why: `${remote.name} has lost it` }];
+  return { group: id, predecessor: id, upTo: state.index, without: 0, dropped };
 }

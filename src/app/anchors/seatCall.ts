@@ -30,16 +30,13 @@ import { missingHistoryError } from '../group/ledgerCopy.js';
 import { workspaceWideCapFilter } from '../group/requests/rights.js';
 import { noteDecided } from '../group/rollback.js';
 import { endpointOf } from '../remotes/endpoint.js';
-import type { Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
 
 const QUESTION = record('question for a seat', { move: nullable(bytes('move')) });
 const ANSWER = record('seat of a copy', { seat: id('seat', SEAT_BYTES) });
 
 /** Throws `denied`, or `unreachable`, also if `wn` there doesn't know this call. */
 export async function askForSeat(
-  context: Context,
-  { replica, location }: Repository,
+  { context, repository: { replica, location } }: ConsensusClient,
   remote: Remote,
   move: Uint8Array | null = null,
 ): Promise<Pick<Member, 'device' | 'seat'>> {

@@ -35,8 +35,6 @@ export interface BranchChoice {
  */
 export async function chooseBranch(replica: Replica, ledger: Ledger): Promise<BranchChoice> {
   const { index } = ledger.head();
-  const ownAfter = (after: number): Request[] =>
-    acceptedIn(Array.from(ledger.effects(after), ({ request, outcome }) => ({ request, outcome })));
   const others = [];
   for (const branch of await keptBranches(replica, ledger)) {
     const from = firstDifferentEntry(ledger, branch)?.index;
@@ -48,7 +46,7 @@ export async function chooseBranch(replica: Replica, ledger: Ledger): Promise<Br
         outcome,
       })),
     );
-    const own = ownAfter(from - 1);
+    const own = acceptedIn([...ledger.effects(from - 1)]);
     const upTo = from - 1 + entries.length;
     const hasControl = changesControlFrom(entries.at(-1)!.evaluation.state, from);
     const more = hasControl ? Number.MAX_SAFE_INTEGER : accepted.length - own.length;

@@ -17,9 +17,7 @@ import {
 } from '../group/sshVoter.js';
 import { exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
-import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import type { Repository } from '../workspace/repository.js';
 import {
   announceFormat,
   gatherDecisionsHere,
@@ -42,22 +40,21 @@ interface SshCopyMove {
  * where the first one stopped.
  */
 export async function letSshCopyDecide(
-  context: Context,
   group: ConsensusClient,
   given: Remote,
   timeoutMs: number,
 ): Promise<SshCopyMove> {
-  const { repository } = group;
+  const { context, repository } = group;
   const admin = await adminOf(repository).catch(async (error: unknown) => {
     // The right alone wouldn't help on a device that doesn't decide.
     await checkNoOtherRepositoryVotes(group);
     throw error;
   });
   const isKnown = repository.replica.config.remotes.includes(given);
-  const remote = isKnown ? given : await findOrAddRemote(context, repository, given);
+  const remote = isKnown ? given : await findOrAddRemote(group, given);
   // The copy may not know this device's right yet.
   await exchangeOrThrow(context, repository, remote);
-  const { device, seat } = await seatAt(context, repository, remote);
+  const { device, seat } = await seatAt(group, remote);
   const voter = loneRepositoryOf((await group.ledger()).state.configuration);
   if (voter?.device === device && voter.seat === seat) {
     await noteDecidingSshRemote(repository, remote);
@@ -66,14 +63,14 @@ export async function letSshCopyDecide(
   if (device === repository.replica.device) throw sameDeviceError(remote);
   if (voter?.device === device) {
     // Another copy of the same account may decide, and can hand over.
-    const present = await findRemoteWithSeat(context, repository, voter);
+    const present = await findRemoteWithSeat(group, voter);
     if (present === undefined) throw lostSeatError(remote);
     await noteDecidingSshRemote(repository, present);
   }
   // With this right, anchors accept the copy's calls when they replace it later.
   const right = await rightToVote(repository, device);
   const former = await placesInUse(group);
-  const notes = [...(await gatherDecisionsHere(context, group, timeoutMs))];
+  const notes = await gatherDecisionsHere(group, timeoutMs);
   await grantRightToVote(group, right, { device, address: remote.url }, timeoutMs);
   // The copy must have all commits that earlier decisions rest on.
   await exchangeOrThrow(context, repository, remote);
@@ -84,44 +81,34 @@ export async function letSshCopyDecide(
     const hint = `${remote.name} decides once it has got the move, so run: wn sync`;
     throw withHint(rethrowIfBug(error), hint);
   });
-  notes.push(...(await tellFormerPlaces(context, repository, former)));
-  return { device, remote, notes };
+  return { device, remote, notes: [...notes, ...(await tellFormerPlaces(group, former))] };
 }
 
 /** A hint from another device may name a remote of this one by another address. */
-async function findOrAddRemote(
-  context: Context,
-  repository: Repository,
-  given: Remote,
-): Promise<Remote> {
-  const copy = await seatAt(context, repository, given);
-  const known = await findRemoteWithSeat(context, repository, copy);
-  if (known === undefined) await putRemote(repository.replica, given);
+async function findOrAddRemote(group: ConsensusClient, given: Remote): Promise<Remote> {
+  const copy = await seatAt(group, given);
+  const known = await findRemoteWithSeat(group, copy);
+  if (known === undefined) await putRemote(group.repository.replica, given);
   return known ?? given;
 }
 
 /** The copies of one account have one device key, so only the seat tells them apart. */
 async function findRemoteWithSeat(
-  context: Context,
-  repository: Repository,
+  group: ConsensusClient,
   { device, seat }: Pick<Member, 'device' | 'seat'>,
 ): Promise<Remote | undefined> {
-  const { config, ports } = repository.replica;
+  const { config, ports } = group.repository.replica;
   for (const remote of config.remotes) {
-    if (!isSshRemote(repository, remote)) continue;
+    if (!isSshRemote(group.repository, remote)) continue;
     if (lastDeviceAtRemote(ports.storage, remote.name) !== device) continue;
-    const answer = await askForSeat(context, repository, remote).catch(rethrowIfBug);
+    const answer = await askForSeat(group, remote).catch(rethrowIfBug);
     if (!(answer instanceof WnError) && answer.seat === seat) return remote;
   }
   return undefined;
 }
 
-async function seatAt(
-  context: Context,
-  repository: Repository,
-  remote: Remote,
-): Promise<Pick<Member, 'device' | 'seat'>> {
-  return askForSeat(context, repository, remote).catch((error: unknown) => {
+async function seatAt(group: ConsensusClient, remote: Remote): ReturnType<typeof askForSeat> {
+  return askForSeat(group, remote).catch((error: unknown) => {
     const { code, details } = rethrowIfBug(error);
     if (details['refusal'] !== 'version') throw error;
     const how =

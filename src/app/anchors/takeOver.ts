@@ -14,7 +14,6 @@ import { ownGroupMember, ownMemberIfAlone } from '../group/membership.js';
 import { capsToVote } from '../group/requests/rights.js';
 import { noteDecided } from '../group/rollback.js';
 import { decidingSshRemoteOf } from '../group/sshVoter.js';
-import type { Context } from '../workspace/context.js';
 import { configure, finishedConfiguration } from './changeMembers.js';
 import { askForSeat } from './seatCall.js';
 import { adminOf } from './votingRight.js';
@@ -26,15 +25,11 @@ const MOVE_ATTEMPTS_MAX = 5;
  * Throws `conflict`, `denied` or `no_quorum`. After a failure, a second call continues where the
  * first one stopped.
  */
-export async function takeOver(
-  context: Context,
-  group: ConsensusClient,
-  timeoutMs: number,
-): Promise<void> {
+export async function takeOver(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
   if ((await ownMemberIfAlone(replica, await group.ledger())) !== null) return;
   const copy = decidingSshRemoteOf(group.repository, (await group.ledger()).state.configuration);
-  if (copy !== null) return takeOverFromSshCopy(context, group, copy, timeoutMs);
+  if (copy !== null) return takeOverFromSshCopy(group, copy, timeoutMs);
   await checkNoOtherRepositoryVotes(group);
   const known = await group.whileVoting(async () => {
     await group.refresh(timeoutMs);
@@ -56,14 +51,12 @@ export async function takeOver(
 }
 
 async function takeOverFromSshCopy(
-  context: Context,
   group: ConsensusClient,
   remote: Remote,
   timeoutMs: number,
 ): Promise<void> {
-  const { repository } = group;
-  const { replica } = repository;
-  const admin = await adminOf(repository);
+  const { replica } = group.repository;
+  const admin = await adminOf(group.repository);
   const to = { device: replica.device, seat: await readOrMakeSeat(replica.ports), address: '' };
   for (let attempts = 0; ; attempts++) {
     // Also brings the move, which the copy may have taken although its answer was lost.
@@ -73,7 +66,7 @@ async function takeOverFromSshCopy(
     if ((await ownMemberIfAlone(replica, ledger)) !== null) return noteDecided(replica, ledger);
     if (attempts === MOVE_ATTEMPTS_MAX) throw notHandedOverError(remote);
     const timeMs = Math.max(replica.ports.clock.wallMs(), ledger.state.timeMs);
-    await askForSeat(context, repository, remote, signMove(ledger.state, to, admin, timeMs));
+    await askForSeat(group, remote, signMove(ledger.state, to, admin, timeMs));
   }
 }
 

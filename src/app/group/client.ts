@@ -32,7 +32,7 @@ export class ConsensusClient {
   readonly route: Route;
 
   constructor(
-    protected readonly context: Context,
+    readonly context: Context,
     readonly repository: Repository,
     options: RouteOptions = {},
   ) {

@@ -144,9 +144,7 @@ export async function removeVoters(
   const left: VoterRemovalResult[] = [];
   for (const member of members) {
     const device = showDevice(member.device);
-    const removed = await removeAnchor(context, group, device, STRONG_TIMEOUT_MS).catch(
-      rethrowIfBug,
-    );
+    const removed = await removeAnchor(group, device, STRONG_TIMEOUT_MS).catch(rethrowIfBug);
     left.push({ device, votes: removed instanceof WnError });
   }
   return left;
@@ -183,7 +181,7 @@ export async function leaveGroup(context: Context, repository: Repository): Prom
   const group = new ConsensusClient(context, repository);
   const { voters } = (await group.ledger()).state.configuration;
   if (voters.length > 1 && voters.some((voter) => voter.device === device)) {
-    await removeAnchor(context, group, showDevice(device), STRONG_TIMEOUT_MS).catch(rethrowIfBug);
+    await removeAnchor(group, showDevice(device), STRONG_TIMEOUT_MS).catch(rethrowIfBug);
   }
 }
 

@@ -63,7 +63,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   protected async execute(): Promise<Outcome<AddAnchorResult>> {
     const group = await this.group();
     const { timeout, also, 'keep-founder': keepFounder } = this.flags;
-    const result = await addAnchor(this.context, group, {
+    const result = await addAnchor(group, {
       // In the line that an anchor prints, a comma follows its address.
       url: this.args.url.replace(/^(wn:\/\/.*),$/, '$1'),
       keepFounder,

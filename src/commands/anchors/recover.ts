@@ -2,8 +2,11 @@
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { followStorage } from '../../app/anchors/followStorage.js';
-import { recoverLostGroup, type GroupRecoveryResult } from '../../app/anchors/recover.js';
+import {
+  followStorage,
+  recoverLostGroup,
+  type GroupRecoveryResult,
+} from '../../app/anchors/recover.js';
 
 export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, GroupRecoveryResult> {
   static override readonly summary = 'Replace a consensus group that has lost most anchors';
@@ -46,8 +49,8 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
   protected async execute(): Promise<GroupRecoveryResult> {
     const group = await this.group();
     const { key, timeout: timeoutMs, 'dry-run': dryRun } = this.flags;
-    if (this.flags['follow-storage']) return followStorage(this.context, group, timeoutMs);
-    return recoverLostGroup(this.context, group, { key, timeoutMs, dryRun });
+    if (this.flags['follow-storage']) return followStorage(group, timeoutMs);
+    return recoverLostGroup(group, { key, timeoutMs, dryRun });
   }
 
   protected render(result: GroupRecoveryResult, out: TextOutput): void {

@@ -51,7 +51,7 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
     if (dryRun) await fetchBeforeEnding(context, repository);
     const removed = dryRun
       ? { ...(await previewAnchorRemoval(group, who)), dryRun }
-      : await removeAnchor(context, group, who, timeout, { savesLastCopies: true });
+      : await removeAnchor(group, who, timeout, { savesLastCopies: true });
     const { authority, device } = repository.replica;
     const anchor = parseDevice(removed.device);
     const hasRight = authority.actingCap(anchor, context.clock.wallMs()) !== null;
