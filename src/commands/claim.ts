@@ -112,7 +112,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
         ? { path: taskPath(repository, words[0] ?? '') }
         : { query: [next, ...words] };
     const options = { ...terms, waitMs, byPath: this.flags['by-path'], warn: this.notice };
-    const { claimed, sinceMs } = await claimTask(this.context, group, task, options);
+    const { claimed, sinceMs } = await claimTask(group, task, options);
     if (this.trailing.length === 0) {
       const shown = this.flags.show ? repository.replica.view.entry(claimed.path) : null;
       return { ...claimed, ...(shown && taskDetails(repository, shown)) };
@@ -124,7 +124,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       message = `${basename(this.trailing[0] ?? '')} under the claim on ${claimed.path}`,
     } = this.flags;
     const held = { ...terms, claimed, sinceMs };
-    return runUnderClaim(this.context, group, held, this.trailing, commit ? message : null);
+    return runUnderClaim(group, held, this.trailing, commit ? message : null);
   }
 
   private claimWithoutCopy(word: string): Promise<ShownClaim | ResultWithExitCode<ClaimResult>> {

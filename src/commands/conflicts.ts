@@ -178,11 +178,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       ? { take: 'value', text: answer }
       : parseChoice(answer, conflicts, repository.work.schema());
     const request: ResolveRequest = { path, matches, choice };
-    const committer = await committerOf(this.context, repository, this.flags);
+    const committer = committerOf(this.context, repository, this.flags);
     const { strong, token, timeout } = this.flags;
-    const ordinary = strong
-      ? await committerOf(this.context, repository, { token, timeout })
-      : committer;
+    const ordinary = strong ? committerOf(this.context, repository, { token, timeout }) : committer;
     const resolved = await resolveConflicts(repository.work, request, committer, ordinary);
     await refreshConflictsFile(repository);
 
@@ -200,7 +198,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   private async openTool(repository: Repository): Promise<Outcome<ResolvedResult>> {
     const { context, args, flags } = this;
     const path = args.path === undefined ? '' : repository.path(args.path);
-    const committer = await committerOf(context, repository, flags);
+    const committer = committerOf(context, repository, flags);
     const { committed, resolved, unresolved } = await resolveWithTool(
       context,
       repository,

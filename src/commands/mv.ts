@@ -26,7 +26,7 @@ export default class Mv extends CommitCommand<typeof Mv> {
     const repository = await this.repository();
     const [from, to] = [repository.path(this.args.from), repository.path(this.args.to)];
     const move = { from, to, message: this.flags.message ?? null };
-    const by = await committerOf(this.context, repository, this.flags);
+    const by = committerOf(this.context, repository, this.flags);
     return commitCommandResult(await moveWorknode(repository.work, move, by));
   }
 }

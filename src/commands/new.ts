@@ -89,7 +89,7 @@ export default class New extends CommitCommand<typeof New> {
         body: file.body,
         message: message ?? null,
       },
-      await committerOf(this.context, repository, this.flags),
+      committerOf(this.context, repository, this.flags),
     );
     if (!task && !folder && isTitleAmongTasks(repository, path)) {
       await this.notice(

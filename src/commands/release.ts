@@ -63,7 +63,7 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
     let token: number | undefined;
     try {
       token = tokenFromArguments(context, repository, args.path, flags.token);
-      return await pushAndReleaseClaim(context, group, token, flags.timeout, { skip: flags.skip });
+      return await pushAndReleaseClaim(group, token, flags.timeout, { skip: flags.skip });
     } catch (error) {
       // A sync may have brought the outcome of an earlier attempt.
       const earlier = await acceptedEarlierRelease(group, error, (claim) =>

@@ -116,7 +116,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
         path,
       );
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    const by = await committerOf(this.context, repository, this.flags);
+    const by = committerOf(this.context, repository, this.flags);
     if (hasMoved && !strong) return reviveFile(work, deletion.node, message);
     const request = { path, message, strong, exact };
     return saved ? restoreReplacedVersion(work, request, by) : restoreAt(work, request, moment, by);

@@ -26,7 +26,7 @@ export default class Rm extends CommitCommand<typeof Rm> {
     const path = repository.path(this.args.path);
     const { force, message = null } = this.flags;
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    const by = await committerOf(this.context, repository, this.flags);
+    const by = committerOf(this.context, repository, this.flags);
     return commitCommandResult(await removeWorknode(work, { path, force, message }, by));
   }
 }

@@ -205,7 +205,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
   ): Promise<WorknodeResult> {
     const { strong, nonce, timeout: timeoutMs } = this.flags;
     const fresh = strong ? { nonce, timeoutMs } : null;
-    const receipt = await receiptOf(new ConsensusClient(this.context, repository), node, { fresh });
+    const receipt = await receiptOf(new ConsensusClient(this.context, repository), node, fresh);
     const { replica } = repository;
     return { ...worknodeResult(replica, replica, node, schema), receipt };
   }

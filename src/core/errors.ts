@@ -96,8 +96,11 @@ export class WnError extends Error {
   }
 }
 
-export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean {
-  return error instanceof WnError && codes.includes(error.code);
+export function hasCode<Code extends ErrorCode>(
+  error: unknown,
+  ...codes: readonly Code[]
+): error is WnError & { readonly code: Code } {
+  return error instanceof WnError && codes.includes(error.code as Code);
 }
 
 /** Whether `error` is a `WnError` with one of these values in `details.reason`. */

@@ -185,8 +185,7 @@ class OpenedWorkspace implements api.Workspace {
       const repository = await openCurrentRepository(context);
       const group = new ConsensusClient(context, repository);
       const task = { path: taskPath(repository, path) };
-      return (await claimTask(context, group, task, { ...options, waitMs, warn: this.#warn }))
-        .claimed;
+      return (await claimTask(group, task, { ...options, waitMs, warn: this.#warn })).claimed;
     };
     const claimed = await (waitMs > 0
       ? this.#beside(claimIn)
@@ -199,9 +198,7 @@ class OpenedWorkspace implements api.Workspace {
       until,
       renew: async () => held(await ask((group) => renewClaim(group, token, options))),
       release: async () =>
-        void (await ask((group) =>
-          pushAndReleaseClaim(this.#context, group, token, STRONG_TIMEOUT_MS),
-        )),
+        void (await ask((group) => pushAndReleaseClaim(group, token, STRONG_TIMEOUT_MS))),
     });
     return held(claimed);
   }

@@ -84,7 +84,7 @@ export class TaskSession {
       const { repository } = group;
       const wanted = name === undefined ? { query: ['ready'] } : taskNamed(repository, name);
       try {
-        const { claimed } = await claimTask(this.context, group, wanted, {
+        const { claimed } = await claimTask(group, wanted, {
           ...this.terms,
           waitMs: 0,
           warn,
@@ -125,7 +125,7 @@ export class TaskSession {
       ) {
         throw new WnError('usage', `you haven’t claimed ${name}`, { hint: 'nothing was changed' });
       }
-      const { path, isSent } = await pushAndReleaseClaim(this.context, group, token, timeoutMs, {
+      const { path, isSent } = await pushAndReleaseClaim(group, token, timeoutMs, {
         skip: true,
       });
       const uncommitted = await uncommittedWork(repository, path);
@@ -143,7 +143,7 @@ export class TaskSession {
     this.cancelRenewal?.();
     await this.oneAtATime(() => undefined);
     await this.forEachClaim(async (group, token, node) => {
-      await pushAndReleaseClaim(this.context, group, token, this.terms.timeoutMs);
+      await pushAndReleaseClaim(group, token, this.terms.timeoutMs);
       this.tokens.delete(node);
     });
   }

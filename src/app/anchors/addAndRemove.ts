@@ -7,6 +7,7 @@
  */
 import type { CapChain } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
+import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { greetingFrame } from '../../sync/handover.js';
@@ -112,7 +113,7 @@ export async function addAnchor(
       voters: 1,
       founderLeft: false,
       here: true,
-      ...withNotes(notes),
+      ...nonEmpty({ notes }),
     };
   }
   const given = remoteFor(group, url);
@@ -123,7 +124,7 @@ export async function addAnchor(
     const { device, remote, notes } = await letSshCopyDecide(group, given, timeoutMs);
     const place = { device: showDevice(device), address: remote.url, remote: remote.name };
     const end = endOfVote(repository, device);
-    return { ...place, voters: 1, founderLeft: true, ssh: true, ...end, ...withNotes(notes) };
+    return { ...place, voters: 1, founderLeft: true, ssh: true, ...end, ...nonEmpty({ notes }) };
   }
   if (storage !== null) {
     if (keepFounder) throw decidesAloneError('a storage');
@@ -137,7 +138,7 @@ export async function addAnchor(
       voters: 1,
       founderLeft: true,
       storage: true,
-      ...withNotes(notes),
+      ...nonEmpty({ notes }),
     };
   }
   return addServer(group, { url: given.url, keepFounder, timeoutMs });
@@ -186,12 +187,8 @@ async function addServer(
     voters: voters.length,
     founderLeft,
     ...endOfVote(repository, anchor.device),
-    ...withNotes(notes),
+    ...nonEmpty({ notes }),
   };
-}
-
-function withNotes(notes: readonly string[]): Pick<AddAnchorResult, 'notes'> {
-  return notes.length > 0 ? { notes } : {};
 }
 
 /** The remote with this name or address. For a new address, a remote that isn't added yet. */

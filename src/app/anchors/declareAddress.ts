@@ -2,7 +2,7 @@
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import type { FileStorage } from '../../core/ports.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
@@ -162,7 +162,7 @@ class AddressPair {
       await second.put([[probe, utf8(probe)]]);
       return this.has(probe).finally(() => second.delete([probe], 'now'));
     }).catch(rethrowIfBug);
-    if (result instanceof WnError && result.code === 'interrupted') throw result;
+    if (hasCode(result, 'interrupted')) throw result;
     return result;
   }
 

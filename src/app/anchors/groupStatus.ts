@@ -82,10 +82,10 @@ export async function fetchGroupStatus(
   timeoutMs: number,
 ): Promise<GroupStatusResult> {
   const { replica } = repository;
-  const ofStorage = await fetchStorageStatus(context, repository, timeoutMs);
-  if (ofStorage !== null) return ofStorage;
-  const ofSshCopy = await fetchSshCopyStatus(context, repository, timeoutMs);
-  if (ofSshCopy !== null) return ofSshCopy;
+  const client = new ConsensusClient(context, repository);
+  const ofLoneDecider =
+    (await fetchStorageStatus(client, timeoutMs)) ?? (await fetchSshCopyStatus(client, timeoutMs));
+  if (ofLoneDecider !== null) return ofLoneDecider;
   const { state } = await openLedger(replica);
   const { configuration, group, term, index } = state;
   const here = await ownGroupMember(replica, configuration);
@@ -107,7 +107,7 @@ export async function fetchGroupStatus(
   const voters = known.filter(({ device }) => voteless.has(device));
   const withoutVote = voterRemotes(repository, { ...configuration, voters, outgoing: [] });
   // An anchor is also voteless after a move that this copy has missed, and while its disk is full.
-  if (await hasNewerConfiguration(context, repository, withoutVote, timeoutMs))
+  if (await hasNewerConfiguration(client, withoutVote, timeoutMs))
     return fetchGroupStatus(context, repository, timeoutMs);
   // That exchange may have brought an anchor the entries that it had lost.
   await Promise.all(voters.map(ask));
@@ -168,13 +168,11 @@ export async function fetchGroupStatus(
 
 /** Pulls from these remotes. True if that has changed the group. */
 async function hasNewerConfiguration(
-  context: Context,
-  repository: Repository,
+  group: ConsensusClient,
   remotes: readonly Remote[],
   timeoutMs: number,
 ): Promise<boolean> {
   if (remotes.length === 0) return false;
-  const group = new ConsensusClient(context, repository);
   const before = (await group.ledger()).state.configuration;
   await Promise.all(remotes.map((remote) => group.exchange(remote, 'pull', timeoutMs)));
   await group.updateFiles().catch(rethrowIfBug);
@@ -199,17 +197,15 @@ function lagOf(
 
 /** Null unless a copy that SSH reaches decides. */
 async function fetchSshCopyStatus(
-  context: Context,
-  repository: Repository,
+  client: ConsensusClient,
   timeoutMs: number,
 ): Promise<GroupStatusResult | null> {
+  const { context, repository } = client;
   const { replica } = repository;
   const { configuration, group, term, index } = (await openLedger(replica)).state;
   const remote = decidingSshRemoteOf(repository, configuration);
   if (remote === null || isForked(replica) || (await lacksAuthorisedMajority(replica))) return null;
-  const status = await new ConsensusClient(context, repository)
-    .status(timeoutMs)
-    .catch(rethrowIfBug);
+  const status = await client.status(timeoutMs).catch(rethrowIfBug);
   const { device } = configuration.voters[0]!;
   const shown = deviceAndName(replica, device);
   const member = { ...shown, address: remote.url, role: 'voter', ssh: true } as const;
@@ -223,10 +219,7 @@ async function fetchSshCopyStatus(
     return { ...known, leader: null, commit: index, members };
   }
   // The copy passes calls on if the decisions have moved.
-  if (
-    status.leader !== device &&
-    (await hasNewerConfiguration(context, repository, [remote], timeoutMs))
-  )
+  if (status.leader !== device && (await hasNewerConfiguration(client, [remote], timeoutMs)))
     return fetchGroupStatus(context, repository, timeoutMs);
   return {
     ...known,
@@ -239,12 +232,11 @@ async function fetchSshCopyStatus(
 
 /** Null unless a storage decides. */
 async function fetchStorageStatus(
-  context: Context,
-  repository: Repository,
+  group: ConsensusClient,
   timeoutMs: number,
 ): Promise<GroupStatusResult | null> {
+  const { repository } = group;
   if (decidingRemoteOf(repository) === null) return null;
-  const group = new ConsensusClient(context, repository);
   const fault = await group.refresh(timeoutMs).catch(rethrowIfBug);
   const remote = decidingRemoteOf(repository);
   if (remote === null) return null;

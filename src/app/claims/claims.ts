@@ -4,7 +4,8 @@
  * ends before the group can give the task to another device. `keeper.ts` renews a claim while a
  * command runs.
  */
-import { nullOn, WnError } from '../../core/errors.js';
+import { effectsOf } from '../../consensus/strong/outcome.js';
+import { hasCode, nullOn, WnError } from '../../core/errors.js';
 import { hlcFromMs, showTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import {
@@ -98,12 +99,8 @@ export async function withEarlierWork(
 ): Promise<ClaimResult> {
   const { path, token } = claimed;
   try {
-    await showEarlierWork(
-      group,
-      await requireClaimedNode(group, token, timeoutMs),
-      timeoutMs,
-      warn,
-    );
+    const node = await requireClaimedNode(group, token, timeoutMs);
+    await showEarlierWork(group, node, timeoutMs, warn);
     return claimed;
   } catch (cause) {
     const { code, message, hint = 'claim again', details } = toWnError(cause);
@@ -124,26 +121,26 @@ const MISSING_RIGHT_WARNING =
  * `condition_not_met` if there is none.
  */
 export async function claimNext(
-  context: Context,
   group: ConsensusClient,
   words: readonly string[],
   options: ClaimOptions,
 ): Promise<ClaimResult> {
-  const { replica } = group.repository;
+  const { context, repository } = group;
+  const { replica } = repository;
   const changesOf = (node: NodeId): number => replica.index.opRefs(node).length;
   // This copy may be out of date: tasks may be done, or new ones missing.
-  const failures = await catchUpBeforeRefresh(context, group.repository, options.timeoutMs / 2);
+  const failures = await catchUpBeforeRefresh(context, repository, options.timeoutMs / 2);
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     await group.refresh(options.timeoutMs);
     const seen = replica.strong.index;
-    const matches = search(group.repository, words, replica.ports.clock.wallMs());
+    const matches = search(repository, words, replica.ports.clock.wallMs());
     const found = matches.found
       .filter(({ claimed }) => !claimed)
       .map(({ entry: { node }, urgency }) => ({ node, urgency }))
       .sort((a, b) => (options.byPath === true ? 0 : a.urgency - b.urgency))
       .map(({ node }) => node);
     // The group refuses a whole request if one of its candidates isn't allowed.
-    const free = claimableNodes(replica, withSkippedLast(group.repository, found));
+    const free = claimableNodes(replica, withSkippedLast(repository, found));
     if (free.length === 0) {
       for (const line of await matches.warnings()) await options.warn?.(line);
       if (!mayClaimAnything(replica)) await options.warn?.(MISSING_RIGHT_WARNING);
@@ -176,8 +173,7 @@ async function hasChanged(group: ConsensusClient, seen: number, token: number): 
   const made = entryOfToken(replica, token) ?? Infinity;
   for (const { index, outcome } of (await group.ledger()).effects(seen)) {
     if (index >= made) break;
-    if (outcome.outcome !== 'accepted') continue;
-    if (outcome.effects.some((effect) => 'node' in effect && effect.node === node)) return true;
+    if (effectsOf(outcome).some((effect) => 'node' in effect && effect.node === node)) return true;
   }
   return false;
 }
@@ -220,7 +216,7 @@ export async function renewClaim(
   const isRenewedFirst = handsIn && hasChunksToHandIn(replica);
   if (isRenewedFirst) await sendStrongRequest(group, { actions, about }, timeoutMs);
   await sendStrongRequest(group, { actions, handsIn, about }, timeoutMs).catch((error: unknown) => {
-    if (!isRenewedFirst || !(error instanceof WnError) || error.code !== 'busy') throw error;
+    if (!isRenewedFirst || !hasCode(error, 'busy')) throw error;
     throw new WnError(
       'busy',
       `the claim is renewed, but your commits weren’t sent: ${error.message}`,

@@ -2,6 +2,7 @@
  * Makes the files show what a claim's earlier holders handed in, before the new holder begins.
  * Usually the claim's request has fetched it already, and nothing is left to do here.
  */
+import { effectsOf } from '../../consensus/strong/outcome.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { includes, missingCommits, type Frontier } from '../../repo/history/api.js';
@@ -151,7 +152,7 @@ function notFetched(why: string): WnError {
 async function earlierHolders(group: ConsensusClient, node: NodeId): Promise<Set<DeviceId>> {
   const holders = new Set<DeviceId>();
   for (const { outcome } of (await group.ledger()).effects(0)) {
-    for (const effect of outcome.outcome === 'accepted' ? outcome.effects : []) {
+    for (const effect of effectsOf(outcome)) {
       if (effect.effect === 'claimed' && effect.node === node) holders.add(effect.owner);
     }
   }

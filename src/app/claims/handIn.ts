@@ -8,7 +8,6 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { pushChangesOfFile } from '../remotes/catchUp.js';
-import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { releaseClaim, renewClaim, requireClaimedNode } from './claims.js';
@@ -85,13 +84,12 @@ interface ReleaseOptions {
  * Throws `fenced`.
  */
 export async function pushAndReleaseClaim(
-  context: Context,
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
   { skip = false, shared }: ReleaseOptions = {},
 ): Promise<{ readonly path: string; readonly token: number; readonly isSent: boolean }> {
-  const { repository } = group;
+  const { context, repository } = group;
   // The claim's command has committed in another process.
   if (shared === undefined) repository.replica.catchUp();
   else await shared.poll();

@@ -10,11 +10,7 @@ import type { Clock } from '../../core/ports.js';
 import { every } from '../../core/retry.js';
 import { notice, type Context } from '../workspace/context.js';
 import { toWnError } from '../workspace/failure.js';
-import { renewClaim, type ClaimResult, type LeaseOptions } from './claims.js';
-import { entryOfToken } from '../group/requests/claimsHere.js';
-import type { ConsensusClient } from '../group/client.js';
-import { wasClaimEndedByThisDevice } from '../group/events.js';
-import { pushAndReleaseClaim } from './handIn.js';
+import type { ClaimResult, LeaseOptions } from './claims.js';
 
 const RENEWALS_PER_LEASE = 3;
 /** The time for the group to confirm a claim that may have expired while this machine slept. */
@@ -45,25 +41,6 @@ export interface KeptClaim {
   giveUp(timeoutMs: number): Promise<void>;
   /** True if the claim has ended because its holder has released it, as a command may do. */
   wasEndedHere(): Promise<boolean>;
-}
-
-/** The plain calls for a claim of this copy. `entry` is the entry that made the claim. */
-export function claimKeptByCopy(
-  context: Context,
-  group: ConsensusClient,
-  { claimed: { token }, leaseMs }: ClaimWithLease,
-  entry: number | null = entryOfToken(group.repository.replica, token),
-): KeptClaim {
-  return {
-    async renew(timeoutMs) {
-      const sinceMs = context.clock.monotonicMs();
-      await renewClaim(group, token, { leaseMs, timeoutMs });
-      return sinceMs;
-    },
-    giveUp: async (timeoutMs) => void (await pushAndReleaseClaim(context, group, token, timeoutMs)),
-    wasEndedHere: async () =>
-      entry !== null && (await wasClaimEndedByThisDevice(group.repository.replica, entry)),
-  };
 }
 
 export class LeaseKeeper {

@@ -2,7 +2,7 @@
  * Lets `wn release` be repeated after an unknown outcome. If the group has accepted the first
  * attempt, the second finds the claim ended, which must not look like a lost claim.
  */
-import { WnError } from '../../core/errors.js';
+import { hasCode } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -26,7 +26,7 @@ export async function noteUnansweredRelease(
   claim: Omit<UnansweredRelease, 'request'>,
   error: unknown,
 ): Promise<void> {
-  if (!(error instanceof WnError) || error.code !== 'unknown_outcome') return;
+  if (!hasCode(error, 'unknown_outcome')) return;
   const { request } = error.details;
   if (typeof request !== 'string') return;
   const { storage } = repository.replica.ports;
@@ -44,12 +44,9 @@ export async function acceptedEarlierRelease(
   error: unknown,
   isMeant: (claim: ReleasedClaim) => boolean,
 ): Promise<ReleasedClaim> {
-  if (!(error instanceof WnError) || error.code !== 'fenced') throw error;
-  const {
-    device,
-    ports: { storage },
-  } = group.repository.replica;
-  const all = (await readJsonCache<UnansweredRelease[]>(storage, UNANSWERED_PATH)) ?? [];
+  if (!hasCode(error, 'fenced')) throw error;
+  const { device, ports } = group.repository.replica;
+  const all = (await readJsonCache<UnansweredRelease[]>(ports.storage, UNANSWERED_PATH)) ?? [];
   const last = all.findLast(isMeant);
   if (last === undefined) throw error;
   const { path, token, node } = last;
@@ -63,10 +60,7 @@ export async function acceptedEarlierRelease(
     if (author !== device || outcome.outcome !== 'accepted') continue;
     if (outcome.effects.some((one) => one.effect === 'claimed' && one.node === node)) throw error;
   }
-  await writeJsonCache(
-    storage,
-    UNANSWERED_PATH,
-    all.filter((each) => each.token !== token),
-  );
+  const others = all.filter((each) => each.token !== token);
+  await writeJsonCache(ports.storage, UNANSWERED_PATH, others);
   return { path, token };
 }

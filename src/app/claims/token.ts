@@ -8,10 +8,6 @@ import type { Repository } from '../workspace/repository.js';
  * The variables for a program that runs under a claim. WN_CLAIM repeats the token, so that it doesn't
  * apply to a WN_TOKEN that the program sets by itself.
  */
-export function claimVariables({ replica }: Repository, token: number): Record<string, string> {
-  return variablesOfClaim(replica.ws, token);
-}
-
 export function variablesOfClaim(ws: WorkspaceId, token: number): Record<string, string> {
   return { WN_TOKEN: String(token), WN_CLAIM: `${token}@${showId(ws)}` };
 }

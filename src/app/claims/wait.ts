@@ -2,7 +2,7 @@
  * `wn claim --wait`: sleeps until the group decides something, then tries again. The group keeps no
  * queue. Instead, a waiter that has lost more turns is a little quicker than the others.
  */
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { isRetryable, requestedPauseMs, sleep } from '../../core/retry.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -30,7 +30,6 @@ const RETRY_MS = 1_000;
  * monotonic time from which the lease counts.
  */
 export function claimTask(
-  context: Context,
   group: ConsensusClient,
   task: { readonly path: string } | { readonly query: readonly string[] },
   options: ClaimOptions & { readonly waitMs: number },
@@ -40,6 +39,7 @@ export function claimTask(
     if (warned.size < warned.add(text).size) await options.warn?.(text);
   };
   const node = 'path' in task ? nodeAt(group.repository.replica, task.path) : null;
+  const { context } = group;
   const { replica } = group.repository;
   const watch: ClaimWatch = {
     holder: node === null ? null : () => claimOn(replica, node)?.entry,
@@ -54,7 +54,7 @@ export function claimTask(
     const terms = { ...options, resendMs, warn };
     const claimed = await ('path' in task
       ? claimPath(group, task.path, terms)
-      : claimNext(context, group, task.query, terms));
+      : claimNext(group, task.query, terms));
     // Claiming fetched the group's latest decisions, which may show that the task is already done.
     if ('path' in task && isTaskDone(group.repository, claimed.path)) {
       await warn(
@@ -128,5 +128,5 @@ function isTaken(error: unknown): boolean {
 
 /** Leaves out `unknown_outcome`: that claim may have been granted, so a second one must not follow. */
 function isGroupAway(error: unknown): boolean {
-  return error instanceof WnError && (error.code === 'no_quorum' || error.code === 'busy');
+  return hasCode(error, 'no_quorum', 'busy');
 }

@@ -19,7 +19,6 @@ import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import { firstConnection } from '../../core/firstConnection.js';
-import type { SessionOptions } from '../remotes/connect/linkPool.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 
@@ -61,19 +60,6 @@ export function connectAtAnyAddress(
   return atAnyAddress(context, replica, member, (address, signal) =>
     connectToMember(context, replica, { ...member, address }, 'member', { signal }),
   );
-}
-
-/** Like `connectAtAnyAddress`, but sends no greeting, so that a sync session can follow. */
-function openAtAnyAddress(
-  context: Context,
-  replica: Replica,
-  member: MemberAddress,
-  options: SessionOptions,
-): Promise<SecureChannel> {
-  const open = async (url: string, signal: AbortSignal): Promise<SecureChannel> =>
-    (await memberEndpoint(context, url).openSession(context, replica, { ...options, signal }))
-      .channel;
-  return atAnyAddress(context, replica, member, open, options.signal);
 }
 
 function memberEndpoint(context: Context, url: string): Endpoint {
@@ -175,12 +161,13 @@ export async function syncWithMember(
 ): Promise<SyncReport | WnError> {
   // A signal of its own, because Node.js warns of more than ten listeners on one.
   const signal = AbortSignal.any([options.signal]);
+  const open = async (url: string, unwanted: AbortSignal): Promise<SecureChannel> => {
+    const limits = { connectMs, isSingle, signal: unwanted };
+    const endpoint = memberEndpoint(context, url);
+    return (await endpoint.openSession(context, shared.replica, limits)).channel;
+  };
   const run = async (): Promise<SyncReport | WnError> => {
-    const channel = await openAtAnyAddress(context, shared.replica, member, {
-      connectMs,
-      signal,
-      isSingle,
-    });
+    const channel = await atAnyAddress(context, shared.replica, member, open, signal);
     const session = { ...options, signal, expected: member.device, admissionMs: connectMs };
     const report = await shared.read(() =>
       runSync(store, shared.channel(channel), context, session),

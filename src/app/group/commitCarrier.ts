@@ -22,7 +22,7 @@ import {
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
-import { voterRemotes } from './contacts.js';
+import { isFolderVisited, voterRemotes } from './contacts.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 
 export interface CarrierOptions {
@@ -35,17 +35,14 @@ export interface CarrierOptions {
 }
 
 export class CommitCarrier {
-  readonly shared: SharedReplica;
-
   constructor(
     private readonly context: Context,
     private readonly copy: LedgerCopy,
-    private readonly options: CarrierOptions & { readonly shared: SharedReplica },
+    readonly shared: SharedReplica,
+    private readonly options: CarrierOptions,
     /** Data folders that the call has passed through. They wait for this copy, and aren't asked. */
-    private readonly isVisited: (folder: string) => boolean,
-  ) {
-    this.shared = options.shared;
-  }
+    private readonly visited: readonly string[],
+  ) {}
 
   /** Sees that `remote` has the commits, with a new session only if needed. Throws as `send` does. */
   async deliver(
@@ -84,14 +81,12 @@ export class CommitCarrier {
     urgency?: Urgency,
   ): Promise<string[]> {
     const ending = new AbortController();
-    const pull = async (remote: Remote, how?: Urgency): Promise<WnError | null> => {
-      const { error } = await this.exchange(remote, 'pull', idleMs, ending.signal, {
-        urgency: how,
-      });
+    const pull = async (remote: Remote, more = {}): Promise<WnError | null> => {
+      const { error } = await this.exchange(remote, 'pull', idleMs, ending.signal, more);
       if (await this.shared.read(isDone)) ending.abort();
       return error;
     };
-    const firstError = first === null ? null : await pull(first, urgency);
+    const firstError = first === null ? null : await pull(first, { urgency });
     if (ending.signal.aborted) return [];
     const failures = await Promise.all(
       (await this.sources()).map(async (remote) => {
@@ -135,7 +130,7 @@ export class CommitCarrier {
     const others = repository.replica.config.remotes.filter((remote) => {
       if (meansAllLanMembers(remote.url) || voters.includes(remote)) return false;
       const folder = endpointOrNull(remote, repository.location.root)?.folder ?? null;
-      return folder === null || !this.isVisited(folder);
+      return folder === null || !isFolderVisited(this.visited, folder);
     });
     return [...voters, ...others];
   }
@@ -161,10 +156,7 @@ export class CommitCarrier {
     ]);
     const unattended = { ...withInterruptSignal(context, ends), interactive: false };
     const settings = { shared, connectMs: idleMs, idleMs, backOffAfterRefusedLogin: true };
-    const exchange = new ExchangeContext(unattended, copy.repository, {
-      ...settings,
-      ...more,
-    });
+    const exchange = new ExchangeContext(unattended, copy.repository, { ...settings, ...more });
     const outcome = await exchangeOne(exchange, remote, mode);
     if (outcome.received > 0) {
       shared.announce();

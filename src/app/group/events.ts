@@ -3,6 +3,7 @@
  * tells how a claim ended.
  */
 import { requestOfEntry } from '../../consensus/purge/eraseLedger.js';
+import { effectsOf } from '../../consensus/strong/outcome.js';
 import type { Effect } from '../../consensus/strong/types.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { isPlaceholderWrite } from '../../core/model/strong.js';
@@ -44,8 +45,8 @@ export async function fileEventsFromStrongLog(
   const events: FileEvent[] = [];
   for (const { index, author, hlc, outcome } of ledger.effects(after)) {
     if (index > last) break;
-    if (outcome.outcome !== 'accepted' || author === null || hlc === null) continue;
-    for (const effect of outcome.effects) {
+    if (author === null || hlc === null) continue;
+    for (const effect of effectsOf(outcome)) {
       const change = changeOf(ledger, index, effect);
       if (change === null || !('node' in effect)) continue;
       events.push({ node: effect.node, change, by: author, hlc });
@@ -70,10 +71,9 @@ export async function wasClaimEndedByThisDevice(replica: Replica, made: number):
  */
 export function findClaimEndEntry(ledger: Ledger, made: number): ClaimEnd | null {
   for (const { index, author, outcome } of ledger.effects(made)) {
-    if (outcome.outcome !== 'accepted') continue;
-    for (const effect of outcome.effects) {
-      if (effect.effect !== 'ended' || effect.token !== made) continue;
-      return { index, author, node: effect.node };
+    for (const effect of effectsOf(outcome)) {
+      if (effect.effect === 'ended' && effect.token === made)
+        return { index, author, node: effect.node };
     }
   }
   return null;

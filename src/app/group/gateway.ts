@@ -11,7 +11,7 @@ import {
 } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { updateFilesAfterReceive } from '../remotes/overFolder.js';
 import type { Repository } from '../workspace/repository.js';
 import {
@@ -103,6 +103,6 @@ function passedOn({ timeoutMs, hops }: CallOptions): CallOptions {
  * the caller try another remote.
  */
 function deniedToNoQuorum(error: unknown): never {
-  if (!(error instanceof WnError) || error.code !== 'denied') throw error;
+  if (!hasCode(error, 'denied')) throw error;
   throw new WnError('no_quorum', 'the device that was asked has no valid right', { cause: error });
 }

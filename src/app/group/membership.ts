@@ -96,15 +96,13 @@ export function membersWithoutVoteRight(
   replica: Replica,
   configuration: Configuration,
 ): readonly Member[] {
-  const { authority, ports } = replica;
-  const nowMs = ports.clock.wallMs();
+  const { authority } = replica;
   const mayVote = workspaceWideCapFilter(replica, RIGHT_BITS.vote);
   return membersOf(configuration).filter(({ device }) => {
     // The ledger may arrive before the capability does. Such a member isn't rightless.
     const given = authority.deviceOf(device).caps.map((id) => authority.signedCap(id));
-    const acting = authority.actingCap(device, nowMs, mayVote);
     const hadRight = given.some((signed) => signed !== null && mayVote(signed.cap));
-    return hadRight && (acting === null || !mayVote(acting.cap));
+    return hadRight && !hasRightToVote(replica, device);
   });
 }
 

@@ -8,7 +8,6 @@ import {
   asText,
   decodeCanonical,
   encodeCanonical,
-  type Canonical,
 } from '../../core/encoding/canonical.js';
 import { assert, WnError } from '../../core/errors.js';
 import { hlcMs } from '../../core/model/hlc.js';
@@ -55,7 +54,7 @@ export async function storeAndSettleRequest(
 ): Promise<SettledEntry> {
   const { storage, clock } = group.repository.replica.ports;
   const path = `${PENDING_REQUESTS_FOLDER}/${requestId(signed.bytes)}`;
-  const content: Canonical = [
+  const content = [
     purpose,
     encodeSignedRequest(signed),
     message,
@@ -79,8 +78,7 @@ export async function storeAndSettleRequest(
     await storage.remove(path);
     return settled;
   } catch (error) {
-    if (!(error instanceof WnError) || error.code === 'unknown_outcome') throw error;
-    await storage.remove(path);
+    if (error instanceof WnError && error.code !== 'unknown_outcome') await storage.remove(path);
     throw error;
   }
 }

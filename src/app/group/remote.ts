@@ -25,7 +25,7 @@ import type {
   SignedRequest,
 } from '../../consensus/strong/types.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
 import { missingCommits } from '../../repo/history/api.js';
@@ -274,9 +274,8 @@ export class RemoteDecider implements Decider {
   }
 
   private async catchUpWith(member: Contact, limits: CallOptions): Promise<number> {
-    const { index, source } = await this.callWithEntries(member, limits, () =>
-      member.refresh(limits),
-    );
+    const refresh = (): Promise<number> => member.refresh(limits);
+    const { index, source } = await this.callWithEntries(member, limits, refresh);
     await this.copy.fetchUpTo(source, index, limits);
     return index;
   }
@@ -319,8 +318,7 @@ export class RemoteDecider implements Decider {
         contacts: () => (hops === 0 ? Promise.resolve([]) : this.contacts(timeoutMs)),
         ask: (member, leftMs, unwanted) =>
           call(member, { timeoutMs: leftMs, hops: hops - 1 }, unwanted).catch((error: unknown) => {
-            if (error instanceof WnError && error.code === 'no_quorum')
-              undecided.add(member.remote);
+            if (hasCode(error, 'no_quorum')) undecided.add(member.remote);
             throw error;
           }),
         storages: storageRemotesOf(this.copy.repository).map(({ name }) => name),
@@ -393,7 +391,7 @@ function asUnknownOutcome(error: unknown): never {
 export function missingOutcomeError(cause?: WnError): WnError {
   return new WnError('unknown_outcome', 'the group has answered, but its ledger lacks the answer', {
     hint: `to find out, run: wn commit --resume; ${FORKED_LEDGER_HINT}`,
-    ...(cause !== undefined && { cause }),
+    cause,
   });
 }
 

@@ -16,6 +16,7 @@ import {
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { recoverGroup, type RecoveryOptions } from '../../consensus/ledger/succession.js';
 import { isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
+import { effectsOf } from '../../consensus/strong/outcome.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { giveUpSeat, noteEntriesReached, tokenLowerBoundAt } from '../../repo/strong/api.js';
@@ -30,7 +31,7 @@ import { forkedError, isForked } from '../workspace/ledgerForks.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 import type { LocalDecider } from './local.js';
 import { isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
-import { recoveryRightOf } from './requests/recoveryRight.js';
+import { recoveryRightOf } from './requests/rights.js';
 
 /** A command opens the ledger several times, and should wait for absent remotes only once. */
 const PULL_PAUSE_MS = 5_000;
@@ -174,8 +175,7 @@ function noteNumbersDecided(replica: Replica, ledger: Ledger): void {
   const { index: head } = ledger.head();
   const noted = written.last(strongLogHighWaterKey(replica.ws, 'alone'));
   for (let index = head; index > Math.max(0, noted, head - ENTRIES_SEARCHED_MAX); index--) {
-    const { outcome } = ledger.settled(index);
-    const effects = outcome.outcome === 'accepted' ? outcome.effects : [];
+    const effects = effectsOf(ledger.settled(index).outcome);
     if (effects.some((each) => each.effect === 'set' && typeof each.value === 'number'))
       return written.note(numberEntryHighWaterKey(replica.ws), index);
   }

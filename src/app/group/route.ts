@@ -11,15 +11,20 @@
  * The choice is made again for each call, because another process can change the membership at any
  * time. Whichever decider handles a call, the outcomes end up in this repository's ledger.
  */
-import type { Decider } from '../../consensus/driver/decider.js';
+import {
+  DeciderWrapper,
+  type Decider,
+  type RefreshOptions,
+  type SubmitOptions,
+} from '../../consensus/driver/decider.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import type { SignedRequest } from '../../consensus/strong/types.js';
+import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
 import { contextAsDeviceOf, type Repository } from '../workspace/repository.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { CommitCarrier, type CarrierOptions } from './commitCarrier.js';
-import { isFolderVisited } from './contacts.js';
 import { FolderGateway } from './gateway.js';
-import { GuestDecider } from './guest.js';
 import { LedgerCopy, type ExclusiveWriteRunner } from './ledgerCopy.js';
 import { LocalDecider } from './local.js';
 import { RemoteDecider } from './remote.js';
@@ -59,11 +64,9 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
   const { shared = new SharedReplica(replica, context.clock), write } = options;
   const inTurn: ExclusiveWriteRunner = write ?? ((work) => shared.write(work));
   const copy = new LedgerCopy(repository, context.lockTimeoutMs, inTurn, write === undefined);
-  const carrier = new CommitCarrier(context, copy, { ...options, shared }, (folder) =>
-    isFolderVisited(visited, folder),
-  );
+  const carrier = new CommitCarrier(context, copy, shared, options, visited);
   const remote = new RemoteDecider(context, copy, { visited, connectFolder, carrier });
-  const voter = new TemporaryVoter(context, copy, remote, carrier.shared);
+  const voter = new TemporaryVoter(context, copy, remote, shared);
   const storage = new StorageDecider(context, copy, carrier, voter);
   const local = new LocalDecider(context, copy, storage);
   const pull = async (): Promise<void> => {
@@ -74,4 +77,32 @@ export function routeOf(caller: Context, repository: Repository, options: RouteO
   const guard = new RollbackGuard(copy, local, () => remote.collect(STRONG_TIMEOUT_MS), pull);
   const decider = hostDecider === null ? guard : new GuestDecider(replica, hostDecider);
   return { decider, copy, carrier, guard, local, storage, voter, remote };
+}
+
+/**
+ * The route of a guest (`workspace/guest.ts`), who signs its own requests and submits them through
+ * its host. Both share one repository, so the guest's replica only has to reload to see the outcome.
+ */
+class GuestDecider extends DeciderWrapper {
+  constructor(
+    private readonly replica: Replica,
+    host: Decider,
+  ) {
+    super(host);
+  }
+
+  override async submit(
+    requests: readonly SignedRequest[],
+    options: SubmitOptions,
+  ): Promise<number> {
+    const index = await this.next.submit(requests, options);
+    this.replica.catchUp();
+    return index;
+  }
+
+  override async refresh(options: RefreshOptions): Promise<number> {
+    const index = await this.next.refresh(options);
+    this.replica.catchUp();
+    return index;
+  }
 }

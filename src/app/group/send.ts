@@ -5,7 +5,7 @@
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { retry } from '../../core/retry.js';
 import type { ConsensusClient } from './client.js';
 import { storeAndSettleRequest, settleRequest, type PendingRequest } from './pendingRequests.js';
@@ -61,7 +61,7 @@ export async function sendStrongRequest(
 }
 
 function withRepeatHint(error: unknown, { bytes }: SignedRequest): never {
-  if (!(error instanceof WnError) || error.code !== 'unknown_outcome') throw error;
+  if (!hasCode(error, 'unknown_outcome')) throw error;
   throw new WnError('unknown_outcome', error.message, {
     hint: 'the group may have accepted it or not; run the same command again',
     details: { request: requestId(bytes) },

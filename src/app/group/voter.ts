@@ -36,6 +36,7 @@ import type {
   MemberId,
   SignedRequest,
 } from '../../consensus/strong/types.js';
+import type { GroupGauges } from '../../node/net/metrics.js';
 import { noteEntriesReached, takeFounderSeat } from '../../repo/strong/api.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
@@ -346,13 +347,8 @@ export class Voter implements Decider {
     return [attestLastChange(this.ledger.state, this.self.id, inquiry, this.options.signer)];
   }
 
-  /** Figures for the anchor's metrics. `led` is true if any leader is known. */
-  gauges(): {
-    readonly term: number;
-    readonly commit: number;
-    readonly leads: boolean;
-    readonly led: boolean;
-  } {
+  /** Figures for the anchor's metrics. */
+  gauges(): Omit<GroupGauges, 'workspace'> {
     const { leader, member } = this;
     return {
       term: member?.term ?? 0,
@@ -380,7 +376,7 @@ export class Voter implements Decider {
     });
   }
 
-  private stateOf({ id }: GroupMember, progress: Progress | undefined): MemberState {
+  private stateOf({ id }: GroupMember, progress: Progress | undefined): MemberStatus['state'] {
     if (id === this.leader?.id) return 'leads';
     if (id === this.self.id) return 'follows';
     if (progress === undefined) return 'unknown';
@@ -505,5 +501,3 @@ function withTimedAppends(
     },
   };
 }
-
-type MemberState = MemberStatus['state'];

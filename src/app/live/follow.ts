@@ -45,21 +45,7 @@ export interface FollowOptions extends FollowerOptions {
   readonly poll?: (remote: Remote) => Promise<boolean>;
 }
 
-/**
- * Runs until `context` is interrupted or all remotes have refused. `remotes` returns the remotes to
- * follow now. Throws `usage` or `denied`, and `partly` if it gave up some remotes.
- */
-export function followRemotes(
-  context: Context,
-  live: LiveWorkspace,
-  remotes: () => Promise<readonly Remote[]>,
-  report: FollowListener,
-  options: FollowOptions = {},
-): Promise<void> {
-  return new RemoteSupervisor(context, live, remotes, report, options).run();
-}
-
-class RemoteSupervisor {
+export class RemoteSupervisor {
   private readonly followers = new Map<string, RemoteFollower>();
   private pollers: readonly RemotePoller[] = [];
   /** Remotes that were given up, with the errors. */
@@ -79,13 +65,18 @@ class RemoteSupervisor {
   constructor(
     private readonly context: Context,
     private readonly live: LiveWorkspace,
+    /** Returns the remotes to follow now. */
     private readonly remotes: () => Promise<readonly Remote[]>,
     private readonly report: FollowListener,
-    private readonly options: FollowOptions,
+    private readonly options: FollowOptions = {},
   ) {
     this.anchors = new RestingAnchors(live);
   }
 
+  /**
+   * Runs until `context` is interrupted or all remotes have refused. Throws `usage` or `denied`, and
+   * `partly` if it gave up some remotes.
+   */
   async run(): Promise<void> {
     const { context, live } = this;
     const ended = AbortSignal.any([
@@ -176,30 +167,25 @@ class RemoteSupervisor {
 
   /** Stops following removed remotes, and starts following new or changed ones. */
   private async followOnly(remotes: readonly Remote[]): Promise<void> {
-    const isPausedByCaller = (remote: Remote): boolean => this.options.isPaused?.(remote) === true;
+    const { context, live, report, options } = this;
+    const isPausedByCaller = (remote: Remote): boolean => options.isPaused?.(remote) === true;
     await this.restAnchors(remotes.filter((remote) => !isPausedByCaller(remote)));
     const isPaused = (remote: Remote): boolean =>
       isPausedByCaller(remote) || this.resting.some((anchor) => isSame(anchor.remote, remote));
     for (const [name, follower] of this.followers) {
       const isKept = remotes.some((remote) => isSame(remote, follower.remote));
-      const isDue = this.context.clock.monotonicMs() >= (this.retryAtMs.get(follower) ?? Infinity);
+      const isDue = context.clock.monotonicMs() >= (this.retryAtMs.get(follower) ?? Infinity);
       if (isKept && !isDue && !isPaused(follower.remote)) continue;
       this.followers.delete(name);
       this.failures.delete(name);
       follower.stop();
       if (isKept) this.paused.add(follower);
       // The follower may have stored something after the remote was removed.
-      else await deleteRemoteState(this.live.repository.replica, name);
+      else await deleteRemoteState(live.repository.replica, name);
     }
     for (const remote of remotes) {
       if (this.followers.has(remote.name) || isPaused(remote)) continue;
-      const follower = new RemoteFollower(
-        this.context,
-        this.live,
-        remote,
-        this.report,
-        this.options,
-      );
+      const follower = new RemoteFollower(context, live, remote, report, options);
       this.followers.set(remote.name, follower);
       this.running.push(this.runFollower(follower));
     }
@@ -266,15 +252,9 @@ class RemoteSupervisor {
     if (this.allFailed) throw first;
     const lost = [...this.failures.keys()].filter((name) => !this.hasAlternative(name));
     if (lost.length === 0) return;
-    const names = lost.join(', ');
     const count = `${lost.length} of ${this.followers.size} remotes`;
-    throw new WnError(
-      'partly',
-      `${count} failed for good (${names}); the others stayed connected`,
-      {
-        hint: 'to see why, run: wn sync',
-      },
-    );
+    const message = `${count} failed for good (${lost.join(', ')}); the others stayed connected`;
+    throw new WnError('partly', message, { hint: 'to see why, run: wn sync' });
   }
 }
 

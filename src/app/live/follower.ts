@@ -3,6 +3,7 @@
  * Reconnects after a lost connection.
  */
 import { WnError } from '../../core/errors.js';
+import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { backOffMs, isWriteBlocked, sleep, type BackOff } from '../../core/retry.js';
@@ -379,17 +380,15 @@ export class RemoteFollower {
 
   /** Gives up when the attempt ends. After that, the session closes the connection in good order. */
   private async dial(): Promise<Connection> {
-    const { signal } = this.attempt;
     const dialling = new AbortController();
-    const giveUp = (): void => dialling.abort();
-    signal.addEventListener('abort', giveUp);
+    const stopWatching = onAbort(this.attempt.signal, () => dialling.abort());
     return this.endpoint
       .openSession(this.context, this.live.repository.replica, {
         // A login by `ssh` may prompt, and an earlier version would need a second one.
         isSingle: this.endpoint.device === null,
         signal: dialling.signal,
       })
-      .finally(() => signal.removeEventListener('abort', giveUp));
+      .finally(stopWatching);
   }
 
   /** A link of `wn up` to the remote's device does this follower's work while it lasts. */

@@ -10,7 +10,8 @@ import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
-import { followRemotes, type FollowOptions } from './follow.js';
+import { RemoteSupervisor, type FollowOptions } from './follow.js';
+import type { FollowListener } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { ProblemDeduplicator } from './problemFilter.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
@@ -55,15 +56,11 @@ export class BackgroundRemoteSync {
       this.hasPolled = true;
       return (await this.exchangeWith(context, [remote], 'sync')).includes(remote.name);
     };
+    const report: FollowListener = ({ remote, error }, cause) => this.report(remote, error, cause);
+    const options = { ...this.options, poll };
     live.start(async () => {
       // Each remote's failure was reported when it happened.
-      await followRemotes(
-        context,
-        live,
-        remotes,
-        ({ remote, error }, cause) => this.report(remote, error, cause),
-        { ...this.options, poll },
-      ).catch(rethrowIfBug);
+      await new RemoteSupervisor(context, live, remotes, report, options).run().catch(rethrowIfBug);
       return RESTART_MS;
     });
   }

@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { onAbort, whenAborted } from '../../core/listeners.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { sleep } from '../../core/retry.js';
 import { createFileIfAbsent } from '../../node/disk/durable.js';
@@ -44,12 +45,8 @@ export async function withInviter<Result>(
     search.stop();
     void search.inviter?.close();
   };
-  signal.addEventListener('abort', stop);
-  if (signal.aborted) stop();
-  const failures = await search.runAll(ways).finally(() => {
-    signal.removeEventListener('abort', stop);
-    stop();
-  });
+  const stopWatching = whenAborted(signal, stop);
+  const failures = await search.runAll(ways).finally(stopWatching).finally(stop);
   if (search.result !== null) return search.result;
   if (signal.aborted) throw interruptedError();
   throw search.refusal ?? notFoundError(failures, ways);
@@ -112,12 +109,9 @@ class InviterSearch<Result> {
     if (signal.aborted) return;
     // A signal of its own, because a connection ends with the signal that it was dialled with.
     const dialling = new AbortController();
-    const giveUp = (): void => dialling.abort();
-    signal.addEventListener('abort', giveUp);
+    const stopWatching = onAbort(signal, () => dialling.abort());
     const seed = rng.bytes(32);
-    const secure = await dial(seed, dialling.signal).finally(() =>
-      signal.removeEventListener('abort', giveUp),
-    );
+    const secure = await dial(seed, dialling.signal).finally(stopWatching);
     const channel = new PairingChannel(secure, clock);
     this.channels.add(channel);
     try {

@@ -18,7 +18,7 @@ import { searchLan } from '../../sync/lan/browse.js';
 import { callListener, isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { callerKey, listenerKey, listenerName, relayHandshakeKey } from '../../sync/relay/proof.js';
 import { showRelayLocation } from '../remotes/connect/address.js';
-import { openRelayPipe } from '../remotes/connect/dialRelay.js';
+import { talkToRelay } from '../remotes/connect/dialRelay.js';
 import { RelayListener } from '../remotes/connect/relayListener.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -188,7 +188,7 @@ export function meetAtRelay(context: Context, relay: RelayLocation): MeetingWay 
       const name = listenerName(listenerKey(place, place).publicKey);
       const dial = async (seed: Uint8Array, signal: AbortSignal): Promise<SecureChannel> => {
         const caller = callerKey(seed, description);
-        const pipe = await openRelayPipe(
+        const { stream: pipe } = await talkToRelay(
           context.network,
           relay,
           (greeted) => callListener(greeted, caller, name),

@@ -24,7 +24,7 @@ export function catchUpWithRemotes(
   withinMs: number,
   shared?: SharedReplica,
 ): Promise<readonly string[]> {
-  return exchangeWithAll(context, repository, 'pull', withinMs, shared && { shared });
+  return exchangeWithAll(context, repository, 'pull', withinMs, { shared });
 }
 
 /** The same for a caller that asks the group next, which pulls from a storage that decides. */
@@ -33,9 +33,8 @@ export function catchUpBeforeRefresh(
   repository: Repository,
   withinMs: number,
 ): Promise<readonly string[]> {
-  return exchangeWithAll(context, repository, 'pull', withinMs, {
-    except: decidingRemoteOf(repository)?.name,
-  });
+  const except = decidingRemoteOf(repository)?.name;
+  return exchangeWithAll(context, repository, 'pull', withinMs, { except });
 }
 
 /** Returns true if a remote has all changes to this file, or if there is no remote. */
@@ -48,7 +47,7 @@ export async function pushChangesOfFile(
 ): Promise<boolean> {
   const { replica } = repository;
   if (!(await fileHasUnsentChanges(replica, path))) return true;
-  await exchangeWithAll(context, repository, 'push', withinMs, shared && { shared });
+  await exchangeWithAll(context, repository, 'push', withinMs, { shared });
   return !(await fileHasUnsentChanges(replica, path));
 }
 

@@ -1,5 +1,5 @@
 /** Finds the remote of the storage that decides, and says what to do if its slots are wrong. */
-import { orNull, WnError } from '../../core/errors.js';
+import { hasCode, orNull, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -149,6 +149,6 @@ const LASTING_REASONS: ReadonlySet<unknown> = new Set([
 /** True if the storage has answered, and will answer the same until a person acts. */
 export function isLastingRefusal(error: unknown): boolean {
   if (!(error instanceof WnError)) return false;
-  const isMissing = error.cause instanceof WnError && error.cause.code === 'not_found';
+  const isMissing = hasCode(error.cause, 'not_found');
   return isMissing || LASTING_REASONS.has(error.details['reason']) || isRefusedLogin(error);
 }

@@ -3,7 +3,7 @@
  * which says what the remote can do and how to reach it. Other code asks the record and never tests
  * the kind. So a new kind needs its syntax in `connect/address.ts`, and one more entry in `KINDS`.
  */
-import { assert, orNull, WnError } from '../../core/errors.js';
+import { assert, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
@@ -80,7 +80,7 @@ export interface Endpoint {
 }
 
 /** The properties that one kind of remote defines. `DEFAULTS` supplies the rest. */
-type KindRecord = Pick<Endpoint, 'description' | 'canFollow' | 'canDecide' | 'exchange'> &
+type KindRecord = Pick<Endpoint, 'description' | 'exchange'> &
   Partial<Omit<Endpoint, 'remote' | 'address'>>;
 
 type AddressOfKind = { [Each in Address as Each['kind']]: Each };
@@ -90,6 +90,8 @@ function refuseCall(): Promise<never> {
 }
 
 const DEFAULTS = {
+  canFollow: false,
+  canDecide: false,
   checksRights: true,
   needsHistory: false,
   device: null,
@@ -112,7 +114,6 @@ const KINDS: {
 } = {
   path: ({ folder }, remote) => ({
     description: 'a folder',
-    canFollow: false,
     canDecide: true,
     folder,
     exchange: (exchange, mode) => exchangeOverFolder(exchange, remote, folder, mode),
@@ -161,23 +162,18 @@ const KINDS: {
 
   mdns: ({ device }, remote) => ({
     description: 'found in the local network each time',
-    canFollow: false,
-    canDecide: false,
     needsHistory: true,
     lan: { device },
     openSession: (context, replica) =>
       device === null ? refuseCall() : new LanDiscovery(context, replica).connect(device),
     exchange(exchange, mode) {
       assert(device !== null, `remote ${remote.name} means all members nearby, not one device`);
-      const connect = (): Promise<Connection> => exchange.lan.connect(device);
-      return exchangeOverStream(exchange, remote, { connect }, mode);
+      return exchangeOverStream(exchange, remote, mode, () => exchange.lan.connect(device));
     },
   }),
 
   storage: ({ storage }, remote) => ({
     description: 'a storage',
-    canFollow: false,
-    canDecide: false,
     checksRights: false,
     storage,
     exchange: async (exchange, mode) => exchangeOverStorage(exchange, remote, storage, mode),
@@ -196,14 +192,10 @@ interface StreamKind
 function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind): KindRecord {
   const open: Endpoint['open'] = async (context, config, options) => {
     logDebug(context, 'connection', () => `dialing ${remote.url}`);
-    try {
-      return await kind.open(context, config, options);
-    } catch (error) {
-      if (error instanceof WnError) {
-        logDebug(context, 'connection', () => `${remote.url} failed: ${error.message}`);
-      }
-      throw error;
-    }
+    const opened = await kind.open(context, config, options).catch(rethrowIfBug);
+    if (!(opened instanceof WnError)) return opened;
+    logDebug(context, 'connection', () => `${remote.url} failed: ${opened.message}`);
+    throw opened;
   };
   const openSession: Endpoint['openSession'] = (context, replica, options) => {
     const dial = (limits: DialOptions): Promise<Connection> =>
@@ -228,7 +220,7 @@ function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind
           // An earlier version refuses a link, and the second login could prompt again.
           openSession(context, here.replica, { ...options, isSingle: mayPrompt }),
         );
-      return exchangeOverStream(exchange, remote, { connect, mayPrompt }, mode);
+      return exchangeOverStream(exchange, remote, mode, connect, mayPrompt);
     },
   };
 }

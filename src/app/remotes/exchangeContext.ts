@@ -82,7 +82,7 @@ export interface ExchangeSettings {
   /** For a storage to keep. */
   readonly startingPoint?: NewStartingPoint;
   /** Set if others in this process share the replica. */
-  readonly shared?: SharedReplica;
+  readonly shared?: SharedReplica | undefined;
   /** Updates the files here, while a finished exchange waits for the remote to write its own. */
   readonly earlyUpdater?: FileUpdater | undefined;
   /** The only remote, if it is a storage that is open already. */

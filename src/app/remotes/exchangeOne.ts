@@ -168,15 +168,8 @@ async function trySession(
     const { sent, received, bytes, ms, error, peerHave: holds, rejected, rejectedByPeer } = report;
     const warning = forkOrRollbackWarning(report);
     if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
-    const strongIndex = report.peerStrongIndex ?? 0;
-    const counts = {
-      sent,
-      received,
-      bytes,
-      ms: Math.round(ms),
-      strongIndex,
-      files: report.peerFiles,
-    };
+    const [strongIndex, files] = [report.peerStrongIndex ?? 0, report.peerFiles];
+    const counts = { sent, received, bytes, ms: Math.round(ms), strongIndex, files };
     const outcome = { name, ...counts, error, holds, mailbox: false, rejected, rejectedByPeer };
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;
     return sumRemoteOutcomes(outcome, await trySession(exchange, endpoint, mode, round + 1));

@@ -15,7 +15,7 @@ import {
   encodeCanonical,
 } from '../../core/encoding/canonical.js';
 import { cachedFromHex, toHex, utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX, NAME_BYTES_MAX, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
@@ -86,8 +86,7 @@ export async function answerHostingRequest(
       break;
     }
   } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-    await sendErrorAndClose(rest, error);
+    await sendErrorAndClose(rest, rethrowIfBug(error));
     throw error;
   } finally {
     cancel();

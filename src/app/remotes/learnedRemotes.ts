@@ -9,7 +9,7 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import { isWnUrl } from './connect/address.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOrNull } from './endpoint.js';
-import { deleteRemoteState, readConfiguredRemotes } from './remotes.js';
+import { changeRemotes, deleteRemoteState, readConfiguredRemotes } from './remotes.js';
 import { openLedger } from '../workspace/ledger.js';
 
 /** The ledger's position at the last look. It spares most syncs the cost of opening the ledger. */
@@ -127,13 +127,7 @@ export async function learnAnchorsOfTicket(
     (url) =>
       deviceAt(url) !== null && !anchors.includes(url) && !isFormerAnchor(replica, anchors, url),
   );
-  if (unknown.length === 0) return;
-  await replica.transact(() =>
-    replica.configure((config) => ({
-      ...config,
-      remotes: withLearnedRemotes(config.remotes, unknown),
-    })),
-  );
+  if (unknown.length > 0) await changeRemotes(replica, (all) => withLearnedRemotes(all, unknown));
 }
 
 /** The addresses of the group's other members, from this copy's ledger. */

@@ -4,7 +4,7 @@
  * mailboxes.
  */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -196,7 +196,7 @@ export async function collectMailBeforeSession(
     return await collectMail(context, shared, address, [address.device]);
   } catch (error) {
     // Connecting to the remote reports any other problem with the relay.
-    if (!(error instanceof WnError) || error.code !== 'unreachable') throw error;
+    if (!hasCode(error, 'unreachable')) throw error;
     if (RELAY_SILENT.has(error.details['reason'])) throw error;
     return NO_MAIL;
   }
@@ -222,7 +222,7 @@ export async function leaveMailIfOffline(
   try {
     return await leaveMail(mailContext, remote, address);
   } catch (fault) {
-    if (!(fault instanceof WnError) || fault.code !== 'unreachable') throw fault;
+    if (!hasCode(fault, 'unreachable')) throw fault;
     if (fault.details['reason'] === 'full') throw mailboxFull(fault);
     return false;
   }

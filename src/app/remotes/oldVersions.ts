@@ -44,7 +44,7 @@ export async function fetchBlobs(
   if (replica.config.oldVersionsUpToMs === undefined) return [];
   const hashes = (): Iterable<string> => missingChunkHashes(replica.blobs, refs);
   return fetchChunks(replica, hashes, async (remote) => {
-    const pulled = await pullChunks(context, repository, remote, shared && { shared });
+    const pulled = await pullChunks(context, repository, remote, { shared });
     const updateFiles = () => repository.work.updateFiles();
     await (shared?.write(updateFiles) ?? updateFiles());
     return pulled;

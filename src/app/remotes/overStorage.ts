@@ -59,7 +59,6 @@ export async function exchangeOverStorage(
   const turn = await takeStorageTurn(replica, remote.name, lockMs, urgency !== undefined);
   const { isOvertaking } = turn;
   const needsOnlySlots = urgency === 'renewal';
-  const isPartial = isOvertaking || needsOnlySlots;
   let opened: FileStorage | null = null;
   let isComplete = false;
   try {
@@ -70,11 +69,7 @@ export async function exchangeOverStorage(
       openStorage(context, address, here, remote.name, use);
     const silenceMs = slots?.requestMs ?? settings.storageSilenceMs;
     if (silenceMs !== undefined) opened = impatient(opened, replica.ports.clock, silenceMs);
-    const report = await exchangeInTurn(
-      exchange,
-      { remote, address, opened, turn, isPartial },
-      mode,
-    );
+    const report = await exchangeInTurn(exchange, remote, address, opened, turn, mode);
     isComplete = report.ok;
     return report;
   } finally {
@@ -83,17 +78,12 @@ export async function exchangeOverStorage(
   }
 }
 
-interface StorageInTurn {
-  readonly remote: StorageRemote;
-  readonly address: StorageAddress;
-  readonly opened: FileStorage;
-  readonly turn: StorageTurn;
-  readonly isPartial: boolean;
-}
-
 async function exchangeInTurn(
   exchange: ExchangeContext,
-  { remote, address, opened, turn, isPartial }: StorageInTurn,
+  remote: StorageRemote,
+  address: StorageAddress,
+  opened: FileStorage,
+  turn: StorageTurn,
   mode: SyncMode,
 ): Promise<SyncReport> {
   const { context, here, shared, warnings, gaps, settings } = exchange;
@@ -101,7 +91,8 @@ async function exchangeInTurn(
   const { clock, rng, deflate } = replica.ports;
   const startedMs = clock.monotonicMs();
   const traffic = { bytes: 0, requests: 0 };
-  const { slots } = settings;
+  const { slots, urgency } = settings;
+  const isPartial = turn.isOvertaking || urgency === 'renewal';
   const isLimited = address.kind !== 'folder' && !isPartial && slots === undefined;
   const storage = measured(opened, traffic, isLimited ? context.bandwidth : undefined);
   const seed = async (): Promise<Uint8Array> => (await deviceKey(context, location)).seed;

@@ -13,17 +13,13 @@ import { ownFileTrouble } from './fileTrouble.js';
 import { gapOfLag } from './gaps.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 
-interface StreamDialer {
-  readonly connect: () => Promise<Connection>;
-  /** True if connecting may ask the user for a passphrase. */
-  readonly mayPrompt?: boolean;
-}
-
 export async function exchangeOverStream(
   exchange: ExchangeContext,
   remote: Remote,
-  { connect, mayPrompt = false }: StreamDialer,
   mode: SyncMode,
+  connect: () => Promise<Connection>,
+  /** True if connecting may ask the user for a passphrase. */
+  mayPrompt = false,
 ): Promise<SyncReport> {
   const { context, here, shared, logins } = exchange;
   const { idleMs, sharesUploads = false, urgency } = exchange.settings;

@@ -288,9 +288,9 @@ export async function changeRemotes(
   replica: Replica,
   change: (remotes: readonly Remote[]) => readonly Remote[],
 ): Promise<void> {
-  await replica.transact(async () => {
-    await replica.configure((config) => ({ ...config, remotes: change(config.remotes) }));
-  });
+  await replica.transact(() =>
+    replica.configure((config) => ({ ...config, remotes: change(config.remotes) })),
+  );
 }
 
 export interface SyncFailure {

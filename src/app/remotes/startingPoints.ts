@@ -4,6 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
+import { onAbort } from '../../core/listeners.js';
 import { isTransient } from '../../core/retry.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -28,7 +29,7 @@ import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { OpenedStorage } from './connect/openStorage.js';
 import { endpointOrNull } from './endpoint.js';
-import { ExchangeContext, type ExchangeSettings } from './exchangeContext.js';
+import { ExchangeContext } from './exchangeContext.js';
 import { exchangeOne } from './exchangeOne.js';
 
 /** A larger starting point takes longer to upload, so it may lack this share of the history. */
@@ -64,7 +65,12 @@ export async function leaveStartingPointsIfDue(
         if (point === null) return;
         if (endpoint.storage === null)
           await call(context, replica, await endpoint.openSession(context, replica, {}), point);
-        else await storeIn(context, here, remote, { startingPoint: { point, work }, shared });
+        else {
+          const settings = { startingPoint: { point, work }, shared };
+          const exchange = new ExchangeContext(context, here, settings);
+          const { error } = await exchangeOne(exchange, remote, 'push');
+          if (error !== null) throw error;
+        }
       } catch (error) {
         // After a lasting refusal, as by an anchor of an earlier version, each sync would try in vain.
         const failure = rethrowIfBug(error);
@@ -81,17 +87,6 @@ function isDue({ ports }: Replica, last: Progress | null, now: Progress): boolea
   const covered = last?.endings === now.endings ? last.work : 0;
   const least = (ports.indexFiles?.commitsPerCopy ?? Infinity) / 2;
   return now.work - covered >= Math.max(least, now.work * MISSING_SHARE);
-}
-
-async function storeIn(
-  context: Context,
-  here: Repository,
-  remote: Remote,
-  settings: ExchangeSettings,
-): Promise<void> {
-  const exchange = new ExchangeContext(context, here, settings);
-  const { error } = await exchangeOne(exchange, remote, 'push');
-  if (error !== null) throw error;
 }
 
 /** A connection to an anchor, or an open storage with its keys. */
@@ -131,11 +126,8 @@ async function call(
   const { channel } = await greetForPurpose('start', new ReplicaStore(replica), opened, ports, {
     timeoutMs: SYNC_ADMISSION_MS,
   });
-  const close = (): void => void channel.close();
-  signal.addEventListener('abort', close);
-  return callAboutStartingPoint(channel, ports.clock, point).finally(() =>
-    signal.removeEventListener('abort', close),
-  );
+  const stopWatching = onAbort(signal, () => void channel.close());
+  return callAboutStartingPoint(channel, ports.clock, point).finally(stopWatching);
 }
 
 async function unlessFailing(

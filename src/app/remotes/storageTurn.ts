@@ -5,7 +5,7 @@
  * To the storage, the overtaking exchange is another copy of this device, with a folder of its own.
  * It starts from the state of the main exchange, saves none of it, and moves no chunks.
  */
-import { WnError } from '../../core/errors.js';
+import { nullOn, WnError } from '../../core/errors.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
@@ -30,7 +30,7 @@ export async function takeStorageTurn(
   const untilMs = ports.clock.monotonicMs() + waitMs;
   const stepMs = mayOvertake ? Math.min(waitMs, OVERTAKE_AFTER_MS) : waitMs;
   do {
-    const main = await waitForLock(ports, stepMs, `remotes/${remote}.lock`).catch(nullIfBusy);
+    const main = await waitForLock(ports, stepMs, `remotes/${remote}.lock`).catch(nullOn('busy'));
     if (main !== null) return { isOvertaking: false, release: main };
     const second = mayOvertake
       ? await ports.storage.lock(`remotes/${remote}.overtaking.lock`)
@@ -64,9 +64,4 @@ export async function stateForTurn(
     own: { ...own, save: () => Promise.resolve() },
     keep: ({ next }) => writeJsonCache(storage, path, { next }),
   };
-}
-
-function nullIfBusy(error: unknown): null {
-  if (error instanceof WnError && error.code === 'busy') return null;
-  throw error;
 }

@@ -90,10 +90,7 @@ class AnchorExchange {
     for (const { name, url } of remotes)
       state.wasSilent.set(name, state.wasSilent.get(name) ?? linkPoolOf(replica).isSilent(url));
     const first = await dialNearest(context, replica, remotes, (remote, unwanted) => {
-      const signal = AbortSignal.any([
-        unwanted,
-        ...(dialOptions.signal ? [dialOptions.signal] : []),
-      ]);
+      const signal = AbortSignal.any([unwanted, dialOptions.signal ?? []].flat());
       const wasSilent = (): boolean => state.wasSilent.get(remote.name) === true;
       const endpoint = endpointOf(remote, here.location.root);
       return failover

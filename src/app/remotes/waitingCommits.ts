@@ -4,7 +4,7 @@
  */
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
-import { deviceIdAndName, deviceNameOrShortKey } from '../results/authorship.js';
+import { deviceLabel } from '../results/authorship.js';
 import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
 import { entryWaitWarnings, waitingMoveWarnings } from '../results/waits.js';
@@ -48,8 +48,7 @@ function pendingWaits(replica: Replica, pending: number): readonly CommitWait[] 
   const waits = [...future, ...explained];
   if (isAbandoned || waits.some((wait) => !wait.isAbandoned)) return waits;
   const other = logs.find(({ dev }) => dev !== replica.device);
-  const author = other && deviceIdAndName(replica, other.dev);
-  const name = author && deviceNameOrShortKey(author.device, author.deviceName);
+  const name = other && deviceLabel(replica, other.dev);
   const text =
     `${countWithNoun(pending - remade, 'commit')} waiting for earlier commits, or for their time to come; ` +
     'run wn sync on the other devices, then here' +

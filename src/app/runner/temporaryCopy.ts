@@ -128,7 +128,7 @@ export class TemporaryCopy implements RunnerAccess {
         : newTaskFile(replica, work, { title, body, priority: undefined, blockedBy: [] });
     const request = { ...file, ...(task && { path: task.path, body: task.body }) };
     const commit = async (): Promise<CommitOutcome> =>
-      createWorknode(work, request, await committerOf(context, repository, levelFlagsOf(file)));
+      createWorknode(work, request, committerOf(context, repository, levelFlagsOf(file)));
     const outcome = await this.commitAndSend(file, commit);
     if (outcome.commit !== null) onStored?.(outcome.commit);
     const result = commitCommandResult(outcome);
@@ -140,7 +140,7 @@ export class TemporaryCopy implements RunnerAccess {
   async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
     nodeForRunner(this.repository.replica, path);
     await this.introduce();
-    return claimTask(this.context, this.group, { path }, options);
+    return claimTask(this.group, { path }, options);
   }
 
   renew(token: number, options: LeaseOptions): Answer<'renew'> {
@@ -148,7 +148,7 @@ export class TemporaryCopy implements RunnerAccess {
   }
 
   async release(token: number, timeoutMs: number): Answer<'release'> {
-    const { path } = await pushAndReleaseClaim(this.context, this.group, token, timeoutMs);
+    const { path } = await pushAndReleaseClaim(this.group, token, timeoutMs);
     return { path, token };
   }
 

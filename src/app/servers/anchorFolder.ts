@@ -97,7 +97,7 @@ export class AnchorFolder {
 
   hosted(): readonly WorkspaceId[] {
     return readdirSync(this.root)
-      .flatMap(parseFolderName)
+      .flatMap((name) => orNull(() => parseId(name)) ?? [])
       .filter((workspace) => this.isHosted(workspace));
   }
 
@@ -126,9 +126,4 @@ export class AnchorFolder {
     await replica.close();
     return { renewed: false };
   }
-}
-
-/** Empty for the other entries of the root. */
-function parseFolderName(name: string): readonly WorkspaceId[] {
-  return orNull(() => [parseId(name)]) ?? [];
 }

@@ -5,6 +5,7 @@
  */
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
+import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { SYNC_ABSENT_BLOBS_MAX } from '../../core/limits.js';
 import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
@@ -39,9 +40,8 @@ export class AnchorPeers {
   /** Call this when a workspace's ledger may name other anchors than before. */
   look(workspace: WorkspaceId): void {
     if (this.isStopping) return;
-    const peers = this.byWorkspace.get(workspace) ?? new WorkspacePeers(this.options, workspace);
-    this.byWorkspace.set(workspace, peers);
-    peers.look();
+    const peers = () => new WorkspacePeers(this.options, workspace);
+    getOrInsert(this.byWorkspace, workspace, peers).look();
   }
 
   /** True if any workspace here has another anchor. */
@@ -149,11 +149,8 @@ class WorkspacePeers {
       followers.delete(device);
       await follower.stop();
     }
-    for (const peer of peers) {
-      const follower = followers.get(peer.device) ?? this.newFollower(hosted, peer);
-      followers.set(peer.device, follower);
-      follower.wake();
-    }
+    for (const peer of peers)
+      getOrInsert(followers, peer.device, () => this.newFollower(hosted, peer)).wake();
   }
 
   private release(): void {

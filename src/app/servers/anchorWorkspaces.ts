@@ -59,6 +59,12 @@ export class HostedWorkspacePool {
     }
   }
 
+  /** Runs `work` with the workspace open. Does nothing if the workspace isn't hosted here. */
+  async use(workspace: WorkspaceId, work: (shared: SharedReplica) => Promise<void>): Promise<void> {
+    const hosted = await this.acquire(workspace);
+    if (hosted !== null) await work(hosted.shared).finally(hosted.release);
+  }
+
   /** Any workspace that is open already. Null if there is none. */
   async acquireAny(): Promise<HostedWorkspace | null> {
     const { oldest } = this.pool;

@@ -2,6 +2,7 @@
  * Tracks the callers that are connected to an anchor, and limits their rates. All connections of a
  * device share one limit, so that opening more connections doesn't raise it.
  */
+import { getOrInsert } from '../../core/collections.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';
 import { TokenBucket } from '../../sync/tokenBucket.js';
@@ -51,7 +52,11 @@ export class CallerRateLimiter {
     origin: Pick<Caller, 'from' | 'isLinked'>,
     onBytes: (count: number) => void,
   ): Caller {
-    const limits = this.limitsOf(device);
+    const limits = getOrInsert(this.limits, device, () => ({
+      bytes: new TokenBucket(this.clock, this.config.bytes),
+      signatures: new TokenBucket(this.clock, this.config.signatures),
+      connections: 0,
+    }));
     limits.connections += 1;
     if (origin.isLinked === true) this.linkedSessions += 1;
     const controller = new AbortController();
@@ -100,15 +105,5 @@ export class CallerRateLimiter {
       signatures.change(config.signatures);
     }
     this.disconnect((_caller, device) => config.refuse.has(device));
-  }
-
-  private limitsOf(device: DeviceId): DeviceLimits {
-    const limits = this.limits.get(device) ?? {
-      bytes: new TokenBucket(this.clock, this.config.bytes),
-      signatures: new TokenBucket(this.clock, this.config.signatures),
-      connections: 0,
-    };
-    this.limits.set(device, limits);
-    return limits;
   }
 }

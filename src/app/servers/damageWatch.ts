@@ -3,10 +3,11 @@
  * The sessions with devices and other anchors do the healing.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { metricLabel, type DamageGauges } from '../../node/net/metrics.js';
 import { readScrubState, SCRUB_INTERVAL_MS } from '../../repo/upkeep/api.js';
+import { SharedReplica } from '../../sync/shared.js';
 import { damageOfCopy, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
@@ -70,9 +71,11 @@ export class AnchorDamageWatch {
     for (const workspace of new Set([...this.changed, ...hosted])) {
       if (this.stopping.signal.aborted) break;
       this.changed.delete(workspace);
-      const failure = await this.check(workspace, reads).catch(rethrowIfBug);
+      const failure = await this.workspaces
+        .use(workspace, (shared) => this.check(workspace, shared, reads))
+        .catch(rethrowIfBug);
       // Sessions report why a workspace can't be opened. If damage is the reason, it counts here, too.
-      if (failure instanceof WnError && failure.code === 'damage')
+      if (hasCode(failure, 'damage'))
         this.note(workspace, failure.message, { healings: 0, readAtMs: null });
     }
     for (const workspace of this.found.keys())
@@ -81,25 +84,22 @@ export class AnchorDamageWatch {
     return this.scrubAtMs - clock.monotonicMs();
   }
 
-  private async check(workspace: WorkspaceId, reads: boolean): Promise<void> {
-    const hosted = await this.workspaces.acquire(workspace);
-    if (hosted === null) return;
-    try {
-      const { shared } = hosted;
-      const { replica } = shared;
-      const { signal } = this.stopping;
-      await checkForDamage(shared, reads ? { bytesMax: Infinity, signal } : {});
-      const healed = await takeHealed(shared);
-      if (healed !== null)
-        this.log.info('healed', { workspace: showId(workspace), why: healedText(healed) });
-      const damage = await shared.read(() => damageOfCopy(replica));
-      this.note(workspace, damage.map(({ message }) => message).join('; '), {
-        healings: replica.knownDamage.state.healings?.count ?? 0,
-        readAtMs: readScrubState(replica.ports.storage)?.passMs ?? null,
-      });
-    } finally {
-      hosted.release();
-    }
+  private async check(
+    workspace: WorkspaceId,
+    shared: SharedReplica,
+    reads: boolean,
+  ): Promise<void> {
+    const { replica } = shared;
+    const { signal } = this.stopping;
+    await checkForDamage(shared, reads ? { bytesMax: Infinity, signal } : {});
+    const healed = await takeHealed(shared);
+    if (healed !== null)
+      this.log.info('healed', { workspace: showId(workspace), why: healedText(healed) });
+    const damage = await shared.read(() => damageOfCopy(replica));
+    this.note(workspace, damage.map(({ message }) => message).join('; '), {
+      healings: replica.knownDamage.state.healings?.count ?? 0,
+      readAtMs: readScrubState(replica.ports.storage)?.passMs ?? null,
+    });
   }
 
   private note(

@@ -11,7 +11,7 @@ import type {
 } from '../../consensus/driver/decider.js';
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
 import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { voterRemotes } from '../group/contacts.js';
 import { checkReceivedRequests } from '../group/requests/rights.js';
@@ -112,7 +112,7 @@ export class AnchorGuestRoute implements Decider {
 async function confirmMajority(decider: Decider, options: CallOptions): Promise<number> {
   const timeoutMs = Math.min(options.timeoutMs, MAJORITY_WAIT_MS);
   return decider.refresh({ ...options, timeoutMs }).catch((cause: unknown) => {
-    if (!(cause instanceof WnError) || cause.code !== 'no_quorum') throw cause;
+    if (!hasCode(cause, 'no_quorum')) throw cause;
     throw new WnError('no_quorum', 'too few anchors answer to decide this', {
       hint: 'nothing was changed; try again later; to see who answers: wn anchors status',
       cause,

@@ -8,6 +8,7 @@
 import type { Decider } from '../../consensus/driver/decider.js';
 import { overrideChannel } from '../../core/channels.js';
 import { WnError } from '../../core/errors.js';
+import { onAbort } from '../../core/listeners.js';
 import { showDevice, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import type { CommitRun } from '../../repo/history/api.js';
@@ -431,12 +432,11 @@ async function whileAdmitted(
   const { channel } = await shared.read(() =>
     admitAndAnswerGreeting(shared.store(), greeting, ports),
   );
-  const hangUp = (): void => void channel.close();
-  signal.addEventListener('abort', hangUp);
+  const stopWatching = onAbort(signal, () => void channel.close());
   try {
     if (!signal.aborted) await serve(channel);
   } finally {
-    signal.removeEventListener('abort', hangUp);
+    stopWatching();
     await channel.close();
   }
 }

@@ -5,7 +5,8 @@
  * ledger is damaged or has forked starts again by itself, once a sync has repaired that. So does one
  * that has met a write error.
  */
-import { isBadSector, WnError } from '../../core/errors.js';
+import { getOrInsert } from '../../core/collections.js';
+import { hasCode, isBadSector, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
@@ -16,7 +17,7 @@ import { finishPurges, hasUnfinishedPurges, isLedgerDue } from '../../repo/upkee
 import type { Replica } from '../../repo/replica.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { Member } from '../../consensus/strong/types.js';
-import type { Context } from '../workspace/context.js';
+import { SharedReplica } from '../../sync/shared.js';
 import { connectToMember, syncWithMember } from '../group/callMember.js';
 import { readMemberGreeting, type IncomingMemberConnection } from '../../consensus/driver/links.js';
 import { openLedger } from '../workspace/ledger.js';
@@ -27,10 +28,9 @@ import { giveUpSeat, readSeat, writeAnchorSeat } from '../../repo/strong/api.js'
 import { checkMayDecide, hasRightToVote, membersWithoutVoteRight } from '../group/membership.js';
 import { Voter, type VoterOptions } from '../group/voter.js';
 import { VoterCommits } from '../group/voterCommits.js';
-import type { AnchorPeers } from './anchorPeers.js';
-import type { HostedWorkspacePool, HostedWorkspace } from './anchorWorkspaces.js';
+import type { AnchorPeers, AnchorPeersOptions } from './anchorPeers.js';
+import type { HostedWorkspace } from './anchorWorkspaces.js';
 import type { VotingWorkspace } from './jobService.js';
-import type { ServerLog } from './log.js';
 
 /** Time that a removed member still answers others that may not know of its removal. */
 const LINGER_MS = 10_000;
@@ -41,14 +41,9 @@ const REPAIR_SYNC_MS = 5_000;
 /** A voter starts again this long after a write error. */
 const DISK_RETRY_MS = 10_000;
 
-export interface AnchorVotersOptions {
-  /** A context whose `WN_HOME` is the folder with the anchor's own key. */
-  readonly context: Context;
-  readonly workspaces: HostedWorkspacePool;
+export interface AnchorVotersOptions extends Omit<AnchorPeersOptions, 'isRefused'> {
   readonly signer: Signer;
-  readonly log: ServerLog;
   readonly peers: AnchorPeers;
-  readonly onError: (error: unknown) => void;
   readonly metrics: Pick<AnchorMetrics, 'decided' | 'synced'>;
 }
 
@@ -63,7 +58,7 @@ export class AnchorVoters {
   readonly diskFailures = new Set<WorkspaceId>();
   /** Voters that run or are starting. */
   private readonly voters = new Map<WorkspaceId, Promise<Voter | null>>();
-  private readonly running = new Map<WorkspaceId, VotingWorkspace>();
+  private readonly running = new Map<WorkspaceId, VotingWorkspace & HostedWorkspace>();
   /** Workspaces whose voter has failed. */
   private readonly failedForGood = new Set<WorkspaceId>();
   /** Workspaces for which the log already says that the anchor can't vote. */
@@ -71,8 +66,6 @@ export class AnchorVoters {
   /** Workspaces whose voter was removed and still answers. Abort to stop it at once. */
   private readonly lingering = new Map<WorkspaceId, AbortController>();
   private readonly erasing = new Map<WorkspaceId, Promise<void>>();
-  /** The workspaces that running voters hold open. */
-  private readonly held = new Map<WorkspaceId, HostedWorkspace>();
   /** Workspaces whose voter waits for a repair of its ledger. */
   private readonly waiting = new Map<WorkspaceId, WaitingVoter>();
   private readonly repairSyncs = new Set<Promise<unknown>>();
@@ -189,10 +182,8 @@ export class AnchorVoters {
         await this.reportMissingSeat(shared.replica);
         return null;
       }
-      const voting = { shared, voter, onError: this.options.onError };
-      this.running.set(workspace, voting);
+      this.running.set(workspace, { ...hosted, voter, onError: this.options.onError });
       peers.look(workspace);
-      this.held.set(workspace, hosted);
       this.seatless.delete(workspace);
       this.diskFailures.delete(workspace);
       log.info('votes', { workspace: showId(workspace), member: voter.self.id });
@@ -214,42 +205,35 @@ export class AnchorVoters {
 
   /** Carries out a workspace's purges. Its voter pauses if entries of the ledger must be replaced. */
   erase(workspace: WorkspaceId): Promise<void> {
-    const erasing =
-      this.erasing.get(workspace) ??
-      this.eraseNow(workspace).finally(() => this.erasing.delete(workspace));
-    this.erasing.set(workspace, erasing);
-    return erasing;
+    const erase = async (): Promise<void> => {
+      if (!this.stopping.signal.aborted)
+        await this.options.workspaces.use(workspace, (shared) => this.eraseNow(workspace, shared));
+    };
+    return getOrInsert(this.erasing, workspace, () =>
+      erase().finally(() => this.erasing.delete(workspace)),
+    );
   }
 
-  private async eraseNow(workspace: WorkspaceId): Promise<void> {
-    const hosted = this.stopping.signal.aborted
-      ? null
-      : await this.options.workspaces.acquire(workspace);
-    if (hosted === null) return;
-    const { shared } = hosted;
+  private async eraseNow(workspace: WorkspaceId, shared: SharedReplica): Promise<void> {
     const { replica } = shared;
     const finish = (): Promise<void> => shared.write(() => finishPurges(replica));
-    try {
-      // Another order may arrive meanwhile.
-      for (
-        let orders = -1;
-        orders !== replica.purges.all.length || replica.strong.unreadOrders.length > 0;
-      ) {
-        await finish();
-        orders = replica.purges.all.length;
-        if (isLedgerDue(replica)) await this.withoutVoter(workspace, finish);
-      }
-      this.options.log.info('purged', { workspace: showId(workspace) });
-      if (!hasUnfinishedPurges(replica)) shared.announce();
-    } finally {
-      hosted.release();
+    // Another order may arrive meanwhile.
+    for (
+      let orders = -1;
+      orders !== replica.purges.all.length || replica.strong.unreadOrders.length > 0;
+    ) {
+      await finish();
+      orders = replica.purges.all.length;
+      if (isLedgerDue(replica)) await this.withoutVoter(workspace, finish);
     }
+    this.options.log.info('purged', { workspace: showId(workspace) });
+    if (!hasUnfinishedPurges(replica)) shared.announce();
   }
 
   /** Callers of `of` wait meanwhile, and then get the new voter. */
   private async withoutVoter(workspace: WorkspaceId, work: () => Promise<void>): Promise<void> {
     const voter = await this.of(workspace);
-    const hosted = this.held.get(workspace);
+    const hosted = this.running.get(workspace);
     if (voter === null || hosted === undefined || this.stopping.signal.aborted) return work();
     this.running.delete(workspace);
     const paused = voter.stop().then(work);
@@ -328,7 +312,6 @@ export class AnchorVoters {
   private forget(workspace: WorkspaceId, hosted: HostedWorkspace): void {
     this.voters.delete(workspace);
     this.running.delete(workspace);
-    this.held.delete(workspace);
     hosted.release();
   }
 
@@ -358,18 +341,13 @@ export class AnchorVoters {
     const waiting = this.waiting.get(workspace);
     const nowMs = context.clock.monotonicMs();
     if (waiting === undefined || nowMs < waiting.nextSyncMs || caller.address === '') return;
-    const hosted = await workspaces.acquire(workspace);
-    if (hosted === null) return;
-    try {
+    await workspaces.use(workspace, async (shared) => {
       // Only a device that may vote can make this anchor dial an address.
-      if (!(await hosted.shared.read(() => hasRightToVote(hosted.shared.replica, caller.device))))
-        return;
+      if (!(await shared.read(() => hasRightToVote(shared.replica, caller.device)))) return;
       waiting.nextSyncMs = nowMs + REPAIR_SYNC_MS;
       const options = { mode: 'sync', signal: this.stopping.signal, isSingle: true } as const;
-      await syncWithMember(context, hosted.shared, caller, options);
-    } finally {
-      hosted.release();
-    }
+      await syncWithMember(context, shared, caller, options);
+    });
   }
 
   private failed(workspace: WorkspaceId, error: unknown): void {
@@ -378,12 +356,11 @@ export class AnchorVoters {
     this.noteDiskFailure(workspace, error);
     // Two failures aren't final: a recovery that left this anchor out, and a blocked write such as
     // a full disk. After those, a later call may start the voter again.
-    const isConflict = error instanceof WnError && error.code === 'conflict';
+    const isConflict = hasCode(error, 'conflict');
     if (!isConflict && !isWriteBlocked(error)) this.failedForGood.add(workspace);
     const why = error instanceof WnError ? error.message : String(error);
     const next = error instanceof WnError ? error.hint : undefined;
-    const facts = { workspace: showId(workspace), why, ...(next !== undefined && { next }) };
-    this.options.log.error('votes_no_more', facts);
+    this.options.log.error('votes_no_more', { workspace: showId(workspace), why, next });
   }
 
   /** A failed write was taken back, so the voter may try again. After a failed fsync, it may not. */

@@ -27,7 +27,7 @@ export async function assignFields(
   if (strong && takesOverCount(repository, request)) {
     await catchUpWithRemotes(context, repository, (flags.timeout ?? STRONG_TIMEOUT_MS) / 2);
   }
-  const committer = await committerOf(context, repository, { ...flags, strong });
+  const committer = committerOf(context, repository, { ...flags, strong });
   return setFields(repository.work, request, committer);
 }
 

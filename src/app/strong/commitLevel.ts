@@ -10,7 +10,7 @@ import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { ConsensusClient } from '../group/client.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { StrongCommitter, type StrongCommitOptions } from './strongCommit.js';
+import { StrongCommitter } from './strongCommit.js';
 import { FencedCommitter } from './fencing.js';
 import { tokenFromFlagOrEnv } from '../claims/token.js';
 import { prepareHandIn } from '../claims/handIn.js';
@@ -27,23 +27,21 @@ export interface Committer extends ChangeCommitter<CommitOutcome> {
   commit(options: CommitOptions): Promise<CommitOutcome>;
 }
 
-/** Loads the group's code only if it is needed. Throws `usage`. */
+/** Under a claim, also makes the command send its commits before it ends. Throws `usage`. */
 export function committerOf(
   context: Context,
   repository: Repository,
-  {
-    strong = false,
-    token: flag,
-    timeout: timeoutMs = STRONG_TIMEOUT_MS,
-    expect = [],
-  }: CommitLevelFlags,
-): Committer | Promise<Committer> {
-  const token = takeToken(context, repository, flag);
+  flags: CommitLevelFlags,
+): Committer {
+  const { strong = false, timeout: timeoutMs = STRONG_TIMEOUT_MS, expect = [] } = flags;
+  const token = takeToken(context, repository, flags.token);
   if (!strong && expect.length > 0) throw expectWithoutStrongError();
-  if (strong) return strongCommitter(context, repository, { expect, token, timeoutMs });
-  return token === undefined
-    ? repository.own
-    : fencedCommitter(context, repository, token, timeoutMs);
+  if (!strong && token === undefined) return repository.own;
+  const group = new ConsensusClient(context, repository);
+  if (token !== undefined) context.shared.handIn ??= prepareHandIn(group, token, timeoutMs);
+  if (strong || token === undefined)
+    return new StrongCommitter(group, { expect, token, timeoutMs });
+  return new FencedCommitter(group, token, timeoutMs);
 }
 
 export function expectWithoutStrongError(): WnError {
@@ -64,8 +62,10 @@ export async function workCopyAfterClaimCheck(
   sharedGroup?: ConsensusClient,
 ): Promise<WorkCopy> {
   const token = takeToken(context, repository, flag);
-  if (token !== undefined)
-    await (await fencedCommitter(context, repository, token, timeout, sharedGroup)).confirm();
+  if (token === undefined) return repository.own;
+  const group = sharedGroup ?? new ConsensusClient(context, repository);
+  context.shared.handIn ??= prepareHandIn(group, token, timeout);
+  await new FencedCommitter(group, token, timeout).confirm();
   return repository.own;
 }
 
@@ -80,36 +80,4 @@ function takeToken(
   if (token !== undefined && !author.tokens.includes(token))
     author.tokens = [...author.tokens, token];
   return token;
-}
-
-async function strongCommitter(
-  context: Context,
-  repository: Repository,
-  options: StrongCommitOptions,
-): Promise<Committer> {
-  return new StrongCommitter(groupForCommits(context, repository, options), options);
-}
-
-async function fencedCommitter(
-  context: Context,
-  repository: Repository,
-  token: number,
-  timeoutMs: number,
-  sharedGroup?: ConsensusClient,
-): Promise<FencedCommitter> {
-  const group = groupForCommits(context, repository, { token, timeoutMs }, sharedGroup);
-  return new FencedCommitter(group, token, timeoutMs);
-}
-
-/** Under a claim, also makes the command send the commits that it makes, before it ends. */
-function groupForCommits(
-  context: Context,
-  repository: Repository,
-  { token, timeoutMs }: Pick<StrongCommitOptions, 'token' | 'timeoutMs'>,
-  sharedGroup?: ConsensusClient,
-): ConsensusClient {
-  const group = sharedGroup ?? new ConsensusClient(context, repository);
-  if (token === undefined) return group;
-  context.shared.handIn ??= prepareHandIn(group, token, timeoutMs);
-  return group;
 }

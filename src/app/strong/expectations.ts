@@ -163,7 +163,7 @@ export function failedExpectationText(
   if (path === null || path[0] === ATTRIBUTE.body) return file;
   const shown = `${file}#${fieldName(path)}`;
   if (typeof path[0] !== 'string') return shown;
-  return `${shown} is ${currentValueText(replica, node, path)}`;
+  return `${shown} is ${valueText(currentValue(replica, node, path))}`;
 }
 
 /** If a request was rejected because of a mark, puts the field's value in place of the mark's. */
@@ -174,12 +174,10 @@ export function withValueOfFailedField(
 ): WnError {
   const failed = failedField(replica, signed, error.details['reason'] as RejectionReason);
   if (failed?.isMark !== true) return error;
-  const { value: _, ...details } = error.details;
+  const { value: _, ...others } = error.details;
   const value = failed.path === null ? undefined : currentValue(replica, failed.node, failed.path);
-  return new WnError(error.code, error.message, {
-    ...(error.hint !== undefined && { hint: error.hint }),
-    details: { ...details, ...(value !== undefined && { value: fieldValueForJson(value) }) },
-  });
+  const details = { ...others, ...(value !== undefined && { value: fieldValueForJson(value) }) };
+  return new WnError(error.code, error.message, { hint: error.hint, details });
 }
 
 interface FailedField {
@@ -224,10 +222,6 @@ export function expectationHolds(replica: Replica, one: Expectation): boolean {
 
 function currentValue({ view }: Replica, node: NodeId, path: FieldPath): Value | undefined {
   return view.fields(node).get(path.join('.'))?.value;
-}
-
-function currentValueText(replica: Replica, node: NodeId, path: FieldPath): string {
-  return valueText(currentValue(replica, node, path));
 }
 
 function valueText(value: Value | undefined): string {

@@ -9,7 +9,7 @@
  *    without its work.
  */
 import type { Expectation } from '../../consensus/strong/types.js';
-import { assert, WnError } from '../../core/errors.js';
+import { assert, hasCode, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
@@ -29,8 +29,13 @@ import type { PendingRequest } from '../group/pendingRequests.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { newNonce } from '../group/requests/requests.js';
 import { schemaOrEmpty } from '../results/worknode.js';
-import { fieldsNotWrittenError } from './notWritten.js';
-import { guardWrites, retryLostRaces, sendWrites, type GuardedWrites } from './sendWrites.js';
+import {
+  fieldsNotWrittenError,
+  guardWrites,
+  retryLostRaces,
+  sendWrites,
+  type GuardedWrites,
+} from './sendWrites.js';
 import {
   acceptedRequestReport,
   commitDeferredEdits,
@@ -167,7 +172,7 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
   /** Like `confirm`. Also throws `conflict` if the group would refuse the writes now. */
   private check(guarded: Omit<GuardedWrites, 'actions'>): Promise<StrongCommitInfo> {
     return this.send({ ...guarded, actions: [] }, null).catch((error: unknown) => {
-      if (!(error instanceof WnError) || error.code !== 'unknown_outcome') throw error;
+      if (!hasCode(error, 'unknown_outcome')) throw error;
       // Only the renewal is in doubt. The change itself has certainly not been made.
       throw new WnError('no_quorum', 'the consensus group didn’t confirm the claim in time', {
         hint: 'nothing was changed; run the command again once the group can be reached',
@@ -268,13 +273,10 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
     };
     const { settled, signed } = await sendWrites(group, request, timeoutMs).catch(
       (error: unknown) => {
-        if (!(error instanceof WnError) || error.code !== 'fenced') throw error;
+        if (!hasCode(error, 'fenced')) throw error;
         // The error names the token, whether this device or the group noticed that the claim is over.
         const { message, hint, details } = error;
-        throw new WnError('fenced', message, {
-          ...(hint && { hint }),
-          details: { token, ...details },
-        });
+        throw new WnError('fenced', message, { hint, details: { token, ...details } });
       },
     );
     return acceptedRequestReport(group, settled, signed, stored?.reported);

@@ -44,25 +44,13 @@ export async function purgeLateContent(
   await group.refresh(timeoutMs);
   await group.updateFiles();
   const ledger = await group.ledger();
-  const plan = () => ({
+  const { orders, last } = await group.write(async () => ({
     orders: planOrders(replica, ledger),
     last: lastOrderIndex(replica, ledger),
-  });
-  const { orders, last } = await group.write(async () => plan());
+  }));
   await sendOrders(group, orders, last, timeoutMs);
   await group.updateFiles();
   return orders.length > 0;
-}
-
-/** For `wn sync`. Returns a note if the group can't decide now. */
-async function purgeLateContentAfterSync(
-  context: Context,
-  repository: Repository,
-): Promise<string | null> {
-  const group = new ConsensusClient(context, repository);
-  const result = await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug);
-  if (!(result instanceof WnError)) return null;
-  return `edits of a purged file have arrived; they are hidden, and the next wn sync tries again to erase them: ${result.message}`;
 }
 
 /** Erases late edits of purged files, and returns what the user must know of purges. */
@@ -72,6 +60,10 @@ export async function purgeNotesAfterExchange(
   mode: SyncMode,
 ): Promise<readonly string[]> {
   if (repository.replica.purges.isEmpty) return [];
-  const failure = mode === 'sync' ? await purgeLateContentAfterSync(context, repository) : null;
-  return [...(await takePurgeNotices(repository.replica)), ...(failure === null ? [] : [failure])];
+  const group = mode === 'sync' && new ConsensusClient(context, repository);
+  const result = group && (await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug));
+  const notices = await takePurgeNotices(repository.replica);
+  if (!(result instanceof WnError)) return notices;
+  const failure = `edits of a purged file have arrived; they are hidden, and the next wn sync tries again to erase them: ${result.message}`;
+  return [...notices, failure];
 }

@@ -1,6 +1,6 @@
 /** Tells the author of a rejected commit of files how to keep the edit, or take the winner's. */
 import type { Action, Expectation } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { marksPlaceholderId, namePlaceholderId } from '../../core/model/strong.js';
 import type { Replica } from '../../repo/replica.js';
@@ -24,7 +24,7 @@ export function withChoices(
   { given, guarded }: SentPlan,
   saves: TakenSaves,
 ): unknown {
-  if (!(error instanceof WnError) || error.code !== 'conflict' || guarded === null) return error;
+  if (!hasCode(error, 'conflict') || guarded === null) return error;
   if (!['index', 'owned', 'deleted'].includes(String(error.details['reason']))) return error;
   if (!given.every((one) => expectationHolds(replica, one))) return error;
   const failed = new Set(

@@ -5,18 +5,14 @@ import type { NodeId } from '../../core/model/ids.js';
 import { lastEntryChanging } from '../../consensus/strong/fresh.js';
 import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { confChangeIndexesBetween } from '../../consensus/strong/recovery.js';
-import type { FreshnessProof, Proof } from '../../consensus/strong/types.js';
+import type { FreshnessProof, Proof, Receipt } from '../../consensus/strong/types.js';
 import type { ConsensusClient } from '../group/client.js';
 
-export interface ReceiptOptions {
-  /**
-   * If set, the voters also sign that the entry is the worknode's latest. Null for a plain receipt.
-   */
-  readonly fresh: {
-    /** The nonce that the voters sign. If undefined, a random nonce is used. */
-    readonly nonce: string | undefined;
-    readonly timeoutMs: number;
-  } | null;
+/** Has the voters also sign that the entry is the worknode's latest. */
+interface Freshness {
+  /** The nonce that the voters sign. If undefined, a random nonce is used. */
+  readonly nonce: string | undefined;
+  readonly timeoutMs: number;
 }
 
 const NONCE_BYTES = 16;
@@ -25,7 +21,7 @@ const NONCE_BYTES = 16;
 export async function receiptOf(
   group: ConsensusClient,
   node: NodeId,
-  { fresh }: ReceiptOptions,
+  fresh: Freshness | null,
 ): Promise<string> {
   const before = lastEntryChanging((await group.ledger()).state, node);
   if (before === null) {
@@ -45,7 +41,7 @@ async function freshReceipt(
   group: ConsensusClient,
   inquiry: FreshnessProof['inquiry'],
   timeoutMs: number,
-): ReturnType<Awaited<ReturnType<ConsensusClient['ledger']>>['receipt']> {
+): Promise<Receipt> {
   const signatures = await group.attest(inquiry, timeoutMs);
   const ledger = await group.ledger();
   const receipt = await ledger.receipt(signatures[0]?.last ?? 0);

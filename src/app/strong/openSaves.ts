@@ -2,6 +2,7 @@
  * Chooses the saves (`saveRecord.ts`) that a strong commit takes besides the uncommitted changes.
  * `savedEdits.ts` turns them into writes.
  */
+import { pushTo } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -108,9 +109,7 @@ function savedFiles(
   const stillOpen = new Map(under === undefined ? [] : files);
   for (const [save, nodes] of savesNewestFirst(replica, record, sinceMs)) {
     for (const node of nodes) {
-      if (save.seq < (stillOpen.get(node) ?? upTo + 1)) continue;
-      if (!savesByNode.has(node)) savesByNode.set(node, []);
-      savesByNode.get(node)?.push(save);
+      if (save.seq >= (stillOpen.get(node) ?? upTo + 1)) pushTo(savesByNode, node, save);
     }
   }
   return [...savesByNode].flatMap(([node, all]) => {

@@ -5,6 +5,7 @@ import { STRONG_ACTIONS_MAX, STRONG_REQUEST_BYTES_MAX } from '../../consensus/li
 import { erasedEntries } from '../../consensus/purge/eraseLedger.js';
 import type { Action } from '../../consensus/strong/actions.js';
 import { mergeBases } from '../../consensus/strong/basis.js';
+import { effectsOf } from '../../consensus/strong/outcome.js';
 import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
@@ -176,8 +177,7 @@ function resetsFor(
     const marks = marksPlaceholderId(node);
     if (isAlive(marks)) resets.push({ action: { action: 'delete', node: marks }, placeholder });
     const created = nodes.get(node)?.created ?? null;
-    const outcome = created === null ? null : ledger.settled(created).outcome;
-    for (const effect of outcome?.outcome === 'accepted' ? outcome.effects : []) {
+    for (const effect of created === null ? [] : effectsOf(ledger.settled(created).outcome)) {
       if (effect.effect !== 'created' || effect.node !== node || effect.name === PURGED_NAME)
         continue;
       const id = namePlaceholderId(effect.parent, effect.name);

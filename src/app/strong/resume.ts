@@ -1,5 +1,5 @@
 /** `wn commit --resume`: settles requests whose outcome is still unknown. */
-import { EXIT_BY_ERROR_CODE, EXIT, WnError } from '../../core/errors.js';
+import { EXIT, rethrowIfBug, WnError } from '../../core/errors.js';
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
 import { decodeRequest } from '../../consensus/strong/request.js';
 import {
@@ -12,7 +12,7 @@ import {
 import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
 import { claimResult, withEarlierWork, type ClaimResult } from '../claims/claims.js';
 import { claimFromOutcome } from '../group/requests/claimsHere.js';
-import { fieldsNotWrittenError } from './notWritten.js';
+import { fieldsNotWrittenError } from './sendWrites.js';
 import {
   acceptedRequestReport,
   NOTHING_COMMITTED,
@@ -61,9 +61,9 @@ export async function resumePendingRequests(
     // If nobody answered for the last request, nobody will answer for this one.
     const isHopeless = leftMs <= 0 || endings.at(-1)?.exit === EXIT.noQuorum;
     const one = isHopeless
-      ? Promise.reject(unknownOutcomeError())
-      : settleOne(group, pending, leftMs);
-    endings.push(await one.then(endingOf<unknown>, asEnding));
+      ? unknownOutcomeError()
+      : await settleOne(group, pending, leftMs).catch(rethrowIfBug);
+    endings.push(one instanceof WnError ? endingOfError(one) : endingOf<unknown>(one));
   }
   const failures = endings.flatMap(({ failure }) => failure ?? []);
   const result: ResumeResult = { settled: endings.map(jsonDocumentOf) };
@@ -91,14 +91,8 @@ const STILL_PENDING =
   'the group may still accept it; run wn commit --resume again once the group can be reached';
 
 /** Ranks damage as the worst, then an unknown outcome. */
-function severity({ code }: WnError): number {
-  const exit = EXIT_BY_ERROR_CODE[code];
+function severity({ exit }: WnError): number {
   return exit === EXIT.noQuorum ? EXIT.damage - 0.5 : exit;
-}
-
-function asEnding(error: unknown): CommandEnding {
-  if (!(error instanceof WnError)) throw error;
-  return endingOfError(error);
 }
 
 async function settleOne(

@@ -1,15 +1,19 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
 import { join } from 'node:path';
 import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError, type ExitCode } from '../../core/errors.js';
+import { orNull, WnError, type ExitCode } from '../../core/errors.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
+import { variablesOfClaim } from '../claims/token.js';
 import type { ConsensusClient } from '../group/client.js';
+import { wasClaimEndedByThisDevice } from '../group/events.js';
+import { entryOfToken } from '../group/requests/claimsHere.js';
+import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { notice, type Context } from '../workspace/context.js';
-import { interruptedError, toWnError } from '../workspace/failure.js';
+import { interruptedError, rethrowIfBug, toWnError } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
-import type { ClaimResult } from '../claims/claims.js';
-import { CommandChanges } from './commandChanges.js';
+import { renewClaim, type ClaimResult } from '../claims/claims.js';
+import type { Repository } from '../workspace/repository.js';
 import { GuardedCommand } from '../workspace/guardedCommand.js';
 import {
   hasWorkToHandIn,
@@ -17,13 +21,8 @@ import {
   uncommittedWork,
   uncommittedWorkText,
 } from '../claims/handIn.js';
-import {
-  claimKeptByCopy,
-  LeaseKeeper,
-  type ClaimWithLease,
-  type KeptClaim,
-} from '../claims/keeper.js';
-import { claimVariables } from '../claims/token.js';
+import { LeaseKeeper, type ClaimWithLease, type KeptClaim } from '../claims/keeper.js';
+import { committerOf, type CommitLevelFlags } from './commitLevel.js';
 
 /**
  * The longest time that an interrupted `wn` needs: to end the command, finish a renewal, confirm the
@@ -38,23 +37,29 @@ const GRACE_MS = CLAIM_COMMAND_STOP_GRACE_MS + 3 * STRONG_TIMEOUT_MS;
  * `partly` if some of its changes couldn't be committed.
  */
 export async function runUnderClaim(
-  context: Context,
   group: ConsensusClient,
   held: ClaimWithLease,
   command: readonly string[],
   message: string | null,
 ): Promise<ResultWithExitCode<ClaimResult>> {
+  const { context, repository } = group;
+  const { replica } = repository;
   const { path, token } = held.claimed;
-  const changes = await CommandChanges.watch(group.repository);
-  const ending = new ClaimEnding(context, group, held, changes);
+  const ending = new ClaimEnding(group, held, await fingerprintsOfUncommitted(repository));
+  const entry = entryOfToken(replica, token);
   const kept: KeptClaim = {
-    ...claimKeptByCopy(context, group, held),
+    async renew(timeoutMs) {
+      const sinceMs = context.clock.monotonicMs();
+      await renewClaim(group, token, { leaseMs: held.leaseMs, timeoutMs });
+      return sinceMs;
+    },
     giveUp: (waitMs) => ending.commitAndRelease(message, waitMs),
+    wasEndedHere: async () => entry !== null && (await wasClaimEndedByThisDevice(replica, entry)),
   };
-  const task = relativeWithSlashes(context.cwd, join(group.repository.location.root, path));
+  const task = relativeWithSlashes(context.cwd, join(repository.location.root, path));
   const { exit, releaseFault } = await runWhileKept(context, kept, held, {
     command,
-    variables: { ...claimVariables(group.repository, token), WN_TASK: task },
+    variables: { ...variablesOfClaim(replica.ws, token), WN_TASK: task },
     afterRelease: () => ending.warnOfUncommitted(),
   });
   if (exit === 0) ending.checkHandedIn(releaseFault);
@@ -110,34 +115,46 @@ class ClaimEnding {
   private commitFault: WnError | null = null;
 
   constructor(
-    private readonly context: Context,
     private readonly group: ConsensusClient,
     private readonly held: ClaimWithLease,
-    private readonly changes: CommandChanges,
+    /** The fingerprints of the paths that were uncommitted before the command. */
+    private readonly before: ReadonlyMap<string, string>,
   ) {}
 
   /** If the commit fails, the claim stays: the next holder would begin with the old files. */
   async commitAndRelease(message: string | null, timeout: number): Promise<void> {
-    const { context, group } = this;
     const { token } = this.held.claimed;
     try {
-      if (message !== null)
-        this.refused = await this.changes.commit(context, message, { token, timeout });
+      if (message !== null) await this.commit(message, { token, timeout });
     } catch (error) {
       throw (this.commitFault = toWnError(error));
     }
-    await pushAndReleaseClaim(context, group, token, timeout);
+    await pushAndReleaseClaim(this.group, token, timeout);
   }
 
+  /** Leaves the user's earlier edits of other files alone. */
+  private async commit(message: string, claim: CommitLevelFlags): Promise<void> {
+    const { context, repository } = this.group;
+    const changed = (await uncommittedPaths(repository)).filter(this.hasChanged);
+    if (changed.length === 0) return;
+    const committer = committerOf(context, repository, claim);
+    // The release hands the commit in.
+    context.shared.handIn = undefined;
+    const under = this.before.size > 0 && { under: changed };
+    const options = { message, ...under, unattended: !context.interactive };
+    this.refused = (await commitUnlessBranchSwitched(repository, options, committer)).refused;
+  }
+
+  /** Whether the command has changed an uncommitted path. */
+  private readonly hasChanged = (path: string): boolean =>
+    this.before.get(path) !== fingerprint(this.group.repository, path);
+
   async warnOfUncommitted(): Promise<void> {
-    const { repository } = this.group;
+    const { context, repository } = this.group;
     repository.replica.catchUp();
-    for (const { path, why } of this.refused)
-      await notice(this.context, `left out ${path}: ${why}`);
-    const left = await uncommittedWork(repository, this.held.claimed.path, (path) =>
-      this.changes.has(path),
-    );
-    if (left.length > 0) await notice(this.context, uncommittedWorkText(left));
+    for (const { path, why } of this.refused) await notice(context, `left out ${path}: ${why}`);
+    const left = await uncommittedWork(repository, this.held.claimed.path, this.hasChanged);
+    if (left.length > 0) await notice(context, uncommittedWorkText(left));
   }
 
   checkHandedIn(releaseFault: WnError | null): void {
@@ -186,4 +203,26 @@ function tooLateToRun({ claimed }: ClaimWithLease): WnError {
       hint: 'the command wasn’t run, and the claim is released; claim for longer: --for 1m',
     },
   );
+}
+
+async function fingerprintsOfUncommitted(repository: Repository): Promise<Map<string, string>> {
+  const found = await uncommittedPaths(repository).catch(rethrowIfBug);
+  const paths = found instanceof WnError ? [] : found;
+  return new Map(paths.map((path) => [path, fingerprint(repository, path)]));
+}
+
+async function uncommittedPaths({ work }: Repository): Promise<readonly string[]> {
+  const { changes, refused } = await work.status();
+  return [
+    ...changes.flatMap(({ path, from }) => (from === undefined ? [path] : [from, path])),
+    ...refused.map(({ path }) => path),
+  ];
+}
+
+/** A text that differs after any further change of the path. */
+function fingerprint({ work }: Repository, path: string): string {
+  const stat = orNull(() => work.dir.stat(path));
+  if (stat === null) return 'nothing';
+  if (stat.kind === 'folder') return `folder ${stat.isPrivate}`;
+  return [stat.ino, stat.size, stat.mtimeMs, stat.ctimeMs].join();
 }

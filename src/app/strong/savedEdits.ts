@@ -100,9 +100,9 @@ export async function addSavesToDraft(
       const { fields = [] } = edits.find((edit) => edit.node === node) ?? {};
       const field = fields.find((each) => pathKey(each.path) === pathKey(path));
       if (field === undefined) return null;
-      return [field.first, field.last].map((save) => {
-        return shownValue(stateAt(replica, save, save.seq - 1), node, path);
-      });
+      return [field.first, field.last].map((save) =>
+        shownValue(stateAt(replica, save, save.seq - 1), node, path),
+      );
     },
   };
 }

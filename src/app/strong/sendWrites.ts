@@ -9,8 +9,10 @@ import { WnError } from '../../core/errors.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { retry } from '../../core/retry.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { ConsensusClient } from '../group/client.js';
 import {
   sendStrongRequest,
@@ -114,4 +116,33 @@ export function retryLostRaces<T>(
     retryIf: (error: WnError) => error instanceof OvertakenError,
   };
   return retry(ports, policy, attempt);
+}
+
+/**
+ * The error of a change under a claim whose ordinary commit is made, but whose fields aren't written.
+ * Turns the group's refusal into `partly`, because its own code would tell a script that nothing was
+ * changed, and a repeated `n++` would count twice. An unknown outcome stays as it is.
+ */
+export function fieldsNotWrittenError(
+  { view }: Replica,
+  actions: readonly Action[],
+  error: unknown,
+): unknown {
+  if (!(error instanceof WnError) || error.code === 'unknown_outcome') return error;
+  const writes = actions.flatMap((action) =>
+    action.action === 'set' && typeof action.path[0] === 'string' ? [action] : [],
+  );
+  const [first] = writes;
+  if (first === undefined) return error;
+  const fields = writes.map(({ path }) => path.join('.'));
+  const file = pathAsShellArgument(lastKnownPath(view, first.node));
+  const next =
+    error.code === 'fenced'
+      ? 'the next holder may have begun without the commit; to send it anyway: wn sync'
+      : `to write only what is missing: wn set ${file} FIELD=VALUE --token TOKEN`;
+  return new WnError('partly', `committed all but ${fields.join(', ')}: ${error.message}`, {
+    hint: `don’t repeat the command; ${next}`,
+    details: { ...error.details, notWritten: fields },
+    cause: error,
+  });
 }

@@ -4,6 +4,7 @@
  */
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
+import { effectsOf } from '../../consensus/strong/outcome.js';
 import { decodeRequest, parseSignedRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
 import { orNull } from '../../core/errors.js';
@@ -137,12 +138,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       await this.group.write(() => commitDeferredEdits(own, draft));
       return { ...NOTHING_COMMITTED, refused };
     }
-    const stored = {
-      purpose: 'commit',
-      message,
-      overrules,
-      reported: relativeFieldNames(draft, draft.writes),
-    } as const;
+    const reported = relativeFieldNames(draft, draft.writes);
     const proposal = {
       ...guarded,
       expects: [...(await this.claim()), ...guarded.expects],
@@ -152,14 +148,14 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         lostName(replica, settled, signed) ??
         failedExpectationText(replica, signed, settled) ??
         'the strong commit',
-      stored,
+      stored: { purpose: 'commit', message, overrules, reported } as const,
     };
     const { strong, ops } = await commitStrong(this.group, proposal, this.options.timeoutMs);
     await this.group.write(async () => {
-      await recordStrongCommitMessage(own, message, strong.index, stored.overrules);
+      await recordStrongCommitMessage(own, message, strong.index, overrules);
       await commitDeferredEdits(own, draft);
     });
-    return { commit: null, ops, refused, materialised: null, strong };
+    return { ...NOTHING_COMMITTED, ops, refused, strong };
   }
 
   /** If the draft writes nothing, no request is sent, so the expectations are checked here. */
@@ -286,8 +282,7 @@ export async function acceptedRequestReport(
   const ledger = await group.ledger();
   const receipt = await ledger.receipt(index);
   const { term } = receipt.proof.entry;
-  const effects = outcome.outcome === 'accepted' ? outcome.effects : [];
-  const nodes = effects.flatMap((effect) => ('node' in effect ? effect.node : []));
+  const nodes = effectsOf(outcome).flatMap((effect) => ('node' in effect ? effect.node : []));
   return {
     index,
     term,
@@ -348,5 +343,5 @@ export async function releaseFields(
   const stored = { purpose: 'commit', message: null } as const;
   const proposal = { ...guarded, about: () => [path, ...fields].join(', '), stored };
   const { strong } = await commitStrong(group, proposal, timeoutMs);
-  return { commit: null, ops: actions.length, refused: [], materialised: null, strong };
+  return { ...NOTHING_COMMITTED, ops: actions.length, strong };
 }

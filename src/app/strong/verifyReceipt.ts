@@ -1,4 +1,5 @@
 /** Reads and verifies receipts, and explains the result. */
+import { effectsOf } from '../../consensus/strong/outcome.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { orNull } from '../../core/errors.js';
 import { hashHex } from '../../core/model/crypto.js';
@@ -109,7 +110,7 @@ export function checkReceipt(
     term: entry.term,
     time: timeOf(entry.data),
     outcome: outcome.outcome,
-    effects: outcome.outcome === 'accepted' ? withoutMarks(outcome.effects).map(effectResult) : [],
+    effects: withoutMarks(effectsOf(outcome)).map(effectResult),
   };
   const why = verdict.ok ? nonceFault(receipt, nonce) : FAULTS[verdict.fault];
   if (!verdict.ok || why !== null) {

@@ -28,5 +28,5 @@ export async function withHandIn<Result>(
 }
 
 function throwWithResult({ code, message, hint, cause }: WnError, result: unknown): never {
-  throw new WnError(code, message, { ...(hint !== undefined && { hint }), result, cause });
+  throw new WnError(code, message, { hint, result, cause });
 }

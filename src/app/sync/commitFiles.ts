@@ -35,7 +35,7 @@ export async function commitFiles(
   repository.existing(request.paths.filter((path) => !isSavedAndGone(repository, path)));
   const under = repository.under(request.paths);
   const remade = trustsClock ? await restampFutureCommits(repository.own, true) : 0;
-  const committer = await committerOf(context, repository, request);
+  const committer = committerOf(context, repository, request);
   const secrets: CommittedSecret[] = [];
   let unsynced: readonly string[] = [];
   const options = {

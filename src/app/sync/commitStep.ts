@@ -1,5 +1,5 @@
 /** The first step of a sync: commits the changes on disk, if the user asked for that. */
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
@@ -93,7 +93,7 @@ function rightsHere({ replica }: Repository): ReadonlySet<CapId> {
  * in the future, but the exchange can still run. Rethrows other errors.
  */
 function waitingFor(error: unknown): string {
-  if (!(error instanceof WnError) || error.code !== 'clock') throw error;
+  if (!hasCode(error, 'clock')) throw error;
   return `the commit waits until ${String(error.details['until'])}: ${error.message}`;
 }
 
@@ -104,7 +104,7 @@ async function commitAll(
 ): Promise<CommitOutcome> {
   const unattended = !context.interactive;
   const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
-  const committer = await committerOf(context, repository, { token });
+  const committer = committerOf(context, repository, { token });
   const save = isScheduled ? 'automatic' : 'typed';
   return commitUnlessBranchSwitched(repository, { ...commitOptions, save }, committer);
 }

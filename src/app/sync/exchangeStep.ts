@@ -2,6 +2,7 @@
 import type { WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { SyncMode } from '../../sync/session/frames.js';
+import { currentReplicaPosition } from '../live/changes.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import type { Context } from '../workspace/context.js';
@@ -16,7 +17,7 @@ import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import { type Repository } from '../workspace/repository.js';
 import { newestKeepingCommit } from '../../tree/commit/keepEdited.js';
 import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
-import { heldCommits, noteLastSync } from './lastSync.js';
+import { noteLastSync } from './lastSync.js';
 import { isWanted, type ChosenRemotes } from './chooseRemotes.js';
 import { commitRegained, type SyncCommit } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
@@ -42,7 +43,7 @@ export async function exchangeInRounds(
   const { mode, retryMs = 0, backOffAfterRefusedLogin = false } = options;
   const withFailover = options.remotes === null;
   const remotes = await throughUpLinks(repository, chosen, withFailover);
-  const held = heldCommits(replica);
+  const held = currentReplicaPosition(replica);
   if (mode !== 'push') await pullLostCommits(context, repository, { remotes, lan });
   const secondMode = watchForSecondRound(repository, mode);
   const settings = {

@@ -6,10 +6,11 @@ import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.
 import { id, list, record, uint } from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { frontierNow, type Frontier } from '../../repo/history/api.js';
+import { frontierNow } from '../../repo/history/api.js';
 import { nodeOpsInCommits } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import type { ReplicaPosition } from '../live/changes.js';
 import { openTimeline, type CommitRanges } from '../results/timeline.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 
@@ -21,16 +22,6 @@ const RANGES = record('ranges', {
 });
 const NOTHING: CommitRanges = { logs: [], strong: [] };
 
-/** What a copy holds before a sync. */
-export interface HeldCommits {
-  readonly frontier: Frontier;
-  readonly strongIndex: number;
-}
-
-export function heldCommits({ history, strong }: Replica): HeldCommits {
-  return { frontier: frontierNow(history), strongIndex: strong.index };
-}
-
 export interface ReceivedCommits extends CommitRanges {
   /** The number of new entries in the strong log: strong commits, claims and the like. */
   readonly decisions: number;
@@ -39,21 +30,21 @@ export interface ReceivedCommits extends CommitRanges {
 /** Returns the new commits of others. A sync that brought none leaves the file as it is. */
 export async function noteLastSync(
   replica: Replica,
-  before: HeldCommits,
+  before: ReplicaPosition,
 ): Promise<ReceivedCommits> {
   const { history, ports, author } = replica;
   const logs = [...frontierNow(history)]
     .map(([log, last]) => ({ log, first: (before.frontier.get(log) ?? -1) + 1, last }))
     .filter(({ log, first, last }) => first <= last && log !== author.log);
   const strong =
-    replica.strong.index > before.strongIndex
-      ? [...replica.strong.history.commitIndexesAfter(before.strongIndex)]
+    replica.strong.index > before.strong
+      ? [...replica.strong.history.commitIndexesAfter(before.strong)]
       : [];
   if (logs.length + strong.length > 0) {
     const bytes = encodeCanonical(RANGES.encode({ logs, strong }));
     await ports.storage.replace(PATH, bytes, false).catch(rethrowIfBug);
   }
-  return { logs, strong, decisions: Math.max(0, replica.strong.index - before.strongIndex) };
+  return { logs, strong, decisions: Math.max(0, replica.strong.index - before.strong) };
 }
 
 export async function loadLastSync({ ports }: Replica): Promise<CommitRanges> {

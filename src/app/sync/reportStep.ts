@@ -1,4 +1,5 @@
 /** The last step of a sync: builds its result, and chooses the exit code. */
+import { nonEmpty } from '../../core/collections.js';
 import { EXIT, WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -23,12 +24,10 @@ import {
 } from '../remotes/gaps.js';
 import { loadRemoteState, noteGapsSince } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
-import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
 import { receivedFiles } from './lastSync.js';
 import { blockedAmong } from '../trouble/blockedPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
-import type { SyncCommit } from './commitStep.js';
 import type { SyncExchange } from './exchangeStep.js';
 import type { RemoteResult, SynchroniseOptions, SyncResult } from './types.js';
 
@@ -61,18 +60,16 @@ export async function reportSync(
   const result = {
     remotes: results,
     ...rest,
-    ...unsyncedOfBoth(committed, rest),
+    // Either the commit or the exchange may have changed a `.wnignore`.
+    ...nonEmpty({ unsynced: [...new Set([...committed.unsynced, ...(rest.unsynced ?? [])])] }),
     refused,
     ...(options.namesFiles === true && {
       changed: receivedFiles(repository.replica, received),
       commit: committed.commit,
     }),
-    ...(late.length > 0 && { late }),
-    ...(blocked.length > 0 && { blocked }),
-    ...(keptBack.length > 0 && { keptBack }),
-    ...(overridden.length > 0 && { overridden }),
+    ...nonEmpty({ late, blocked, keptBack, overridden }),
     ...(await withUntoldTakenOut(repository.replica, 'output')),
-    ...(claimed.length > 0 && { claimed }),
+    ...nonEmpty({ claimed }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
@@ -98,7 +95,7 @@ export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | W
   if (ending instanceof WnError) return withNotes(heldBack, [`the sync failed: ${ending.message}`]);
   const { code, message, details, hint } = heldBack;
   const result = ending instanceof ResultWithExitCode ? ending.result : ending;
-  return new WnError(code, message, { ...(hint && { hint }), details, result });
+  return new WnError(code, message, { hint, details, result });
 }
 
 /** Gives the result its exit code, or throws if no remote could be used. */
@@ -141,12 +138,9 @@ async function judgeResult(
     const denials = ends.flatMap(({ name, error, coveredBy }) =>
       coveredBy ? [] : gapsOfRefusal(name, error),
     );
-    const summary = [
-      refusal ?? [],
-      describeFailures(failed, results),
-      gapsText(denials) ?? [],
-      ofHook,
-    ];
+    const names = failed.map(({ name }) => name).join(', ');
+    const failure = `${failed.length} of ${results.length} remotes failed (${names}); the rest is done`;
+    const summary = [refusal ?? [], failure, gapsText(denials) ?? [], ofHook];
     return new ResultWithExitCode(result, EXIT.partly, summary.flat().join('; '));
   }
   if (exitCodeOfGaps(gaps) === EXIT.denied)
@@ -192,15 +186,6 @@ function withExitCode(
   return new ResultWithExitCode(result, EXIT.conditionNotMet, `${open}; the rest is done`);
 }
 
-/** Either the commit or the exchange may have changed a `.wnignore`. */
-function unsyncedOfBoth(
-  committed: SyncCommit,
-  { unsynced: received = [] }: FileUpdateTotals,
-): Pick<SyncResult, 'unsynced'> {
-  const unsynced = [...new Set([...committed.unsynced, ...received])];
-  return unsynced.length > 0 ? { unsynced } : {};
-}
-
 async function resultOf(
   repository: Repository,
   { name, sent, received, bytes, ms, error, mailbox, coveredBy, through, files }: RemoteOutcome,
@@ -230,11 +215,6 @@ function withNotes(error: WnError, notes: readonly string[], result?: SyncResult
   if (notes.length === 0 && result === undefined) return error;
   const { code, message, details } = error;
   const hints = [error.hint, ...notes].filter((each) => each !== undefined);
-  const hint = hints.length === 0 ? {} : { hint: hints.join('; ') };
-  return new WnError(code, message, { ...hint, details, result, cause: error });
-}
-
-function describeFailures(failed: readonly RemoteResult[], all: readonly RemoteResult[]): string {
-  const names = failed.map(({ name }) => name).join(', ');
-  return `${failed.length} of ${all.length} remotes failed (${names}); the rest is done`;
+  const hint = hints.length === 0 ? undefined : hints.join('; ');
+  return new WnError(code, message, { hint, details, result, cause: error });
 }

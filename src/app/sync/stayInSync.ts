@@ -1,9 +1,9 @@
 /** Runs `wn sync --follow`. */
 import { WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
+import { RemoteSupervisor } from '../live/follow.js';
 import type { Context } from '../workspace/context.js';
 import { tryIntroduceDevice } from '../remotes/exchangeAll.js';
-import { followRemotes } from '../live/follow.js';
 import { withLiveWorkspace } from '../live/liveWorkspace.js';
 import { problemText } from '../live/problems.js';
 import { ConflictWatch } from '../trouble/watchTrouble.js';
@@ -48,7 +48,7 @@ export async function stayInSync(
       autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => warn(problemText(problem)));
     const now = async (): Promise<readonly Remote[]> =>
       remotesToFollow(context, await currentRemotes(repository.replica, live.shared), options);
-    return followRemotes(context, live, now, told);
+    return new RemoteSupervisor(context, live, now, told).run();
   });
 }
 

@@ -5,7 +5,7 @@ import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import { type OverriddenChangeResult } from '../results/overridden.js';
 import type { TakenOutResult } from '../results/quarantined.js';
 import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
-import type { RemoteOutcome } from '../remotes/exchangeContext.js';
+import type { ExchangeSettings, RemoteOutcome } from '../remotes/exchangeContext.js';
 import type { WithGaps } from '../remotes/gaps.js';
 import { type SkippedPath } from '../../tree/paths/names.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
@@ -14,7 +14,10 @@ import { type ReceivedFiles } from './lastSync.js';
 import type { BlockedPath } from '../trouble/blockedPaths.js';
 import type { HealedCounts } from '../../repo/damage/record.js';
 
-export interface SynchroniseOptions {
+export interface SynchroniseOptions extends Pick<
+  ExchangeSettings,
+  'retryMs' | 'backOffAfterRefusedLogin'
+> {
   readonly mode: SyncMode;
   /** Null for all remotes. */
   readonly remotes: readonly string[] | null;
@@ -32,18 +35,11 @@ export interface SynchroniseOptions {
   readonly skipsConflictsFile?: boolean;
   /** Adds `changed` and `commit` to the result. */
   readonly namesFiles?: boolean;
-  /** The time for retries after transient errors. No retries by default. */
-  readonly retryMs?: number;
   /**
    * Tolerate an unreachable remote if the last successful exchange was within this time, in
    * milliseconds, and for as long a gap that may close by itself. By default, tolerate none.
    */
   readonly tolerateMs?: number;
-  /**
-   * Set for unattended syncs. After a refused login, they wait before they try again, so that the
-   * host doesn't block this machine.
-   */
-  readonly backOffAfterRefusedLogin?: boolean;
 }
 
 export interface RemoteResult extends Pick<

@@ -55,7 +55,7 @@ export async function addTask(
 ): Promise<TaskChanged> {
   const { replica, work } = repository;
   const file = newTaskFile(replica, work, task);
-  const by = await committerOf(context, repository, { token: undefined, timeout: timeoutMs });
+  const by = committerOf(context, repository, { token: undefined, timeout: timeoutMs });
   await createWorknode(work, { ...file, folder: false, type: null, message: null }, by);
   return pushed(context, repository, file.path, timeoutMs);
 }

@@ -72,7 +72,7 @@ export class UpRegistry {
 
   /** A new registration for a folder, which needn't exist. */
   registrationOf(folder: string): Registration {
-    return { root: realPathOf(folder), id: toHex(this.context.rng.bytes(8)) };
+    return { root: realPathOrNull(folder) ?? folder, id: toHex(this.context.rng.bytes(8)) };
   }
 
   add(registration: Registration): Promise<void> {
@@ -111,10 +111,6 @@ export class UpRegistry {
 
 function pathOf({ root }: Registration): string {
   return `${REGISTERED_FOLDER}/${createHash('sha256').update(root).digest('hex').slice(0, 32)}.json`;
-}
-
-function realPathOf(folder: string): string {
-  return realPathOrNull(folder) ?? folder;
 }
 
 const LOCK_RETRY = { backOff: { firstMs: 20, maxMs: 200 }, retryIf: () => true, forMs: 1_000 };

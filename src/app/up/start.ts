@@ -132,7 +132,7 @@ async function untilOpened(
     if (info !== null && opened !== undefined) {
       const error = opened.error ?? (listen === undefined ? undefined : info.listenError);
       if (error === undefined) return { ...opened, pid: info.pid };
-      throw new WnError(error.code, error.message, error.hint ? { hint: error.hint } : {});
+      throw new WnError(error.code, error.message, { hint: error.hint });
     }
     if (info === null && clock.monotonicMs() - startMs > starts * START_MS) {
       if (++starts > 2) break;

@@ -91,11 +91,11 @@ export async function claimCard({ group, repository }: BoardSession, id: string)
  * `fenced` if another device or worktree has claimed it.
  */
 export async function releaseCard(
-  { context, group, live, repository }: BoardSession,
+  { group, live, repository }: BoardSession,
   id: string,
 ): Promise<void> {
   const { node, path } = cardFileById(repository, id);
   if (claimOn(repository.replica, node) === null) return;
   const token = ownTokenOn(repository, node, path);
-  await pushAndReleaseClaim(context, group, token, STRONG_TIMEOUT_MS, { shared: live.shared });
+  await pushAndReleaseClaim(group, token, STRONG_TIMEOUT_MS, { shared: live.shared });
 }

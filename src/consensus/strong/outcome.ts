@@ -108,6 +108,11 @@ export const OUTCOME_CODEC = union('outcome', 'outcome', {
 export type EntryOutcome = Decoded<typeof OUTCOME_CODEC>;
 export const { encode: encodeOutcome, decode: decodeOutcome } = OUTCOME_CODEC;
 
+/** Empty unless the entry was accepted. */
+export function effectsOf(outcome: EntryOutcome): readonly Effect[] {
+  return outcome.outcome === 'accepted' ? outcome.effects : [];
+}
+
 export function outcomeHash(outcome: EntryOutcome): Uint8Array {
   return hashEncoded('wn/outcome/1', encodeOutcome(outcome));
 }

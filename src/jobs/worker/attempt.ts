@@ -3,7 +3,8 @@
  * comes, and writes the result. The worker can write the result only while it still holds the
  * claim.
  */
-import { claimVariables } from '../../app/claims/token.js';
+import { variablesOfClaim } from '../../app/claims/token.js';
+import { wasClaimEndedByThisDevice } from '../../app/group/events.js';
 import type { Value } from '../../core/encoding/value.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -23,7 +24,7 @@ import { BoundedOutput } from '../model/output.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { claimResult, type LeaseOptions } from '../../app/claims/claims.js';
 import type { ActiveClaim } from '../../app/group/requests/claimsHere.js';
-import { claimKeptByCopy, LeaseKeeper } from '../../app/claims/keeper.js';
+import { LeaseKeeper } from '../../app/claims/keeper.js';
 import { writeResultAndRelease } from '../client/transitions.js';
 import { storeOutput, readOutput } from '../client/logs.js';
 import type { JobToStart } from './checkOffer.js';
@@ -106,7 +107,7 @@ export class Attempt {
 
   /** Returns the result that it wrote. Throws `fenced` if the claim was lost. */
   async run(): Promise<JobFieldUpdates> {
-    const { context, group, repository, leases } = this.worker;
+    const { context, repository, leases } = this.worker;
     const { found, claim, sinceMs, sinceWallMs } = this.claimedJob;
     const claimed = { ...claimResult(repository.replica, claim, sinceWallMs), path: found.path };
     const { token, entry } = claim.claim;
@@ -122,7 +123,8 @@ export class Attempt {
     const renew = (timeoutMs: number): Promise<number> =>
       leases.renew(token, timeoutMs).catch(explain);
     const held = { ...this.options, claimed, sinceMs };
-    const kept = { ...claimKeptByCopy(context, group, held, entry), giveUp, renew };
+    const wasEndedHere = () => wasClaimEndedByThisDevice(repository.replica, entry);
+    const kept = { giveUp, renew, wasEndedHere };
     const keeper = new LeaseKeeper(context, kept, held, (inMs) => this.stop('lost', inMs));
     try {
       if (keeper.isLate) this.stopReason = 'drained';
@@ -179,7 +181,7 @@ export class Attempt {
   private jobVariables(): Readonly<Record<string, string>> {
     const { found, claim } = this.claimedJob;
     return {
-      ...claimVariables(this.worker.repository, claim.claim.token),
+      ...variablesOfClaim(this.worker.repository.replica.ws, claim.claim.token),
       WN_TASK: found.path,
       WN_JOB: this.job.name,
       WN_ATTEMPT: String(this.job.attempt),

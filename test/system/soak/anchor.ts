@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { joinWorkspace } from '../../../src/app/copies/adopt.js';
-import { followRemotes } from '../../../src/app/live/follow.js';
+import { RemoteSupervisor } from '../../../src/app/live/follow.js';
 import { LiveWorkspace } from '../../../src/app/live/liveWorkspace.js';
 import { readConfiguredRemotes } from '../../../src/app/remotes/remotes.js';
 import { ProcessInterruption } from '../../../src/cli/interrupt.js';
@@ -174,7 +174,7 @@ async function client(folder: string, ticket: string, at: number): Promise<Clien
   const repository = await openRepositoryAt(context, findRepository(root, {}));
   const live = new LiveWorkspace(context, repository);
   const remotes = () => readConfiguredRemotes(repository.replica);
-  const running = followRemotes(context, live, remotes, () => Promise.resolve());
+  const running = new RemoteSupervisor(context, live, remotes, () => Promise.resolve()).run();
   return { repository, shared: live.shared, context, running };
 }
 

@@ -1,6 +1,6 @@
 /** Finds claims in this copy, by worknode, token or entry. */
 import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
-import type { Effect } from '../../../consensus/strong/types.js';
+import { effectsOf } from '../../../consensus/strong/outcome.js';
 import { WnError } from '../../../core/errors.js';
 import type { NodeId } from '../../../core/model/ids.js';
 import type { FoldedClaim } from '../../../repo/fold/api.js';
@@ -40,7 +40,7 @@ export function tokenOfEntry(replica: Replica, index: number): number | null {
 
 /** The claim that a request just made. Throws `fenced` if it is over already. */
 export function claimFromOutcome(replica: Replica, { index, outcome }: SettledEntry): ActiveClaim {
-  const made = outcome.outcome === 'accepted' ? outcome.effects.find(isClaim) : undefined;
+  const made = effectsOf(outcome).find((effect) => effect.effect === 'claimed');
   const held =
     made === undefined
       ? findClaim(replica, ({ entry }) => entry === index)
@@ -49,10 +49,6 @@ export function claimFromOutcome(replica: Replica, { index, outcome }: SettledEn
   throw new WnError('fenced', 'the claim was made, but has expired since', {
     hint: 'claim it again if it is free: wn claim PATH',
   });
-}
-
-function isClaim(effect: Effect): effect is Extract<Effect, { readonly effect: 'claimed' }> {
-  return effect.effect === 'claimed';
 }
 
 function findClaim(replica: Replica, matches: (claim: FoldedClaim) => boolean): ActiveClaim | null {

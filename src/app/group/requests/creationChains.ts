@@ -5,6 +5,7 @@
 import { STRONG_ACTIONS_MAX } from '../../../consensus/limits.js';
 import { requestOfEntry } from '../../../consensus/purge/eraseLedger.js';
 import { standInOfEntry } from '../../../consensus/strong/standIn.js';
+import { getOrInsert } from '../../../core/collections.js';
 import { assert, WnError } from '../../../core/errors.js';
 import { stampTime } from '../../../core/model/hlc.js';
 import { nodeId, type NodeId } from '../../../core/model/ids.js';
@@ -34,19 +35,8 @@ export function creationSteps(
       hint: 'nothing was changed; first fetch the rest of the history: wn pull',
     });
   }
-  return chain.slice(1).map((id) => stepTo(replica, ledger, id, cache));
-}
-
-function stepTo(
-  replica: Replica,
-  ledger: Ledger,
-  node: NodeId,
-  cache: CreationStepCache,
-): CreationStep {
   if (cache.size >= CACHED_MAX) cache.clear();
-  const step = cache.get(node) ?? findStep(replica, ledger, node);
-  cache.set(node, step);
-  return step;
+  return chain.slice(1).map((id) => getOrInsert(cache, id, () => findStep(replica, ledger, id)));
 }
 
 function findStep(replica: Replica, ledger: Ledger, node: NodeId): CreationStep {

@@ -1,4 +1,6 @@
 /** Builds and signs requests to the group, with the capability and proofs that they need. */
+import { signedLinksOf } from '../../../caps/attenuate.js';
+import { slicesOf } from '../../../core/collections.js';
 import { assert } from '../../../core/errors.js';
 import type { Signer } from '../../../core/model/crypto.js';
 import { hlcFromMs, hlcMs, nextHlc, type Hlc } from '../../../core/model/hlc.js';
@@ -55,10 +57,8 @@ export function signProposal(
   signer: Signer,
   proposal: Proposal,
 ): SignedRequest {
-  const [signed] = signRequests(
-    [encodeProposal(replica, ledger, signer, proposal, new Map())],
-    signer,
-  );
+  const request = encodeProposal(replica, ledger, signer, proposal, new Map());
+  const [signed] = signRequests([request], signer);
   assert(signed !== undefined, 'signing one request returned no signed request');
   return signed;
 }
@@ -100,18 +100,12 @@ export function expiryRequests(
   expired: readonly ExpiredClaim[],
 ): readonly SignedRequest[] {
   if (!holdsAnyCapability(replica)) return [];
-  const requests: SignedRequest[] = [];
-  for (let at = 0; at < expired.length; at += STRONG_ACTIONS_MAX) {
-    const actions = expired
-      .slice(at, at + STRONG_ACTIONS_MAX)
-      .map((claim) => ({ action: 'expire', ...claim }) as const);
+  return slicesOf(expired, STRONG_ACTIONS_MAX).map((claims) => {
+    const actions = claims.map((claim) => ({ action: 'expire', ...claim }) as const);
     const nonce = newNonce(replica);
     const transactions = actions.map(() => ({ actions: 1, expects: 0 }));
-    requests.push(
-      signProposal(replica, ledger, signer, { actions, expects: [], nonce, transactions }),
-    );
-  }
-  return requests;
+    return signProposal(replica, ledger, signer, { actions, expects: [], nonce, transactions });
+  });
 }
 
 function encodeProposal(
@@ -127,7 +121,7 @@ function encodeProposal(
   const chain = capChainForRequest(replica, ledger.state.group, request);
   const cap = chain.at(-1)?.id;
   assert(cap !== undefined, `the capability chain for a request of ${request.author} is empty`);
-  const caps = chain.filter(({ sig }) => sig !== null).map(carried);
+  const caps = signedLinksOf(chain).map(carried);
   return encodeRequest({ ...request, cap, caps });
 }
 

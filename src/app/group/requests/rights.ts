@@ -6,11 +6,13 @@ import { RIGHT_BITS, hasRights } from '../../../caps/acts.js';
 import {
   findCap,
   isWithinScope,
+  signedLinksOf,
   verifyChain,
   withExtraCaps,
   type CapChain,
 } from '../../../caps/attenuate.js';
 import { encodeSignedCap, type Cap, type SignedCap } from '../../../caps/cap.js';
+import type { RecoveryOptions } from '../../../consensus/ledger/succession.js';
 import { orderValueIn } from '../../../consensus/purge/orderReceipt.js';
 import {
   provenCreationChains,
@@ -186,7 +188,7 @@ export function entitledSigner(
   );
   if (leaf === undefined) return null;
   const chain = chainOfHeld(replica, leaf);
-  const caps = encodeWithoutRoot(chain);
+  const caps = signedLinksOf(chain).map(encodeSignedCap);
   const links = right === 'admin' ? linksFor(replica.authority.roster, caps) : {};
   return { signer, cap: leaf.id, caps, control: controlGroupFor(replica, chain), ...links };
 }
@@ -206,11 +208,7 @@ export function controlGroupFor(replica: Replica, chain: CapChain): Uint8Array |
 export function capsToVote(replica: Replica): EntitledSigner['caps'] | null {
   const mayVote = workspaceWideCapFilter(replica, RIGHT_BITS.vote);
   const leaf = replica.author.held.find(({ cap }) => mayVote(cap));
-  return leaf === undefined ? null : encodeWithoutRoot(chainOfHeld(replica, leaf));
-}
-
-function encodeWithoutRoot(chain: CapChain): EntitledSigner['caps'] {
-  return chain.filter(({ sig }) => sig !== null).map(encodeSignedCap);
+  return leaf === undefined ? null : signedLinksOf(chainOfHeld(replica, leaf)).map(encodeSignedCap);
 }
 
 /** The op group of the genesis commit that names the recovery key. */
@@ -262,4 +260,28 @@ export function claimableNodes(replica: Replica, nodes: readonly NodeId[]): read
   const rankOf = ([first]: readonly NodeId[]): number =>
     first === undefined ? nodes.length : nodes.indexOf(first);
   return choices.sort((a, b) => rankOf(a) - rankOf(b))[0] ?? [];
+}
+
+/**
+ * The right to recover the group: the creator's, or with a roster an owner's, and the recovery key's.
+ * Null if this key lacks it.
+ */
+export function recoveryRightOf(
+  replica: Replica,
+  { roots, roster }: GroupIdentity,
+  key: Signer,
+): RecoveryOptions['by'] | null {
+  const enrolled = roster.key(key.publicKey);
+  const caps = roster.isStarted
+    ? (enrolled === null ? [] : roster.capsOf(enrolled)).filter(
+        ({ enrolment }) => enrolment?.role === 'owner',
+      )
+    : roots.filter(({ cap }) => cap.aud === key.publicKey);
+  const root = caps.find(({ sig }) => sig === null);
+  if (root !== undefined) return { key, control: controlGroupFor(replica, [root]) };
+  const own = caps.findLast(({ cap }) => cap.isMember);
+  if (own === undefined) return null;
+  const cap = encodeSignedCap(own);
+  const holder = { cap, links: linksFor(roster, [cap]).links ?? [] };
+  return { key, control: controlGroupFor(replica, [own]), holder };
 }

@@ -6,7 +6,7 @@ import type { CapChain } from '../../../caps/attenuate.js';
 import { encodeSignedCap, type SignedCap } from '../../../caps/cap.js';
 import { revokesChain, whyMayNotRevoke } from '../../../caps/revocation.js';
 import { VOIDED_LOGS_MAX, type RosterCut } from '../../../caps/enrolment.js';
-import { batches } from '../../../core/collections.js';
+import { slicesOf } from '../../../core/collections.js';
 import { WnError } from '../../../core/errors.js';
 import { CAP_GRANTS_PER_COMMIT_MAX, CAP_REVOCATIONS_PER_COMMIT_MAX } from '../../../core/limits.js';
 import type { LogPosition } from '../../../core/model/op.js';
@@ -38,14 +38,14 @@ export async function commitCut(
   const uncarried = revoked.filter(
     ({ id, sig }) => sig !== null && !replica.authority.isCarried(id),
   );
-  for (const caps of batches(uncarried, () => 1, GRANTS_PER_COMMIT)) {
+  for (const caps of slicesOf(uncarried, GRANTS_PER_COMMIT)) {
     await own.change(null, (draft) => {
       for (const signed of caps) draft.add({ op: 'grant', ...encodeSignedCap(signed) });
     });
   }
   const { commit } = await own.change(message, (draft) => {
     draft.keepAsCut();
-    for (const caps of batches(revoked, () => 1, CAP_REVOCATIONS_PER_COMMIT_MAX)) {
+    for (const caps of slicesOf(revoked, CAP_REVOCATIONS_PER_COMMIT_MAX)) {
       draft.nextRight();
       for (const { id } of caps) draft.add({ op: 'revoke', cap: id, cut, spared: [] });
     }

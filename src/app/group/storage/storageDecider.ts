@@ -222,11 +222,8 @@ export class StorageDecider extends DeciderWrapper {
       const { segments } = await loadStorageState(ports.storage, name);
       if (!segments.some(({ writer }) => writer === slotWriterName(storage.seat))) continue;
       const hint = `${error.hint ?? 'nothing was changed'}; if ${name} is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(storage.address, url)}`;
-      return new WnError(error.code, error.message, {
-        hint,
-        details: error.details,
-        cause: error.cause,
-      });
+      const { code, message, details, cause } = error;
+      return new WnError(code, message, { hint, details, cause });
     }
     return error;
   }
@@ -329,9 +326,7 @@ export class StorageDecider extends DeciderWrapper {
     checkRequestsNotRevoked(replica, ledger, requests);
     const right = { signer: await signer(), cap: replica.ws, caps: [], control: null };
     const run = runForStorage(ledger.state, { ...right, ...time }, requests);
-    for (const {
-      evaluation: { outcome },
-    } of run.evaluated)
+    for (const { outcome } of run.evaluated.map(({ evaluation }) => evaluation))
       if (outcome.outcome === 'rejected') throw refusalFor(outcome.reason);
     return run;
   }

@@ -9,6 +9,7 @@
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
 import type { Appender } from '../../../consensus/ledger/appender.js';
 import { LeaseDeadlines, type ExpiredClaim } from '../../../consensus/driver/leases.js';
+import { effectsOf } from '../../../consensus/strong/outcome.js';
 import type { LedgerClaim } from '../../../consensus/strong/state.js';
 import { orNull } from '../../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../../core/limits.js';
@@ -68,8 +69,7 @@ export function lastEntryOfClaim(
 ): number {
   const first = Math.max(token, ledger.state.configuration.index);
   for (let index = renewal === 0 ? first : ledger.state.index; index > first; index--) {
-    const { outcome } = ledger.settled(index);
-    const effects = outcome.outcome === 'accepted' ? outcome.effects : [];
+    const effects = effectsOf(ledger.settled(index).outcome);
     if (effects.some((each) => each.effect === 'claimed' && each.node === node)) return index;
   }
   return first;

@@ -1,5 +1,6 @@
 /** Connects to a device or an anchor whose address has no host, by finding it in the DHT. */
 import { assert, WnError } from '../../../core/errors.js';
+import { onAbort } from '../../../core/listeners.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import type { Context } from '../../workspace/context.js';
@@ -34,9 +35,8 @@ export async function dialThroughDht(
     }));
     const first = await firstConnection(context.clock, attempts, closeConnection, givenUp);
     if ('connection' in first) {
-      const hangUp = (): void => void first.connection.channel.close();
-      signal?.addEventListener('abort', hangUp);
-      void first.connection.gone().then(() => signal?.removeEventListener('abort', hangUp));
+      const stopWatching = onAbort(signal, () => void first.connection.channel.close());
+      void first.connection.gone().then(stopWatching);
       return first.connection;
     }
     const errors = first.failures.map(({ error }) => error);

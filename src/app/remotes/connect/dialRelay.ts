@@ -2,7 +2,6 @@
  * Connects to a device through a relay. Inside the relay's pipe is an encrypted channel between the
  * two devices.
  */
-import type { Duplex } from 'node:stream';
 import type { Signer } from '../../../core/model/crypto.js';
 import { assert, WnError } from '../../../core/errors.js';
 import {
@@ -50,12 +49,8 @@ export async function dialThroughRelay(
   // A relay limits the sessions of a key, and `wn up` keeps some open for each workspace.
   const caller = callerKey(seed, `${showRelayLocation(address)}/${workspace}`);
   const name = listenerName(listenerKey(address.device, workspace).publicKey);
-  const pipe = await openRelayPipe(
-    context.network,
-    address,
-    (greeted) => pair(greeted, caller, name),
-    dialOptions,
-  );
+  const call = (greeted: GreetedConnection<RelaySocket>) => pair(greeted, caller, name);
+  const { stream: pipe } = await talkToRelay(context.network, address, call, dialOptions);
   const stream = await wrapTlsPsk(pipe, relayHandshakeKey(address.device, workspace), true);
   return startSshClientConnection(stream, { seed, expected: address.device });
 }
@@ -113,17 +108,17 @@ async function greeted(
   }
 }
 
-/** Connects to a relay and returns the pipe that `talk` has set up. */
-export async function openRelayPipe(
+/** Connects to a relay, and returns the connection once `talk` has set it up. */
+export async function talkToRelay(
   network: Network,
   location: RelayLocation,
   talk: (greeted: GreetedConnection<RelaySocket>) => Promise<void>,
   dialOptions?: DialOptions,
-): Promise<Duplex> {
+): Promise<RelaySocket> {
   const greeted = await greetRelay(network, location, dialOptions);
   try {
     await talk(greeted);
-    return greeted.connection.stream;
+    return greeted.connection;
   } catch (error) {
     greeted.connection.close();
     throw error;

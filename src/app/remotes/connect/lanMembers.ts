@@ -2,7 +2,7 @@
  * Finds members in the local network and connects to them. Announcements can be forged. So the
  * device that answers must prove that it is a member, and then that it is the right one.
  */
-import { WnError } from '../../../core/errors.js';
+import { hasCode, WnError } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
 import { LAN_PEERS_MAX } from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
@@ -143,7 +143,7 @@ export class LanDiscovery {
         this.reachedAt.set(device, endpoint);
         return connection;
       } catch (error) {
-        if (!(error instanceof WnError) || error.code !== 'unreachable') throw error;
+        if (!hasCode(error, 'unreachable')) throw error;
         logDebug(this.context, 'connection', () => `${name} failed: ${error.message}`);
       }
     }

@@ -1,5 +1,5 @@
 /** Takes calls through a relay. Registers there again whenever the connection is lost. */
-import { WnError } from '../../../core/errors.js';
+import { hasCode, WnError } from '../../../core/errors.js';
 import {
   RELAY_IDLE_MS,
   RELAY_SESSIONS_PER_LISTENER_MAX,
@@ -22,7 +22,7 @@ import type { Context } from '../../workspace/context.js';
 import { logDebug } from '../../workspace/debugLog.js';
 import { rethrowIfBug } from '../../workspace/failure.js';
 import { showRelayLocation } from './address.js';
-import { greetRelay, openRelayPipe } from './dialRelay.js';
+import { talkToRelay } from './dialRelay.js';
 
 /** Well below the time after which the relay drops idle listeners. */
 const RELAY_PING_MS = 40_000;
@@ -66,14 +66,12 @@ export class RelayListener {
     const { context } = this;
     const { relay, device, workspace } = this.options;
     logDebug(context, 'connection', () => `registering at the relay ${showRelayLocation(relay)}`);
-    const greeted = await greetRelay(context.network, relay, { signal: this.round.signal });
-    const { connection } = greeted;
-    try {
-      await registerAsListener(greeted, listenerKey(device, workspace));
-    } catch (error) {
-      connection.close();
-      throw error;
-    }
+    const connection = await talkToRelay(
+      context.network,
+      relay,
+      (greeted) => registerAsListener(greeted, listenerKey(device, workspace)),
+      { signal: this.round.signal },
+    );
     connection.readTimeoutMs = RELAY_IDLE_MS;
     return (this.connection = connection);
   }
@@ -141,7 +139,7 @@ export class RelayListener {
 
   /** Lost connections and callers that fail to authenticate aren't worth a report. */
   private readonly report = (error: unknown): void => {
-    if (!(error instanceof WnError) || error.code !== 'unreachable') this.options.onError(error);
+    if (!hasCode(error, 'unreachable')) this.options.onError(error);
   };
 
   private takeCall(token: Uint8Array): void {
@@ -154,7 +152,7 @@ export class RelayListener {
 
   private async answerCall(token: Uint8Array): Promise<void> {
     const { relay, device, workspace, seed, answer } = this.options;
-    const pipe = await openRelayPipe(this.context.network, relay, ({ connection }) =>
+    const { stream: pipe } = await talkToRelay(this.context.network, relay, ({ connection }) =>
       joinPipe(connection, token),
     );
     const stream = await wrapTlsPsk(pipe, relayHandshakeKey(device, workspace), false);

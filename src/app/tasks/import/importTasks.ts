@@ -85,7 +85,7 @@ export async function importTasks(
     .map(({ path }) => path)
     .filter((path) => !matchesPathFilter(path, [folder]));
   const under = folder === '' ? {} : { under: [folder, SCHEMA_PATH, ...moved] };
-  const committer = await committerOf(context, repository, { token: undefined });
+  const committer = committerOf(context, repository, { token: undefined });
   // The history must have what the import replaces.
   if (located.some(({ path }) => work.dir.stat(path) !== null)) {
     await committer.commit({ message: 'save changes before an import', ...under });

@@ -244,11 +244,9 @@ export class LinkPlan {
   }
 }
 
-function newEntry({ device, activeMs, isRunner }: PlannedMember): Entry {
+function newEntry(member: PlannedMember): Entry {
   return {
-    device,
-    activeMs,
-    isRunner,
+    ...member,
     isPresent: false,
     isLinked: false,
     isFar: false,
