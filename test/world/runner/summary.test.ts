@@ -73,6 +73,18 @@ describe('a job with a summary', () => {
       assert.equal(desk.read('builds/b.txt'), 'b\n');
     }));
 
+  it('follows a wn.yaml that isn’t in UTF-8', () =>
+    inWorld(async (world) => {
+      const { desk, ok } = await withSummary(world);
+      const schema = 'types: {build: {match: builds/*.md, fields: {stage: {default: new}}}}\n';
+      await desk.ok('sync');
+      desk.write('wn.yaml', Buffer.from(`\ufeff${schema}`, 'utf16le'));
+      await desk.ok('sync', '-m', 'schema');
+      for (const name of ['a', 'b']) await ok('new', `builds/${name}.md`, '--body', name);
+      await desk.ok('sync');
+      for (const name of ['a', 'b']) assert.match(desk.read(`builds/${name}.md`), /stage: new/);
+    }));
+
   it('draws each number once although jobs race and answers get lost', () =>
     inWorld(async (world) => {
       const { desk, start } = await withSummary(world);

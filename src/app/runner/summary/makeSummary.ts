@@ -18,7 +18,7 @@ import {
   slotWriterName,
   workspaceFolderName,
 } from '../../../sync/storage/names.js';
-import { SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
+import { committedSchemaText, SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
 import { baseName, parentPath } from '../../../tree/paths/names.js';
 import { activeClaims } from '../../group/requests/claimsHere.js';
 import { creationSteps } from '../../group/requests/creationChains.js';
@@ -127,16 +127,10 @@ export async function makeSummary(
     deviceName,
     right: entitled && { cap: entitled.cap, caps: entitled.caps, control: entitled.control },
     basis: [...strong.handedIn.frontier].slice(0, 1).map(([log, seq]) => ({ log, seq })),
-    schema: schemaText(replica),
+    schema: committedSchemaText(replica),
     ...watched(replica, [SCHEMA_PATH, ...[...files, ...folders].map(({ path }) => path)]),
     ...{ files, folders },
   };
-}
-
-function schemaText({ view }: Replica): string {
-  const entry = view.entry(SCHEMA_PATH);
-  const content = entry && view.content(entry.node);
-  return content?.kind === 'text' ? content.text : '';
 }
 
 function includedFiles(
