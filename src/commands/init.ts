@@ -108,15 +108,11 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     }
     // An open batch would keep files of the data open.
     if (existing !== null) await closeRepositorySession(this.context);
-    const made =
-      existing === null
-        ? await makeWorkspace(this.context, options)
-        : fresh
-          ? await replaceWorkspace(this.context, existing, options)
-          : {
-              location: sandbox ? await moveDataBesideFiles(existing) : existing,
-              recoveryKey: null,
-            };
+    let made: CreatedWorkspace;
+    if (existing === null) made = await makeWorkspace(this.context, options);
+    else if (fresh) made = await replaceWorkspace(this.context, existing, options);
+    else if (sandbox) made = { location: await moveDataBesideFiles(existing), recoveryKey: null };
+    else made = { location: existing, recoveryKey: null };
     // Opens the new repository by its location, since a batch or WN_DIR may point to another one.
     return withRepositoryAt(this.context, made.location, (repository) =>
       this.resultOf(repository, made, existing === null || fresh),

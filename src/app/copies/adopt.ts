@@ -60,7 +60,6 @@ import {
 } from './renewal.js';
 import {
   deviceKey,
-  recordDeviceHome,
   createDiskPorts,
   repositoryFromReplica,
   withRepositoryAt,
@@ -207,12 +206,8 @@ async function joinWithCopy(
   runnerName: string | undefined,
 ): Promise<JoinResult> {
   const note = await takeOverCopy(context, copy);
-  const { workspace, name, path, device } = await renewMembership(
-    context,
-    copy,
-    ticket,
-    runnerName,
-  );
+  const renewed = await renewMembership(context, copy, ticket, runnerName);
+  const { workspace, name, path, device } = renewed;
   if (isInvitation(ticket)) {
     const joined = await resumeJoin(context, copy, ticket, sources);
     return { ...joined, note: [joined.note ?? [], note].flat().join('; ') };
@@ -418,8 +413,7 @@ export async function createCopyFrom(
   let arrived = false;
   let isSpent = false;
   try {
-    const ports = location.openPorts();
-    await recordDeviceHome(context, ports);
+    const ports = await location.openPorts();
     const { config, joining, confirm, sources, ticket } =
       typeof initial === 'function' ? await initial(location) : initial;
     for (const { remote, memory } of sources ?? [])
@@ -455,14 +449,11 @@ export async function createCopyFrom(
       });
     } catch (error) {
       // What has arrived stays for a second try, unless it has filled the disk.
-      const isFull = error instanceof WnError && error.code === 'disk_full';
-      arrived ||= !isFull && confirm === undefined && replica.authority.genesis() !== null;
+      const code = error instanceof WnError ? error.code : null;
+      arrived ||=
+        code !== 'disk_full' && confirm === undefined && replica.authority.genesis() !== null;
       // Another device was first with the invitation.
-      isSpent =
-        ticket !== undefined &&
-        isInvitation(ticket) &&
-        error instanceof WnError &&
-        error.code === 'denied';
+      isSpent = ticket !== undefined && isInvitation(ticket) && code === 'denied';
       throw error;
     } finally {
       await repository.close();
@@ -475,23 +466,20 @@ export async function createCopyFrom(
   }
 }
 
+interface CopyFinish {
+  readonly ticket: Ticket | undefined;
+  /** The ticket, if a whole copy has its capability. */
+  readonly invitation: Ticket | undefined;
+  readonly device: string;
+  readonly openedFor?: (mode: 'sync') => OpenedConnection | null;
+}
+
 /** The steps after the first pull. Each may be repeated. */
 async function finishCopy(
   context: Context,
   repository: Repository,
   pulled: FirstPull,
-  {
-    ticket,
-    invitation,
-    device,
-    openedFor,
-  }: {
-    readonly ticket: Ticket | undefined;
-    /** The ticket, if a whole copy has its capability. */
-    readonly invitation: Ticket | undefined;
-    readonly device: string;
-    readonly openedFor?: (mode: 'sync') => OpenedConnection | null;
-  },
+  { ticket, invitation, device, openedFor }: CopyFinish,
 ): Promise<JoinResult> {
   const { replica, location } = repository;
   const unread = await followMoves(context, repository, ticket);
@@ -551,11 +539,8 @@ async function introduceDevice(
 
 /** Keeps partly received data, since a large workspace takes long to fetch. */
 function withResumeHint(error: unknown, root: string): unknown {
-  if (!(error instanceof WnError)) return error;
-  return withHint(
-    error,
-    `what arrived is kept; go on with: wn -C ${shellQuoteIfNeeded(root)} pull`,
-  );
+  const hint = `what arrived is kept; go on with: wn -C ${shellQuoteIfNeeded(root)} pull`;
+  return error instanceof WnError ? withHint(error, hint) : error;
 }
 
 /**

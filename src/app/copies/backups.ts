@@ -27,7 +27,6 @@ import { writeStreamAtomically } from './bundles.js';
 import type { Context } from '../workspace/context.js';
 import {
   deviceKey,
-  recordDeviceHome,
   openCurrentRepository,
   repositoryFromReplica,
   type Repository,
@@ -126,8 +125,7 @@ async function restoreInto(
     const { publicKey, name: deviceName } = await deviceKey(context, null);
     const device = toHex(publicKey);
     const sameDevice = device === config.device;
-    const ports = location.openPorts();
-    await recordDeviceHome(context, ports);
+    const ports = await location.openPorts();
     // An anchor's copy has no files on disk, but the restored one should have them.
     const { 'receive.materialise': _none, ...settings } = config.settings;
     const here = applyTrustedConfigChange({ ...config, settings }, ports, (was) => ({

@@ -77,8 +77,7 @@ export async function makeWorkspace(
     const recovery = prepareRecoveryKey(context, root, options);
     const name = workspaceName(options, root);
     const key = await deviceKey(context, null);
-    const ports = location.openPorts();
-    await recordDeviceHome(context, ports);
+    const ports = await location.openPorts();
     const replica = await createWorkspace(ports, signerFromSeed(key.seed), {
       name,
       deviceName: key.name,
@@ -110,7 +109,8 @@ function workspaceName({ name }: InitOptions, root: string): string {
 }
 
 export interface NewLocation extends RepositoryLocation {
-  readonly openPorts: () => DiskPorts;
+  /** Call it once. Also records the device's home in the data. */
+  readonly openPorts: () => Promise<DiskPorts>;
   /** Closes the ports' files, then removes the data and the folders that were made for it. */
   readonly discard: () => void;
 }
@@ -171,8 +171,11 @@ export async function prepareLocation(
     const data = await chooseDataFolder(root, git, sandbox);
     let ports: DiskPorts | undefined;
     const signer = deviceSigner(context, { root, data });
-    const openPorts = (): DiskPorts =>
-      (ports ??= Object.assign(createDiskPorts(context, { root, data }), { signer }));
+    const openPorts = async (): Promise<DiskPorts> => {
+      ports = Object.assign(createDiskPorts(context, { root, data }), { signer });
+      await recordDeviceHome(context, ports);
+      return ports;
+    };
     const discard = (): void => {
       // FUSE and NFS keep an open file under a hidden name, so its folder can't be removed.
       ports?.storage.close();
@@ -186,7 +189,7 @@ export async function prepareLocation(
   }
 }
 
-/** Removes the files that a failed join has written into a folder that was empty. */
+/** Removes the files that a failed join or import has written into a folder that was empty. */
 export function emptyFolder(root: string): void {
   for (const name of existsSync(root) ? readdirSync(root) : [])
     removeAfterFailure(join(root, name));
@@ -261,11 +264,8 @@ function prepareRecoveryKey(
       hint: 'nothing was made; name a file outside of it: --recovery-key FILE',
     });
   }
-  if (existsSync(file)) {
-    throw new WnError('exists', `${file} exists already`, {
-      hint: OTHER_KEY_FILE,
-    });
-  }
+  if (existsSync(file))
+    throw new WnError('exists', `${file} exists already`, { hint: OTHER_KEY_FILE });
   const seed = context.rng.bytes(32);
   return { file, seed, publicKey: signerFromSeed(seed).publicKey };
 }

@@ -1,6 +1,7 @@
 /** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
+import { nonEmpty } from '../../core/collections.js';
 import { logId, showId } from '../../core/model/ids.js';
-import { WnError } from '../../core/errors.js';
+import { nullOn } from '../../core/errors.js';
 import { FORMAT_FOR_TEAMS, FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
 import {
@@ -78,27 +79,23 @@ export interface CheckRepositoryOptions {
   readonly full: boolean;
   readonly repair: boolean;
   /** Gives up what no remote has. */
-  readonly acceptsLoss?: boolean;
+  readonly acceptsLoss: boolean;
 }
 
 export async function checkRepository(
   given: Context,
-  { full, repair, acceptsLoss = false }: CheckRepositoryOptions,
+  options: CheckRepositoryOptions,
 ): Promise<RepositoryCheckResult> {
   const location = findRepository(given.cwd, given.env);
   const anchor = anchorOf(location);
   const context = anchor ? { ...given, env: { ...given.env, WN_HOME: anchor.home } } : given;
-  const restored = repair ? await repairBeforeOpening(context, location) : [];
-  const checked = await checkAndRepairCopy(context, location, { full, repair, acceptsLoss });
+  const restored = options.repair ? await repairBeforeOpening(context, location) : [];
+  const checked = await checkAndRepairCopy(context, location, options);
   const result = { ...checked, mended: [...restored, ...checked.mended] };
-  if (!acceptsLoss || !result.ok || anchor !== null) return result;
+  if (!options.acceptsLoss || !result.ok || anchor !== null) return result;
   const there = await acceptLossInStorages(context, await openCurrentRepository(context));
   const lost = [...(result.lost ?? []), ...there.lost];
-  return {
-    ...result,
-    failed: [...result.failed, ...there.failed],
-    ...(lost.length > 0 && { lost }),
-  };
+  return { ...result, failed: [...result.failed, ...there.failed], ...nonEmpty({ lost }) };
 }
 
 /** Repairs the files without which no command can open the repository. Returns their names. */
@@ -147,7 +144,7 @@ async function fetchOrdersAgain(context: Context, location: RepositoryLocation):
 async function checkAndRepairCopy(
   context: Context,
   location: RepositoryLocation,
-  { full, repair, acceptsLoss }: Required<CheckRepositoryOptions>,
+  { full, repair, acceptsLoss }: CheckRepositoryOptions,
 ): Promise<RepositoryCheckResult> {
   const anchor = anchorOf(location);
   const first = await check(context, location, full);
@@ -214,9 +211,11 @@ async function check(
   const replica = await openDespiteDamage(context, location);
   try {
     const result = await fsck(replica, { full });
+    // The strong log depends on the genesis commit. If that is damaged, `fsck` has reported it.
+    const inLedger = await checkLedger(replica, full).catch(result.ok ? null : nullOn('damage'));
     const problems = [
       ...result.problems,
-      ...(await strongProblems(replica, full, result.ok)),
+      ...(inLedger ?? []),
       // A cut history lacks commits that the tree state names.
       ...(replica.knownDamage.isHistoryCut ? [] : await treeProblems(replica)),
     ];
@@ -239,32 +238,11 @@ async function check(
   }
 }
 
-/**
- * Checks the strong log. It depends on the genesis commit; if that is damaged, the check of the
- * logs has already reported it.
- */
-async function strongProblems(
-  replica: Replica,
-  full: boolean,
-  areLogsWhole: boolean,
-): Promise<readonly LogProblem[]> {
-  try {
-    return await checkLedger(replica, full);
-  } catch (error) {
-    if (areLogsWhole || !(error instanceof WnError) || error.code !== 'damage') throw error;
-    return [];
-  }
-}
-
 /** Opens a repository even if its logs are damaged, so that the check can report the damage. */
 async function openDespiteDamage(context: Context, location: RepositoryLocation): Promise<Replica> {
   const ports = await unlockedPorts(context, location);
-  try {
-    return await openReplica(ports, context.lockTimeoutMs);
-  } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
-    return reindexReplica(ports, context.lockTimeoutMs, true);
-  }
+  const opened = await openReplica(ports, context.lockTimeoutMs).catch(nullOn('damage'));
+  return opened ?? reindexReplica(ports, context.lockTimeoutMs, true);
 }
 
 export interface ReindexResult {

@@ -1,6 +1,7 @@
 /** Where `wn init` puts a recovery key, and whether the user has taken it away from there. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 import { parseRecoveryKey } from '../../caps/recovery.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
@@ -27,16 +28,13 @@ export function noteRecoveryKeyFile(storage: Storage, file: string): Promise<voi
 export function recoveryKeyLeftHere({ replica, location }: Repository): string | null {
   const valid = replica.authority.recoveryKey;
   if (valid === null) return null;
-  const isKey = (file: string, disk?: number): boolean => {
-    try {
+  const isKey = (file: string, disk?: number): boolean =>
+    tryOr(false, () => {
       const stat = statSync(file);
       if (!stat.isFile() || stat.size > KEY_FILE_BYTES_MAX) return false;
       const { seed } = parseRecoveryKey(decodeSettingsFile(readFileSync(file)));
       return signerFromSeed(seed).publicKey === valid && stat.dev === (disk ?? stat.dev);
-    } catch {
-      return false;
-    }
-  };
+    });
   const usual = defaultRecoveryKeyFile(location.root);
   if (isKey(usual)) return usual;
   const noted = Buffer.from(replica.ports.storage.readSync(PATH) ?? []).toString('utf8');

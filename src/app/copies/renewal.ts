@@ -117,13 +117,8 @@ export async function renewMembership(
   const device = toHex(key.publicKey);
   return withRepositoryAt(context, location, async (repository) => {
     const { replica } = repository;
-    const caps = redeemTicket(
-      ticket,
-      device,
-      context.clock.wallMs(),
-      context.rng,
-      runnerName !== undefined,
-    );
+    const isRunner = runnerName !== undefined;
+    const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng, isRunner);
     const deviceName = runnerName ?? key.name;
     // A runner's capability is the same at each join with one ticket.
     const isKnown = replica.author.joining?.caps.at(-1)?.id === caps.at(-1)?.id;

@@ -87,10 +87,7 @@ function lacksData({ knownDamage, history }: Replica): boolean {
 }
 
 async function sourcesOf(exchange: ExchangeContext): Promise<readonly Source[]> {
-  return anchorOf(exchange.here.location) === null ? remotesOf(exchange) : anchorsOf(exchange);
-}
-
-function remotesOf(exchange: ExchangeContext): readonly Source[] {
+  if (anchorOf(exchange.here.location) !== null) return anchorsOf(exchange);
   return exchange.here.replica.config.remotes.map((remote) => ({
     name: remote.name,
     async pull() {

@@ -77,9 +77,9 @@ async function findWorkspaces(
     const keyFiles = keyFilesIn(files);
     for await (const [file, bytes] of readAhead(keyFiles, ({ name }) => storage.get(name))) {
       const { writer: folder, tag } = file;
-      if (bytes?.byteLength !== file.size) before = null;
-      const given = bytes && unsealKeysFile(bytes, seed);
       const isWhole = bytes?.byteLength === file.size;
+      if (!isWhole) before = null;
+      const given = bytes && unsealKeysFile(bytes, seed);
       if (isWhole && given === null && keysFolderName(bytes) !== folder) damaged.add(file.name);
       if (bytes === null || given === null) continue;
       if ((workspace ?? given.workspace) !== given.workspace) continue;

@@ -75,12 +75,8 @@ export function syncWithSources(
 > {
   return withRepositoryAt(context, copy, async (repository) => {
     const remotes = await addSources(repository.replica, sources);
-    const {
-      ends,
-      notes,
-      refusedCommits,
-      gaps = [],
-    } = await exchangeWithRemotes(context, repository, remotes, 'sync');
+    const synced = await exchangeWithRemotes(context, repository, remotes, 'sync');
+    const { ends, notes, refusedCommits, gaps = [] } = synced;
     const failures = ends.flatMap(({ name, error }) => (error ? `${name}: ${error.message}` : []));
     const unsynced =
       failures.length < ends.length

@@ -1,6 +1,7 @@
 /** Writes a workspace's files with their history to a new Git repository. */
 import { chmodSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { nonEmpty } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -68,23 +69,22 @@ export async function exportGit(
   const folder = resolve(cwd, name);
   checkEmpty(folder);
   await fetchBlobsOrThrow(context, repository, await oldVersionsNotHere(replica));
-  const counted = { commits: 0 };
   await runGit({ env, args: ['init', '--quiet', folder] });
   // Git has no private files, so only the folder can keep others from reading them.
   const closeFolder = (): void => void ignoringSystemErrors(() => chmodSync(folder, FOLDER_MODE));
   if ([...replica.view.walk()].some(({ node }) => isPrivateNode(replica.view, node))) closeFolder();
   const all = listTags(replica);
   const tags = await replica.progress.interruptible(() => exportableTags(replica, all));
-  const input = commitsFor(replica, tags, counted, closeFolder);
+  const script = new FastImportScript(replica, closeFolder);
+  const input = script.commands(tags);
   await runGit({ env, args: ['-C', folder, 'fast-import', '--quiet'], input });
-  if (counted.commits > 0) await runGit({ env, args: ['-C', folder, 'checkout', '-q', BRANCH] });
+  if (script.commits > 0) await runGit({ env, args: ['-C', folder, 'checkout', '-q', BRANCH] });
   const names = new Set(tags.map(({ tag }) => tag.name));
   const tagsLeftOut = all.map((tag) => tag.name).filter((each) => !names.has(each));
   return {
     folder,
-    ...counted,
-    ...(names.size > 0 && { tags: [...names].sort() }),
-    ...(tagsLeftOut.length > 0 && { tagsLeftOut }),
+    commits: script.commits,
+    ...nonEmpty({ tags: [...names].sort(), tagsLeftOut }),
     ...(await withOldVersionsLeftOut(replica)),
   };
 }
@@ -100,77 +100,107 @@ function exportableTags(replica: Replica, tags: readonly Tag[]): readonly Export
 
 const BRANCH = 'main';
 
-/**
- * Commands for `git fast-import`: one Git commit for each step that changed files, oldest first.
- */
-async function* commitsFor(
-  replica: Replica,
-  tags: readonly ExportedTag[],
-  counted: { commits: number },
-  onPrivate: () => void,
-): AsyncGenerator<string | Uint8Array> {
-  const steps = squashToLimit(listSteps(replica));
-  const files = new Map<string, ExportedFile>();
-  let before: StateAtMoment | null = null;
-  const waiting = tags.toReversed();
-  for (const [index, step] of steps.entries()) {
-    await replica.progress.step('exporting', index, steps.length);
-    const { time, strong } = step;
-    while ((waiting.at(-1)?.time ?? time) < time)
-      yield* commandsForTag(replica, waiting.pop()!.tag, files, counted.commits > 0, onPrivate);
-    const now = await stateAtMoment(replica, {
-      frontier: frontierAtTime(replica.history, time),
-      time,
-      strong,
-    });
-    const changes = changesBetween(replica, before, now, files, onPrivate);
-    before = now;
-    if (changes.length === 0) continue;
-    counted.commits++;
-    yield `commit refs/heads/${BRANCH}\n`;
-    yield `committer ${step.author} <> ${Math.floor(hlcMs(time) / 1_000)} +0000\n`;
-    yield* data(Buffer.from(step.message));
-    for (const change of changes) yield* change;
-    yield '\n';
-  }
-  for (const { tag } of waiting)
-    yield* commandsForTag(replica, tag, files, counted.commits > 0, onPrivate);
+/** A file at a path: the worknode, and what Git would see of it. */
+interface ExportedFile {
+  readonly node: NodeId;
+  readonly content: string;
 }
 
-/**
- * Tags the branch's newest commit if that has the tag's files. Otherwise, as when older work arrived
- * after the tag was set, makes a commit for them beside the branch.
- */
-function* commandsForTag(
-  replica: Replica,
-  tag: Tag,
-  files: ReadonlyMap<string, ExportedFile>,
-  hasBranch: boolean,
-  onPrivate: () => void,
-): Generator<string | Uint8Array> {
-  const author = nameForGit(deviceLabel(replica, tag.author));
-  const signature = `${author} <> ${Math.floor(hlcMs(tag.hlc) / 1_000)} +0000\n`;
-  const changes = changesBetween(
-    replica,
-    null,
-    openTag(replica, tag).state,
-    new Map(files),
-    onPrivate,
-  );
-  const isOnBranch = hasBranch && changes.length === 0;
-  if (!isOnBranch) {
-    yield `commit refs/tags/${tag.name}\nmark :1\ncommitter ${signature}`;
-    yield* data(Buffer.from(`The files of ${tag.name}`));
-    if (hasBranch) yield `from refs/heads/${BRANCH}\n`;
-    for (const change of changes) yield* change;
-    yield '\n';
+/** Makes the input of `git fast-import`. */
+class FastImportScript {
+  /** The number of commits on the branch so far. */
+  commits = 0;
+  /** The files of the branch's newest commit, by path. */
+  private readonly files = new Map<string, ExportedFile>();
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly onPrivate: () => void,
+  ) {}
+
+  /** One Git commit for each step that changed files, oldest first. */
+  async *commands(tags: readonly ExportedTag[]): AsyncGenerator<string | Uint8Array> {
+    const { replica } = this;
+    const steps = squashToLimit(listSteps(replica));
+    let before: StateAtMoment | null = null;
+    const waiting = tags.toReversed();
+    for (const [index, { time, strong, author, message }] of steps.entries()) {
+      await replica.progress.step('exporting', index, steps.length);
+      while ((waiting.at(-1)?.time ?? time) < time) yield* this.commandsForTag(waiting.pop()!.tag);
+      const frontier = frontierAtTime(replica.history, time);
+      const now = await stateAtMoment(replica, { frontier, time, strong });
+      const changes = this.changesBetween(before, now, this.files);
+      before = now;
+      if (changes.length === 0) continue;
+      this.commits++;
+      yield `commit refs/heads/${BRANCH}\ncommitter ${signatureOf(author, time)}`;
+      yield* data(Buffer.from(message));
+      for (const change of changes) yield* change;
+      yield '\n';
+    }
+    for (const { tag } of waiting) yield* this.commandsForTag(tag);
   }
-  yield `tag ${tag.name}\nfrom ${isOnBranch ? `refs/heads/${BRANCH}` : ':1'}\ntagger ${signature}`;
-  yield* data(Buffer.from(messageOf(replica, tag.ref) ?? ''));
+
+  /**
+   * Tags the branch's newest commit if that has the tag's files. Otherwise, as when older work arrived
+   * after the tag was set, makes a commit for them beside the branch.
+   */
+  private *commandsForTag(tag: Tag): Generator<string | Uint8Array> {
+    const { replica } = this;
+    const signature = signatureOf(deviceLabel(replica, tag.author), tag.hlc);
+    const changes = this.changesBetween(null, openTag(replica, tag).state, new Map(this.files));
+    const isOnBranch = this.commits > 0 && changes.length === 0;
+    if (!isOnBranch) {
+      yield `commit refs/tags/${tag.name}\nmark :1\ncommitter ${signature}`;
+      yield* data(Buffer.from(`The files of ${tag.name}`));
+      if (this.commits > 0) yield `from refs/heads/${BRANCH}\n`;
+      for (const change of changes) yield* change;
+      yield '\n';
+    }
+    yield `tag ${tag.name}\nfrom ${isOnBranch ? `refs/heads/${BRANCH}` : ':1'}\ntagger ${signature}`;
+    yield* data(Buffer.from(messageOf(replica, tag.ref) ?? ''));
+  }
+
+  /** `files` holds the files of `before` by path. This method updates it to `now`. */
+  private changesBetween(
+    before: StateAtMoment | null,
+    now: StateAtMoment,
+    files: Map<string, ExportedFile>,
+  ): readonly Iterable<string | Uint8Array>[] {
+    const { replica } = this;
+    const touched = before === null ? null : possiblyDifferingNodes(replica, before, now);
+    const written = (entry: ViewEntry): readonly Iterable<string | Uint8Array>[] => {
+      const { path, node } = entry;
+      const known = files.get(path);
+      const isSame = known?.node === node && touched !== null;
+      if (isSame && !entry.united.some((each) => touched.has(each))) return [];
+      const shown = renderNode(now, node, path);
+      if (shown !== null && shown.type !== 'symlink' && shown.isPrivate) this.onPrivate();
+      if (shown === null || shown.type === 'folder') return [];
+      const isLink = shown.type === 'symlink';
+      const mode = isLink ? '120000' : shown.executable ? '100755' : '100644';
+      const content = `${mode} ${shown.hash}`;
+      files.set(path, { node, content });
+      if (known?.content === content) return [];
+      const bytes = isLink ? data(Buffer.from(shown.target)) : dataInPieces(shown);
+      return [[`M ${mode} inline ${quoted(path)}\n`], bytes];
+    };
+    if (before !== null && touched !== null && keepsPaths(replica, before, now)) {
+      return [...touched].flatMap((node) => {
+        const entry = now.view.entryOf(node);
+        return entry === null ? [] : written(entry);
+      });
+    }
+    const entries = [...now.view.walk()];
+    const paths = new Set(entries.flatMap(({ path, type }) => (type === 'folder' ? [] : path)));
+    const gone = [...files.keys()].filter((path) => !paths.has(path));
+    for (const path of gone) files.delete(path);
+    return [...gone.map((path) => [`D ${quoted(path)}\n`]), ...entries.flatMap(written)];
+  }
 }
 
-function nameForGit(name: string): string {
-  return name.replace(/[<>\n]/g, ' ');
+function signatureOf(name: string, time: Hlc): string {
+  return `${name.replace(/[<>\n]/g, ' ')} <> ${Math.floor(hlcMs(time) / 1_000)} +0000\n`;
 }
 
 /**
@@ -189,7 +219,7 @@ function squashToLimit(steps: readonly ExportStep[]): readonly ExportStep[] {
 
 function listSteps(replica: Replica): readonly ExportStep[] {
   const { items } = timeline(replica, { limit: 0 });
-  const steps = items.flatMap((listed): ExportStep[] => {
+  return items.toReversed().flatMap((listed): ExportStep[] => {
     if ('at' in listed) {
       const author = deviceLabel(replica, listed.author);
       const message = strongCommitMessage(replica, listed) ?? '';
@@ -201,51 +231,6 @@ function listSteps(replica: Replica): readonly ExportStep[] {
     const author = deviceLabel(replica, replica.history.log(listed.log)?.dev ?? '');
     return [{ time: record.hlc, strong: null, author, message: messageOf(replica, listed) ?? '' }];
   });
-  return steps.reverse().map((step) => ({ ...step, author: nameForGit(step.author) }));
-}
-
-/** A file at a path: the worknode, and what Git would see of it. */
-interface ExportedFile {
-  readonly node: NodeId;
-  readonly content: string;
-}
-
-/** `files` holds the files of `before` by path. This function updates it to `now`. */
-function changesBetween(
-  replica: Replica,
-  before: StateAtMoment | null,
-  now: StateAtMoment,
-  files: Map<string, ExportedFile>,
-  onPrivate: () => void,
-): readonly Iterable<string | Uint8Array>[] {
-  const touched = before === null ? null : possiblyDifferingNodes(replica, before, now);
-  const written = (entry: ViewEntry): readonly Iterable<string | Uint8Array>[] => {
-    const { path, node } = entry;
-    const known = files.get(path);
-    const isSame = known?.node === node && touched !== null;
-    if (isSame && !entry.united.some((each) => touched.has(each))) return [];
-    const shown = renderNode(now, node, path);
-    if (shown !== null && shown.type !== 'symlink' && shown.isPrivate) onPrivate();
-    if (shown === null || shown.type === 'folder') return [];
-    const isLink = shown.type === 'symlink';
-    const mode = isLink ? '120000' : shown.executable ? '100755' : '100644';
-    const content = `${mode} ${shown.hash}`;
-    files.set(path, { node, content });
-    if (known?.content === content) return [];
-    const bytes = isLink ? data(Buffer.from(shown.target)) : dataInPieces(shown);
-    return [[`M ${mode} inline ${quoted(path)}\n`], bytes];
-  };
-  if (before !== null && touched !== null && keepsPaths(replica, before, now)) {
-    return [...touched].flatMap((node) => {
-      const entry = now.view.entryOf(node);
-      return entry === null ? [] : written(entry);
-    });
-  }
-  const entries = [...now.view.walk()];
-  const paths = new Set(entries.flatMap(({ path, type }) => (type === 'folder' ? [] : path)));
-  const gone = [...files.keys()].filter((path) => !paths.has(path));
-  for (const path of gone) files.delete(path);
-  return [...gone.map((path) => [`D ${quoted(path)}\n`]), ...entries.flatMap(written)];
 }
 
 /** Whether only texts and fields have changed, so that the other files needn't be looked at. */

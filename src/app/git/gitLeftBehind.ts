@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import type { GitRepositoryReader } from '../../node/readGit.js';
 import { firstFew } from '../results/counted.js';
@@ -71,11 +72,10 @@ function isEdited(workTree: string, root: string, { path, id }: CheckedOutFile):
 }
 
 function regularFile(file: string): { readonly file: string; readonly size: number } | null {
-  try {
+  // It may be deleted, outside of a sparse checkout, or unreadable.
+  return tryOr(null, () => {
     const stat = fs.lstatSync(file);
     fs.accessSync(file, fs.constants.R_OK);
     return stat.isFile() ? { file, size: stat.size } : null;
-  } catch {
-    return null; // deleted, outside of a sparse checkout, or unreadable
-  }
+  });
 }

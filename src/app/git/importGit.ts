@@ -1,5 +1,5 @@
 /** Creates a workspace from a Git repository's files and their history. */
-import { existsSync, lutimesSync, readdirSync, rmSync } from 'node:fs';
+import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
@@ -17,7 +17,7 @@ import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { withRepositoryAt } from '../workspace/repository.js';
-import { checkEmpty, makeWorkspace } from '../copies/create.js';
+import { checkEmpty, emptyFolder, makeWorkspace } from '../copies/create.js';
 import { GitAttributes } from './gitAttributes.js';
 import {
   GitTreeCheckout,
@@ -104,8 +104,7 @@ export async function importGit(
     if (recoveryKey !== null) rmSync(resolve(cwd, recoveryKey));
     // In a Git work tree, the data is outside of `root`.
     if (data !== null) rmSync(data, { recursive: true, force: true });
-    const made = existsSync(root) ? readdirSync(root) : [];
-    for (const name of made) rmSync(join(root, name), { recursive: true });
+    emptyFolder(root);
     throw error;
   } finally {
     git.close();

@@ -1,4 +1,5 @@
 /** Who last changed each line and field of a file, for `wn blame` and the board. */
+import { memoize } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -42,11 +43,7 @@ export function blame(replica: Replica, { node, path }: ViewEntry, moment: Momen
       hint: `to see who changed it: wn log ${pathAsShellArgument(path)}`,
     });
   }
-  const credits = new Map<AnyCommit, Credit>();
-  const creditOf = (commit: AnyCommit): Credit => {
-    if (!credits.has(commit)) credits.set(commit, readCredit(replica, commit));
-    return credits.get(commit)!;
-  };
+  const creditOf = memoize(Infinity, (commit: AnyCommit) => readCredit(replica, commit));
   const lines = blameLines(versions, node, moment);
   const written = fieldsWithDatesResolved(state, node);
   const fields = [...readFields(state, node, path)].flatMap(([field, value]) => {

@@ -136,12 +136,8 @@ export function voteOf(replica: Replica, outcome: RosterOutcome | RosterPreview)
 export function endingOfVote<Result extends WithVote>(result: Result): Outcome<Result> {
   const { vote, dryRun } = result;
   if (vote === undefined || dryRun === true) return result;
-  const missing = countWithNoun(vote.needed - vote.votes, 'more owner');
-  return new ResultWithExitCode(
-    result,
-    EXIT.conditionNotMet,
-    `not done yet: ${missing} must agree`,
-  );
+  const message = `not done yet: ${countWithNoun(vote.needed - vote.votes, 'more owner')} must agree`;
+  return new ResultWithExitCode(result, EXIT.conditionNotMet, message);
 }
 
 export type WithdrawnVote = Pick<OpenVote, 'vote' | 'command'>;

@@ -2,6 +2,7 @@
  * Changes of the roster that end rights. They take the steps of `endRights`: fetch, preview, decide,
  * send. Rights that the roster doesn't know, such as an old ticket, end by an ordinary revocation.
  */
+import { nonEmpty } from '../../core/collections.js';
 import { nearestEnrolled } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
@@ -14,7 +15,7 @@ import type { RosterPreview } from '../group/roster/plan.js';
 import { quarantineCountIfGrown } from '../results/quarantined.js';
 import { prepareCutoff } from '../rights/cutoff.js';
 import { adviceIfMajorityLost, removeVoters, votersLosingRight } from '../rights/effectsOnGroup.js';
-import { fetchBeforeEnding, sendEnding, unsentRemotes } from '../rights/endingExchange.js';
+import { fetchBeforeEnding, sendEnding } from '../rights/endingExchange.js';
 import { countNewCommits, previewEnding, type PlannedEnding } from '../rights/endingPreview.js';
 import type { RevokeResult } from '../rights/endRights.js';
 import { RevocationPlan } from '../rights/revocationPlan.js';
@@ -108,24 +109,21 @@ export async function endInRoster(
     ? plan
     : await decide(context, repository, changes, { ...options, about, cutoff: since?.frontier });
   if (!('state' in outcome) || outcome.state === 'voted') {
-    const voters = losing.length > 0 ? { voters: losing } : {};
     const voted = withCutoff(voteOf(replica, outcome), since);
-    return { plan, result: { ...shown, ...voters, ...voted } };
+    return { plan, result: { ...shown, ...nonEmpty({ voters: losing }), ...voted } };
   }
   if (!leaves) await endOlderRights();
   const stillListed = outcome.state === 'revoked';
   const gone = new Set([...before].filter((device) => !staying.has(device)));
   const voters = stillListed ? [] : await removeVoters(context, repository, gone);
-  const sentTo = await sendEnding(context, repository, fetch);
-  const unsent = unsentRemotes(repository, sentTo);
+  const { sentTo, unsent } = await sendEnding(context, repository, fetch);
   const quarantined = quarantineCountIfGrown(replica, voided);
   const result = {
     ...shown,
     ...(stillListed && { stillListed }),
     ...(voters.length > 0 && { voters }),
     ...(quarantined > 0 && { quarantined }),
-    ...(sentTo.length > 0 && { sentTo }),
-    ...(unsent.length > 0 && !gone.has(replica.device) && { unsent }),
+    ...nonEmpty({ sentTo, unsent: gone.has(replica.device) ? [] : unsent }),
   };
   return { plan, result };
 }

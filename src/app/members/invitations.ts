@@ -123,10 +123,8 @@ async function admit(
   const given = options.via ?? (await defaultFetchAddresses(repository));
   const via = resolveFetchAddresses(given, replica, context.cwd);
   const addresses = via.length > 0 ? via : [location.root];
-  const admitted =
-    options.key === undefined
-      ? await invite(context, repository, admission, addresses, options)
-      : await admitKey(context, repository, admission, addresses, options);
+  const admitOne = options.key === undefined ? invite : admitKey;
+  const admitted = await admitOne(context, repository, admission, addresses, options);
   if (admitted.vote !== undefined) return { ...admitted, addresses };
   const { terms } = findMember(replica, admission.name);
   const warnings = [

@@ -1,4 +1,5 @@
 /** Removes a member, or one of a member's devices. */
+import { nonEmpty } from '../../core/collections.js';
 import type { SignedCap } from '../../caps/cap.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import type { RosterKey, RosterMember } from '../../caps/roster/records.js';
@@ -170,19 +171,11 @@ async function remove(
   let before = { member: '', knownSecrets: [] as readonly string[] };
   const selectAndNote = (): MemberEnding => {
     const ending = select();
-    before = {
-      member: ending.member.name,
-      knownSecrets: secretsMadeBy(replica, ending),
-    };
+    before = { member: ending.member.name, knownSecrets: secretsMadeBy(replica, ending) };
     return ending;
   };
   const { result } = await endInRoster(context, repository, selectAndNote, options);
-  const { member, knownSecrets } = before;
-  return {
-    ...result,
-    member,
-    ...(knownSecrets.length > 0 && { knownSecrets }),
-  };
+  return { ...result, member: before.member, ...nonEmpty({ knownSecrets: before.knownSecrets }) };
 }
 
 function endingOf(result: RemovalResult): Removed {

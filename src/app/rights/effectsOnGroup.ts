@@ -159,14 +159,10 @@ export async function releaseOwnClaims(context: Context, repository: Repository)
   if (claims.length === 0) return;
   const group = new ConsensusClient(context, repository);
   for (const { token } of claims) {
-    try {
-      await releaseClaim(group, token, STRONG_TIMEOUT_MS);
-    } catch (error) {
-      // A claim that has ended needs no release. If the group can't be reached, the other claims
-      // would fail, too.
-      if (!(error instanceof WnError)) throw error;
-      if (error.code !== 'fenced') return;
-    }
+    const end = await releaseClaim(group, token, STRONG_TIMEOUT_MS).catch(rethrowIfBug);
+    // A claim that has ended needs no release. If the group can't be reached, the other claims
+    // would fail, too.
+    if (end instanceof WnError && end.code !== 'fenced') return;
   }
 }
 

@@ -1,4 +1,5 @@
 /** The one way to end rights: fetch, plan, preview, commit, send. */
+import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
@@ -21,7 +22,6 @@ import {
 import {
   fetchBeforeEnding,
   sendEnding,
-  unsentRemotes,
   type FetchOutcome,
   type UnreachedRemote,
 } from './endingExchange.js';
@@ -96,16 +96,10 @@ export async function endRights(
   };
   if (dryRun) return result;
   await host?.poll();
-  const sentTo = await sendEnding(context, syncing, fetch, shared);
-  const unsent = unsentRemotes(syncing, sentTo);
+  const sent = await sendEnding(context, syncing, fetch, shared);
   const count = (): number => quarantineCountIfGrown(replica, voided);
   const quarantined = await (live?.read(count) ?? count());
-  return {
-    ...result,
-    ...(quarantined > 0 && { quarantined }),
-    ...(sentTo.length > 0 && { sentTo }),
-    ...(unsent.length > 0 && { unsent }),
-  };
+  return { ...result, ...(quarantined > 0 && { quarantined }), ...nonEmpty(sent) };
 }
 
 async function carryOut(
@@ -134,8 +128,7 @@ async function carryOut(
     commit: showId(commit?.id ?? ''),
     hlc: showHlc(commit?.header.hlc ?? 0n),
     ...preview,
-    ...(claimed.length > 0 && { claims: claimed }),
-    ...(voters.length > 0 && { voters }),
+    ...nonEmpty({ claims: claimed, voters }),
     ...(isLost && { needsRecovery: true }),
   };
 }

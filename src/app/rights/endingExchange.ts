@@ -70,27 +70,25 @@ export async function fetchBeforeEnding(
 }
 
 /**
- * Syncs with the remotes that have answered the fetch, and returns the names of those that now have
- * the revocation. A sync, unlike a push, also shows the work that they have accepted meanwhile.
+ * Syncs with the remotes that have answered the fetch, and names those that now have the revocation
+ * and those that still need it. Unlike a push, a sync also shows the work that they have accepted.
  */
 export async function sendEnding(
   context: Context,
   repository: Repository,
   { reached }: FetchOutcome,
   shared?: SharedReplica,
-): Promise<readonly string[]> {
+): Promise<{ readonly sentTo: readonly string[]; readonly unsent: readonly string[] }> {
+  const { replica } = repository;
+  const isMember = (remote: Remote): boolean => !isFormerMember(repository, remote);
   // Once they knew, remotes would refuse the `wn push` that scripts run after giving up a right.
-  if (repository.replica.author.held.length === 0) return [];
-  const members = reached.filter((remote) => !isFormerMember(repository, remote));
+  const members = replica.author.held.length === 0 ? [] : reached.filter(isMember);
   const sent = await exchange(context, repository, members, 'sync', shared);
-  return sent.reached.map(({ name }) => name);
-}
-
-/** The names of the remotes that still need the revocation. */
-export function unsentRemotes(repository: Repository, sentTo: readonly string[]): string[] {
-  return repository.replica.config.remotes
-    .filter((remote) => !sentTo.includes(remote.name) && !isFormerMember(repository, remote))
-    .map(({ name }) => name);
+  const sentTo = sent.reached.map(({ name }) => name);
+  const unsent = replica.config.remotes.filter(
+    (one) => !sentTo.includes(one.name) && isMember(one),
+  );
+  return { sentTo, unsent: unsent.map(({ name }) => name) };
 }
 
 /** True if the remote is a device without a right, which gets nothing from this copy. */

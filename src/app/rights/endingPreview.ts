@@ -1,4 +1,5 @@
 /** Says what a planned revocation ends and what it leaves. Call it before the commit. */
+import { nonEmpty } from '../../core/collections.js';
 import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
@@ -90,7 +91,7 @@ export async function previewEnding(
   return {
     revoked: ended.map(show),
     kept: [...kept].map((device) => holders.show(device)),
-    ...withoutEmpty({
+    ...nonEmpty({
       sameTicket: retires ? [] : sameTicket,
       inviters: retires ? [] : inviters,
       remaining: remaining.map(show),
@@ -133,11 +134,4 @@ export function countNewCommits(
 ): number {
   const theirs = [...frontierNow(history)].filter(([log]) => devices.has(history.log(log)!.dev));
   return countCommitsBeyond(history, new Map(theirs), before);
-}
-
-function withoutEmpty<Lists extends Record<string, readonly unknown[]>>(
-  lists: Lists,
-): Partial<Lists> {
-  const filled = Object.entries(lists).filter(([, list]) => list.length > 0);
-  return Object.fromEntries(filled) as Partial<Lists>;
 }

@@ -51,18 +51,16 @@ export async function grantRequestedRights(
   const granted = await grantToDevice(repository, request, options);
   const isNew = replica.authority.deviceOf(request.device).name === null;
   const addresses = options.via.length > 0 ? options.via : [location.root];
-  const isGuessed = options.via.length === 0;
+  const warnings = [
+    ...grantWarnings(terms, addresses, options.via.length === 0),
+    ...(request.isSshKey ? [IMPORT_KEY_HINT] : []),
+  ];
   return {
     ...granted,
     addresses,
     // A known device has a copy already, so it only needs to sync.
     next: isNew ? `wn clone ${shellQuoteIfNeeded(addresses[0] ?? '')}` : 'wn sync',
-    warnings: isNew
-      ? [
-          ...grantWarnings(terms, addresses, isGuessed),
-          ...(request.isSshKey ? [IMPORT_KEY_HINT] : []),
-        ]
-      : [],
+    warnings: isNew ? warnings : [],
   };
 }
 

@@ -2,6 +2,7 @@
  * Identifies the holder of a capability: a device, the recovery key, or a ticket. Uses local data
  * only.
  */
+import { getOrInsert } from '../../core/collections.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
@@ -31,9 +32,7 @@ export class CapHolderLookup {
   }
 
   kindOf(key: DeviceId): HolderKind {
-    const kind = this.kinds.get(key) ?? this.findKind(key);
-    this.kinds.set(key, kind);
-    return kind;
+    return getOrInsert(this.kinds, key, () => this.findKind(key));
   }
 
   /**

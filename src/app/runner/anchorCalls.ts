@@ -215,11 +215,11 @@ export class AnchorCalls {
       (error: unknown) => {
         const { details, message } = rethrowIfBug(error);
         // Only a copy can find out whether the roster has that anchor.
-        const needsCopy = isUnknownMemberError(error as WnError);
-        if (needsCopy) this.hasMetOldAnchor = true;
-        if (needsCopy) throw new WnError('invalid', message, { cause: error });
-        if (details['refusal'] === 'denied' && this.votes(device)) this.refusal = error as WnError;
-        if (details['refusal'] !== 'version') throw error;
+        if (!isUnknownMemberError(error as WnError) && details['refusal'] !== 'version') {
+          if (details['refusal'] === 'denied' && this.votes(device))
+            this.refusal = error as WnError;
+          throw error;
+        }
         this.hasMetOldAnchor = true;
         // With this code, other anchors are asked, but this one isn't asked again.
         throw new WnError('invalid', message, { cause: error });

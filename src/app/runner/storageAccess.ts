@@ -109,11 +109,8 @@ export class StorageAccess implements RunnerAccess {
   }
 
   async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
-    const {
-      clock,
-      rng,
-      interruption: { signal },
-    } = this.context;
+    const { clock, rng } = this.context;
+    const { signal } = this.context.interruption;
     const untilMs = clock.monotonicMs() + options.waitMs;
     const leftMs = (): number => Math.max(0, untilMs - clock.monotonicMs());
     const plan: Plan<Awaited<Answer<'claim'>>> = (planner, summary, time) => {

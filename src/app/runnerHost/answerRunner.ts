@@ -138,53 +138,35 @@ class RunnerSession implements Handlers {
     }
   }
 
-  async show(
-    { path, strong }: RunnerQuestion<'show'>,
-    limits: CallOptions,
-  ): Promise<RunnerAnswer<'show'>> {
+  show: Handlers['show'] = async ({ path, strong }, limits) => {
     await (strong ? this.refresh(limits) : this.host.applyEntries());
     return this.host.shared.read(() => showForRunner(this.replica, path));
-  }
+  };
 
-  async read(
-    { path, strong, offset }: RunnerQuestion<'read'>,
-    limits: CallOptions,
-  ): Promise<RunnerAnswer<'read'>> {
+  read: Handlers['read'] = async ({ path, strong, offset }, limits) => {
     const { host, reading } = this;
     if (reading?.path === path && reading.offset === offset)
       return host.shared.read(() => reading.next(offset));
     await (strong ? this.refresh(limits) : host.applyEntries());
     return host.shared.read(() => (this.reading = new FileCursor(this.replica, path)).next(offset));
-  }
+  };
 
-  async planFields(
-    question: RunnerQuestion<'planFields'>,
-    limits: CallOptions,
-  ): Promise<RunnerAnswer<'planFields'>> {
+  planFields: Handlers['planFields'] = async (question, limits) => {
     const ledger = await this.refresh(limits);
     return this.host.shared.read(() => this.planner.fields(ledger, question));
-  }
+  };
 
-  async planClaim(
-    question: RunnerQuestion<'planClaim'>,
-    limits: CallOptions,
-  ): Promise<RunnerAnswer<'planClaim'>> {
+  planClaim: Handlers['planClaim'] = async (question, limits) => {
     const ledger = await this.refresh(limits);
     return this.host.shared.read(() => this.planner.claim(ledger, question));
-  }
+  };
 
-  async planLease(
-    question: RunnerQuestion<'planLease'>,
-    limits: CallOptions,
-  ): Promise<RunnerAnswer<'planLease'>> {
+  planLease: Handlers['planLease'] = async (question, limits) => {
     const ledger = await this.refresh(limits);
     return this.host.shared.read(() => this.planner.lease(ledger, question));
-  }
+  };
 
-  async submit(
-    { signed, about }: RunnerQuestion<'submit'>,
-    limits: CallOptions,
-  ): Promise<RunnerAnswer<'submit'>> {
+  submit: Handlers['submit'] = async ({ signed, about }, limits) => {
     const { host, replica } = this;
     const decider = await host.decider();
     const last = await decider.submit([signed], limits);
@@ -218,12 +200,9 @@ class RunnerSession implements Handlers {
     } catch (error) {
       throw unknownOutcomeError(rethrowIfBug(error));
     }
-  }
+  };
 
-  async watchClaim(
-    { path, after }: RunnerQuestion<'watchClaim'>,
-    limits: CallOptions,
-  ): Promise<RunnerAnswer<'watchClaim'>> {
+  watchClaim: Handlers['watchClaim'] = async ({ path, after }, limits) => {
     const { host, replica } = this;
     if (after === null) await this.refresh(limits);
     else {
@@ -234,23 +213,17 @@ class RunnerSession implements Handlers {
       holder: claimOn(replica, nodeForRunner(replica, path))?.entry ?? null,
       index: replica.strong.index,
     }));
-  }
+  };
 
-  async planFile(question: RunnerQuestion<'planFile'>): Promise<RunnerAnswer<'planFile'>> {
+  planFile: Handlers['planFile'] = async (question) => {
     await this.host.applyEntries();
     return this.host.shared.read(() => this.inOwnLog(this.planner.file(question)));
-  }
+  };
 
-  planCommit({ node }: RunnerQuestion<'planCommit'>): Promise<RunnerAnswer<'planCommit'>> {
-    return this.host.shared.read(
-      () => this.inOwnLog((log) => this.planner.commit(log, node)).place,
-    );
-  }
+  planCommit: Handlers['planCommit'] = ({ node }) =>
+    this.host.shared.read(() => this.inOwnLog((log) => this.planner.commit(log, node)).place);
 
-  async store(
-    { epoch, seq, prev, cap, payloads }: RunnerQuestion<'store'>,
-    { timeoutMs }: CallOptions,
-  ): Promise<RunnerAnswer<'store'>> {
+  store: Handlers['store'] = async ({ epoch, seq, prev, cap, payloads }, { timeoutMs }) => {
     const { host, replica, log: taken } = this;
     this.log = null;
     const run = { dev: host.device, epoch, firstSeq: seq, prev, cap: prev && cap, payloads };
@@ -266,7 +239,7 @@ class RunnerSession implements Handlers {
     if (taken?.epoch === epoch && taken.seq === seq)
       host.logs.giveBack(replica, { ...taken, seq: last + 1 });
     return {};
-  }
+  };
 
   private inOwnLog<Plan extends PlannedPlace>(plan: (log: RunnerLog) => Plan): Plan {
     const log = this.host.logs.take(this.replica, this.host.device);

@@ -2,6 +2,7 @@
  * The calls of a job without a copy, and their answers (docs/design/runners.md). A call's position in
  * the table is its number on the wire, so the table only grows at its end.
  */
+import { parseJson } from '../../core/encoding/json.js';
 import { NODE_ID_CODEC } from '../../consensus/strong/actions.js';
 import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/entry.js';
 import { asArray, type Canonical } from '../../core/encoding/canonical.js';
@@ -38,12 +39,8 @@ const SCHEMA = text('schema');
 const JSON_OBJECT: Codec<object> = {
   encode: encodeJson,
   decode(value) {
-    try {
-      const parsed: unknown = JSON.parse(text('JSON').decode(value));
-      if (typeof parsed === 'object' && parsed !== null) return parsed;
-    } catch (error) {
-      if (!(error instanceof SyntaxError)) throw error;
-    }
+    const parsed = parseJson(text('JSON').decode(value));
+    if (typeof parsed === 'object' && parsed !== null) return parsed;
     throw new WnError('invalid', 'an answer that is no JSON object');
   },
 };

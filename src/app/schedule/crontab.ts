@@ -48,8 +48,7 @@ function hasCrontab(env: Env): boolean {
 
 function cronEntry(env: Env, id: string): ScheduleEntry | null {
   for (const line of readCrontabLines(env)) {
-    const match = MARK.exec(line);
-    const [, of, every, jitter] = match ?? [];
+    const [, of, every, jitter] = MARK.exec(line) ?? [];
     if (of !== id || every === undefined || jitter === undefined) continue;
     const text = Buffer.from(line, 'latin1').toString('utf8');
     // A line with an unclosed quote runs nothing, so it counts as having no words.

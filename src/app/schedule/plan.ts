@@ -93,18 +93,14 @@ export function buildSchedulePlan(
   location: RepositoryLocation,
   options: SchedulePlanOptions,
 ): SchedulePlan {
-  const { everyMs, jitterMs } = checked(options);
-  const line = ['-C', location.root, 'schedule', 'run', '--quiet'];
-  const { commit, tolerateMs } = options;
-  const tolerate = tolerateMs === 0 ? [] : ['--tolerate', showDuration(tolerateMs)];
+  const [everyMs, jitterMs] = [options.everyMs, checkedJitterMs(options)];
   const id = scheduleId(location);
-  const variables = ['--variables', variablesFile(context.env, id)];
   const words = [
     ...wnProgram(context.env),
-    ...line,
-    ...tolerate,
-    ...(commit ? ['--commit'] : []),
-    ...variables,
+    ...['-C', location.root, 'schedule', 'run', '--quiet'],
+    ...(options.tolerateMs === 0 ? [] : ['--tolerate', showDuration(options.tolerateMs)]),
+    ...(options.commit ? ['--commit'] : []),
+    ...['--variables', variablesFile(context.env, id)],
   ];
   const env = {
     ...startVariables(context.env),
@@ -169,10 +165,8 @@ export function scheduleId({ data }: RepositoryLocation): string {
   return createHash('sha256').update(`wn/schedule/2\0${mark}`).digest('hex').slice(0, 16);
 }
 
-function checked({
-  everyMs,
-  jitterMs,
-}: SchedulePlanOptions): Pick<SchedulePlan, 'everyMs' | 'jitterMs'> {
+/** Also checks the interval. Throws `usage`. */
+function checkedJitterMs({ everyMs, jitterMs }: SchedulePlanOptions): number {
   const wholeSeconds = everyMs % 1_000 === 0;
   if (everyMs < SCHEDULE_EVERY_MS_MIN || everyMs > SCHEDULE_EVERY_MS_MAX || !wholeSeconds) {
     throw new WnError('usage', 'that is no interval for a schedule', {
@@ -185,7 +179,7 @@ function checked({
       hint: 'nothing was changed; without --jitter it is a tenth of it',
     });
   }
-  return { everyMs, jitterMs: Math.floor(jitter / 1_000) * 1_000 };
+  return Math.floor(jitter / 1_000) * 1_000;
 }
 
 /** `90s`, `15m`, `6h`, `1d`. Uses the largest unit that gives a whole number. */

@@ -144,13 +144,8 @@ export function schedulerObstacle(
 }
 
 /** The command that makes this schedule again, with the variables and the program of this shell. */
-export function scheduleAgainCommand({
-  using,
-  every,
-  jitter,
-  commit,
-  words,
-}: ScheduleWithCommand): string {
+export function scheduleAgainCommand(schedule: ScheduleWithCommand): string {
+  const { using, every, jitter, commit, words } = schedule;
   const tolerate = wordAfter('--tolerate', words) ?? '0';
   return `wn schedule --every ${every} --jitter ${jitter} --tolerate ${tolerate} --using ${using}${commit ? ' --commit' : ''}`;
 }

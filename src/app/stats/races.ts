@@ -3,7 +3,7 @@
  * write names the version that it replaced, so grouping the writes by that version finds all races
  * without comparing pairs. Sets and counters have no races. `patterns.ts` interprets the races.
  */
-import { groupBy } from '../../core/collections.js';
+import { getOrInsert, groupBy, pushTo } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { stampedOps } from '../../core/model/commit.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
@@ -91,14 +91,12 @@ function readCommits({ history, fold }: Replica): {
     for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
       const { op, time } = stamped;
       if (op.op === 'create') created.add(nodeAffectedByOp(commit, stamped));
-      if (op.op === 'text')
-        editedTexts.set(op.node, (editedTexts.get(op.node) ?? new Set<string>()).add(log));
+      if (op.op === 'text') getOrInsert(editedTexts, op.node, () => new Set()).add(log);
       if (op.op !== 'field' || op.type !== register.number || op.path.length > 1) continue;
       const [field] = op.path;
       const arg = orNull(() => register.decode(op.arg, log));
       if (typeof field !== 'string' || arg === null) continue;
-      if (!writesByNode.has(op.node)) writesByNode.set(op.node, []);
-      writesByNode.get(op.node)?.push({
+      pushTo(writesByNode, op.node, {
         field,
         ref,
         at: stamp(time, log),

@@ -1,6 +1,5 @@
 /** Statistics of a repository. Reads the index and the ledger, but no commits. */
 import type { Storage } from '../../core/ports.js';
-import type { NodeType } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { countLevels, type Levels } from './levels.js';
@@ -53,30 +52,24 @@ export async function collectStats(replica: Replica): Promise<Stats> {
 function countCommits({ history, device }: Replica): Pick<Stats, 'commits' | 'logs' | 'devices'> & {
   readonly ops: Omit<Stats['ops'], 'strong'>;
 } {
-  const devices = new Set<string>();
-  let [commits, local, eventual, logs] = [0, 0, 0, 0];
-  for (const log of history.allLogs()) {
-    logs += 1;
-    devices.add(log.dev);
+  const logs = history.allLogs();
+  let [commits, local, eventual] = [0, 0, 0];
+  for (const log of logs) {
     for (const [, record] of history.records(history.logIdOf(log), log.firstSeq, log.folded)) {
       commits += 1;
       if (log.dev === device) local += record.ops;
       else eventual += record.ops;
     }
   }
-  return { commits, ops: { local, eventual }, logs, devices: devices.size };
+  const devices = new Set(logs.map(({ dev }) => dev)).size;
+  return { commits, ops: { local, eventual }, logs: logs.length, devices };
 }
-
-const COUNTED = { file: 'files', folder: 'folders', symlink: 'symlinks' } as const satisfies Record<
-  NodeType,
-  keyof Worknodes
->;
 
 function countWorknodes({ index, root }: Replica): Worknodes {
   const counts = { files: 0, folders: 0, symlinks: 0, hidden: 0 };
   for (const [node, { created, shown }] of index.records()) {
     if (node === root) continue;
-    counts[shown ? COUNTED[created?.type ?? 'file'] : 'hidden'] += 1;
+    counts[shown ? (`${created?.type ?? 'file'}s` as const) : 'hidden'] += 1;
   }
   return counts;
 }

@@ -111,11 +111,8 @@ export async function closeTask(
       const isOpen = readField(replica, task.node, path, STATUS) !== status;
       if (isOpen && strong) await assignFields(context, repository, request, level);
       else if (isOpen) {
-        await setFields(
-          repository.work,
-          request,
-          new FencedCommitter(group, token, timeoutMs, 'release'),
-        );
+        const committer = new FencedCommitter(group, token, timeoutMs, 'release');
+        await setFields(repository.work, request, committer);
       }
       // The status was right already, or had a conflict and went into an ordinary commit.
       if (claimOn(replica, task.node)?.token === token) await releaseClaim(group, token, timeoutMs);

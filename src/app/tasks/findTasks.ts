@@ -102,11 +102,7 @@ function summaryOf(item: QueryableFile): TaskSummary {
 }
 
 export function taskDetails({ replica, work }: Repository, { node }: Task): TaskDetails {
-  const { path, fields, body, notReady } = worknodeResult(
-    replica,
-    replica,
-    node,
-    schemaOrEmpty(work),
-  );
+  const schema = schemaOrEmpty(work);
+  const { path, fields, body, notReady } = worknodeResult(replica, replica, node, schema);
   return { path, fields, body, ...(notReady && { notReady }) };
 }

@@ -42,7 +42,7 @@ export async function chooseTask(
   if (token !== undefined) {
     await group.refresh(timeoutMs);
     const node = await requireOwnClaimedNode(group, token, timeoutMs);
-    const task = name === undefined ? onlyOne(replica, [node]) : taskNamed(repository, name);
+    const task = name === undefined ? onlyOne(replica, [{ node }]) : taskNamed(repository, name);
     // A token of another file, such as a lock, doesn't make this task claimed.
     if (task.node === node) return { task, token };
     return chooseTask(group, { name, token: undefined, timeoutMs, findsToken });
@@ -85,24 +85,17 @@ function ownTask(repository: Repository, readiness: TaskReadiness): Task {
   const held = [...activeClaims(replica)].filter(({ node, claim }) =>
     isClaimedHere(repository, node, claim),
   );
-  if (held.length > 0)
-    return onlyOne(
-      replica,
-      held.map(({ node }) => node),
-    );
+  if (held.length > 0) return onlyOne(replica, held);
   const lapsed = [...fold.claims.lastClaims()].filter((claim) => {
     const task = view.entryOf(claim.node);
     if (task === null || !hasLapsed(replica, readiness, task)) return false;
     return isClaimedHere(repository, task.node, claim);
   });
-  return onlyOne(
-    replica,
-    lapsed.map(({ node }) => node),
-  );
+  return onlyOne(replica, lapsed);
 }
 
-function onlyOne({ view }: Replica, nodes: readonly NodeId[]): Task {
-  const [task, ...others] = nodes.flatMap((node) => view.entryOf(node) ?? []);
+function onlyOne({ view }: Replica, claims: readonly { readonly node: NodeId }[]): Task {
+  const [task, ...others] = claims.flatMap(({ node }) => view.entryOf(node) ?? []);
   if (task !== undefined && others.length === 0) return task;
   const why =
     task === undefined ? 'have claimed no task' : `have claimed ${others.length + 1} tasks`;

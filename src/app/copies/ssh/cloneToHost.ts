@@ -82,10 +82,10 @@ export async function cloneToHost(
     const request = decodeCapRequest(received.request);
     // An update must not widen the limited right of a host.
     const isUpdate = install && Object.values(limits).every((limit) => limit === undefined);
-    const granted =
-      isUpdate && holdsAnyRight(repository, request)
-        ? null
-        : await grantUnlessHeld(repository, request, terms);
+    const isKept =
+      isUpdate &&
+      replica.authority.actingCap(request.device, context.clock.wallMs(), () => true) !== null;
+    const granted = isKept ? null : await grantUnlessHeld(repository, request, terms);
     // The host may have been wiped since the last sync with this remote.
     await deleteRemoteState(replica, remote.name);
     await putRemote(replica, remote);
@@ -181,13 +181,6 @@ async function receiveOnHost(
       details: { ...details, reason: WN_TOO_OLD_REASON },
     });
   }
-}
-
-function holdsAnyRight(
-  { replica: { authority, ports } }: Repository,
-  { device }: CapRequest,
-): boolean {
-  return authority.actingCap(device, ports.clock.wallMs(), () => true) !== null;
 }
 
 async function grantUnlessHeld(

@@ -80,11 +80,10 @@ async function requestRight(
 ): Promise<DeviceGrant> {
   const { publicKey, name } = await deviceKey(context, null);
   const request = encodeCapRequest({ device: toHex(publicKey), name });
-  const args = ['-C', login.address.path, 'cap', 'grant', request];
-  args.push(
-    `--expires=${Math.ceil(forMs / 1000)}s`,
+  const args = [
+    ...['-C', login.address.path, 'cap', 'grant', request, `--expires=${Math.ceil(forMs / 1000)}s`],
     ...(path === undefined ? [] : [`--path=${path}`]),
-  );
+  ];
   const acts = act === undefined ? DEFAULT_ACTS : [act];
   for (let at = 0; ; at++) {
     const answer = await runOnHost<GrantResult>(context, login, [

@@ -48,14 +48,12 @@ export async function installOnHost(context: Context, login: SshLogin): Promise<
     return { notes: [`${host} keeps its wn ${newer}, which is newer than this one`] };
   }
   const input = uploadScript(readStandaloneFile());
-  const { path } = await runWordsOnHost<{ readonly path: string }>(
-    context,
-    login,
-    { words: ['node', '-'], isLaunched: true },
-    { input },
-  ).catch((error: unknown) => {
-    throw withoutUploadHint(rethrowIfBug(error), host);
-  });
+  const node = { words: ['node', '-'], isLaunched: true };
+  const { path } = await runWordsOnHost<InstalledProgram>(context, login, node, { input }).catch(
+    (error: unknown) => {
+      throw withoutUploadHint(rethrowIfBug(error), host);
+    },
+  );
   noteNeedsLauncher(context.env, address, ['wn'], true);
   const other = `${host} has another wn (${plain}) in its PATH, which other devices still use; two versions on one copy are slow, and claims may time out, so update that one, or remove it there: npm uninstall -g @wn-sync/wn`;
   return { installed: { path, version: VERSION }, notes: plain === null ? [] : [other] };

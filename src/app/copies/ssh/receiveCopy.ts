@@ -13,12 +13,7 @@ import { tryIntroduceDevice } from '../../remotes/exchangeAll.js';
 import { adoptedFilesResult } from '../../results/adoptedFiles.js';
 import type { Context } from '../../workspace/context.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../../workspace/location.js';
-import {
-  deviceKey,
-  recordDeviceHome,
-  withRepositoryAt,
-  type Repository,
-} from '../../workspace/repository.js';
+import { deviceKey, withRepositoryAt, type Repository } from '../../workspace/repository.js';
 import { isNonEmptyFolder, prepareLocation } from '../create.js';
 import type { JoinResult } from '../renewal.js';
 
@@ -70,8 +65,7 @@ async function createEmptyCopy(
   const { publicKey, name: deviceName } = await deviceKey(context, null);
   const location = await prepareLocation(context, root, hasFiles);
   try {
-    const ports = location.openPorts();
-    await recordDeviceHome(context, ports);
+    const ports = await location.openPorts();
     if (hasFiles) await beginReconcilingFiles(ports.storage, deviceName);
     const config = { workspace, name, device: toHex(publicKey), remotes: [], settings: {} };
     await (await createEmptyReplica(ports, config, { deviceName, caps: [] })).close();

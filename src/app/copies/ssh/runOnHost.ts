@@ -62,10 +62,8 @@ export async function runWordsOnHost<Result>(
 ): Promise<Result> {
   const { address, config } = login;
   const { host } = address;
-  const {
-    network,
-    interruption: { signal },
-  } = context;
+  const { network } = context;
+  const { signal } = context.interruption;
   const { command, remote } = sshAndRemoteCommands(context, config, login.remote, address);
   const line = commandLine(call, args);
   const { stdout, stderr } =

@@ -2,6 +2,7 @@
  * Brings a summary up to date with new commits and entries. It checks entries as every copy does. It
  * doesn't check commits, because it only asks whether they could change something that it says.
  */
+import { pushTo } from '../../../core/collections.js';
 import { encodeState, decodeState } from '../../../consensus/ledger/snapshot.js';
 import { StagedLedgerAppend } from '../../../consensus/ledger/stagedAppend.js';
 import { decodeReceipt } from '../../../consensus/receipts/receiptText.js';
@@ -185,10 +186,7 @@ export class FollowedSummary {
     if (this.watchedPlaces.has(placeInFolder(parent, name)))
       throw new SummaryMiss('another file has one of its paths');
     const folder = this.base.folders.find(({ nodes }) => nodes.includes(parent));
-    if (folder === undefined) return;
-    const names = this.addedNames.get(folder.path) ?? [];
-    names.push(nameHash(name));
-    this.addedNames.set(folder.path, names);
+    if (folder !== undefined) pushTo(this.addedNames, folder.path, nameHash(name));
   }
 }
 

@@ -20,7 +20,7 @@ import type { Op } from '../../../core/model/op.js';
 import { packRuns } from '../../../sync/session/pack.js';
 import { encodeRecordFrames } from '../../../sync/session/strongRecords.js';
 import { branchOfSuccessions } from '../../../sync/storage/publish.js';
-import type { Segment, StrongSpan } from '../../../sync/storage/segment.js';
+import type { StrongSpan } from '../../../sync/storage/segment.js';
 import type { CommitOutcome } from '../../../tree/commit/workCopy.js';
 import { applyAssignments, parseAssignment } from '../../../tree/fields/assignments.js';
 import { parseSchema } from '../../../tree/fields/parseSchema.js';
@@ -143,11 +143,8 @@ export class SlotPlanner {
 
   /** The commit goes into a slot without entries, so it needs no folder that somebody must merge. */
   addText({ path, body, message }: NewTextFile): PlannedSlot<CommitOutcome> {
-    const {
-      context: { clock, rng },
-      signer,
-      summary,
-    } = this;
+    const { clock, rng } = this.context;
+    const { signer, summary } = this;
     const { state, base } = summary;
     const [folder, name] = [summary.folderAt(parentPath(path)), baseName(path)];
     if (folder === undefined || mayHaveName(folder, name))
@@ -155,7 +152,7 @@ export class SlotPlanner {
     if (orNull(() => parseSchema(base.schema).defaultsOf(path, null).size) !== 0)
       throw new SummaryMiss('wn.yaml gives the file fields');
     const place = nextPosition(state.group.ws, signer.publicKey, folder);
-    const { ws, dev, epoch, seq } = place;
+    const { dev, epoch, seq } = place;
     const [salt, parent] = [rng.bytes(16), folder.nodes[0]!];
     const text = firstTextOp(nodeId(dev, salt, 0, parent), body);
     if (text === null) throw new SummaryMiss('the text is long');
@@ -164,17 +161,7 @@ export class SlotPlanner {
     if (bytes === null) throw new SummaryMiss('the message is long');
     const { id: prev, cap, lastTime } = folder.prev;
     const hlc = nextHlc(clock.wallMs(), lastTime);
-    const header = {
-      ws,
-      dev,
-      epoch,
-      seq,
-      prev,
-      deps: [],
-      hlc,
-      cap,
-      kind: 'change',
-    } as const;
+    const header = { ...place, prev, deps: [], hlc, cap, kind: 'change' } as const;
     const unsigned = makeCommit(header, [{ bytes, ops: ops.length, form: 'plain' }]);
     const commit = { ...unsigned, sig: signCommit(unsigned.id, signer) };
     const run = { ...place, firstSeq: seq, payloads: [encodePayload(commit, place)] };
@@ -219,15 +206,10 @@ export class SlotPlanner {
     actions: readonly Action[],
     expects: readonly Expectation[] = [],
   ) {
-    const {
-      context: { clock, rng },
-      signer,
-      time,
-    } = this;
-    const {
-      state,
-      base: { right, basis },
-    } = this.summary;
+    const { clock, rng } = this.context;
+    const { signer, time } = this;
+    const { state } = this.summary;
+    const { right, basis } = this.summary.base;
     const author = signer.publicKey;
     if (
       right === null ||
@@ -257,12 +239,7 @@ export class SlotPlanner {
       time: 0n,
       frame,
     }));
-    const segment: Segment = {
-      spans: [],
-      strong: this.spanUpTo(evaluation.state),
-      absent: [],
-      frames,
-    };
+    const segment = { spans: [], strong: this.spanUpTo(evaluation.state), absent: [], frames };
     // The path of a tree's last leaf consists of the complete subtrees before it.
     const siblings = state.tree.peaks.toReversed();
     const proof = {

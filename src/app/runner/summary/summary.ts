@@ -4,7 +4,7 @@
  * (`docs/design/storage-jobs.md`). Only these jobs trust it, so it is signed with their own key.
  */
 import { decodeCaps, encodeCaps, NODE_ID_CODEC } from '../../../consensus/strong/actions.js';
-import { fromHex, toHex, utf8 } from '../../../core/bytes.js';
+import { bufferOf, fromHex, toHex, utf8 } from '../../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../../core/encoding/canonical.js';
 import {
   bytes,
@@ -167,7 +167,5 @@ export function nameHash(name: string): Uint8Array {
 }
 
 export function mayHaveName({ names }: FolderInSummary, name: string): boolean {
-  return Buffer.from(names.buffer, names.byteOffset, names.byteLength).includes(
-    Buffer.from(nameHash(name)),
-  );
+  return bufferOf(names).includes(bufferOf(nameHash(name)));
 }

@@ -73,12 +73,8 @@ export async function importTasks(
   const pathOf = ({ id }: ImportedTask): string => {
     const path = joinPath(folder, `${fileStemOf(id)}.md`);
     if (work.dir.stat(path) !== null) return path;
-    return (
-      former
-        .at(path)
-        .flatMap((node) => replica.view.pathOf(node) ?? [])
-        .at(-1) ?? path
-    );
+    const paths = former.at(path).flatMap((node) => replica.view.pathOf(node) ?? []);
+    return paths.at(-1) ?? path;
   };
   const located = tasks.map((task) => ({ task, path: pathOf(task) }));
   const moved = located
@@ -186,10 +182,8 @@ function orRefuse<T>(where: string, refused: RefusedRecord[], read: () => T): re
   } catch (error) {
     // `JSON.stringify` throws a `RangeError` for a value that is nested too deeply.
     if (!(error instanceof WnError || error instanceof RangeError)) throw error;
-    refused.push({
-      where,
-      why: error instanceof WnError ? error.message : 'it is nested too deeply',
-    });
+    const why = error instanceof WnError ? error.message : 'it is nested too deeply';
+    refused.push({ where, why });
     return [];
   }
 }
