@@ -19,7 +19,6 @@ import {
   type BackupHeader,
 } from '../../sync/backup.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import type { Outcome } from '../workspace/outcome.js';
 import { safeFolderName } from './adopt.js';
 import { checkEmpty, prepareLocation } from './create.js';
@@ -35,11 +34,11 @@ import {
   checkSomethingArrived,
   refusedHere,
   withRefusedCommits,
-  type WithRefusedCommits,
 } from '../results/refusedCommits.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { writeWholeHistory } from './wholeHistory.js';
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
+import type { JoinResult } from './renewal.js';
 
 /** The most missing chunks that a backup's result counts. */
 const MISSING_COUNTED_MAX = 10_000;
@@ -75,19 +74,12 @@ export async function backUp(context: Context, name: string): Promise<Outcome<Ba
   });
 }
 
-export interface RestoreBackupResult extends WithRefusedCommits {
-  readonly workspace: string;
-  readonly name: string;
-  readonly path: string;
-  readonly commits: number;
-  readonly device: string;
+export interface RestoreBackupResult extends JoinResult {
   /**
    * True if this device also made the backup: then it keeps its rights. Another device can only
    * read until a member invites it.
    */
   readonly sameDevice: boolean;
-  /** Present if the disk can't hold some paths. */
-  readonly unwritten?: readonly SkippedPath[];
 }
 
 /**

@@ -93,22 +93,18 @@ export class GitFileCheckout {
     filter: string,
     isSetUp: boolean,
   ): Promise<WriteOutcome> {
-    const prefix = `wn doesn’t run ${filter}, so`;
-    if (!(await version.isNewest())) {
-      return {
-        warning: `${prefix} older versions are as Git stores them; keep the Git repository to read them`,
-      };
-    }
+    const warn = (text: string): WriteOutcome => ({
+      warning: `wn doesn’t run ${filter}, so ${text}`,
+    });
+    if (!(await version.isNewest()))
+      return warn('older versions are as Git stores them; keep the Git repository to read them');
     const checkedOut = isSetUp ? this.checkedOut(version.path) : null;
-    if (checkedOut === null) {
-      return {
-        warning: `${prefix} the file is as Git stores it; import from a checkout where that is set up`,
-      };
-    }
+    if (checkedOut === null)
+      return warn('the file is as Git stores it; import from a checkout where that is set up');
     replaceContent(file, checkedOut);
-    return {
-      warning: `${prefix} the file was copied from the checkout; git status shows if it had uncommitted changes`,
-    };
+    return warn(
+      'the file was copied from the checkout; git status shows if it had uncommitted changes',
+    );
   }
 
   /** Null unless the checkout has a regular file there. A link could lead to any other file. */

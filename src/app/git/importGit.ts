@@ -17,7 +17,7 @@ import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { withRepositoryAt } from '../workspace/repository.js';
-import { checkEmpty, emptyFolder, makeWorkspace } from '../copies/create.js';
+import { checkEmpty, emptyFolder, makeWorkspace, type CreatedWorkspace } from '../copies/create.js';
 import { GitAttributes } from './gitAttributes.js';
 import {
   GitTreeCheckout,
@@ -61,21 +61,19 @@ export async function importGit(
   const root = resolve(cwd, folder ?? defaultFolder(cwd, from));
   checkEmpty(root);
   const git = await openSource(resolve(cwd, from), env);
-  let recoveryKey: string | null = null;
-  let data: string | null = null;
+  let made: CreatedWorkspace | undefined;
   let attributes: GitAttributes | null = null;
   try {
     if (git.settings !== null) attributes = new GitAttributes(git, env);
     const snapshots = await snapshotsOf(git, from);
     const options = { folder: root, noRecoveryKey: !context.interactive, here: false };
-    const made = await makeWorkspace(context, options);
-    ({ recoveryKey } = made);
-    ({ data } = made.location);
+    made = await makeWorkspace(context, options);
+    const { location, recoveryKey } = made;
     let refused: readonly SkippedPath[] = [];
     const files: CheckedOutFile[] = [];
     const dated = new Map<string, number>();
     const checkout = new GitTreeCheckout(git, attributes, root, snapshots.at(-1)?.tree ?? null);
-    await withRepositoryAt(context, made.location, async ({ own, replica }) => {
+    await withRepositoryAt(context, location, async ({ own, replica }) => {
       for (const [done, { commit, tree, top }] of snapshots.entries()) {
         await replica.progress.step('importing', done, snapshots.length);
         const written = await checkout.switchTo(tree, top);
@@ -101,9 +99,9 @@ export async function importGit(
     ];
     return { path: root, commits: snapshots.length, refused, warnings, recoveryKey };
   } catch (error) {
-    if (recoveryKey !== null) rmSync(resolve(cwd, recoveryKey));
+    if (made?.recoveryKey) rmSync(resolve(cwd, made.recoveryKey));
     // In a Git work tree, the data is outside of `root`.
-    if (data !== null) rmSync(data, { recursive: true, force: true });
+    if (made) rmSync(made.location.data, { recursive: true, force: true });
     emptyFolder(root);
     throw error;
   } finally {

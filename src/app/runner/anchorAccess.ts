@@ -157,8 +157,10 @@ export class AnchorAccess implements RunnerAccess {
     const watch: ClaimWatch = {
       holder: () => seen.holder ?? undefined,
       isPolled: false,
-      waitForEntry: (waitMs, signal) =>
-        this.waitForEntry(path, seen.index, waitMs, options, signal),
+      async waitForEntry(waitMs, signal) {
+        const limits = { timeoutMs, waitMs: Math.max(1, waitMs), signal };
+        await anchors.call('watchClaim', { path, after: seen.index }, limits);
+      },
       refresh: async () =>
         void Object.assign(seen, await anchors.call('watchClaim', { path, after: null }, options)),
     };
@@ -297,17 +299,6 @@ export class AnchorAccess implements RunnerAccess {
         cause: error,
       });
     });
-  }
-
-  private async waitForEntry(
-    path: string,
-    after: number,
-    waitMs: number,
-    { timeoutMs }: LeaseOptions,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const limits = { timeoutMs, waitMs: Math.max(1, waitMs), signal };
-    await this.anchors.call('watchClaim', { path, after }, limits);
   }
 
   /** Gives the device its name in `wn log`. That takes one commit for all its jobs. */

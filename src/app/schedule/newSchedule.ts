@@ -66,10 +66,11 @@ async function loginObstacles(
   logins: readonly Endpoint[],
 ): Promise<readonly ScheduleObstacle[]> {
   const refusedAmong = async (
-    remotes: readonly string[],
+    tried: readonly { readonly name: string }[],
     withoutAgent: boolean,
   ): Promise<readonly FailedRemote[]> => {
-    if (remotes.length === 0) return [];
+    if (tried.length === 0) return [];
+    const remotes = tried.map(({ name }) => name);
     const options = { remotes, withoutAgent, timeoutMs: CONNECT_MS, limitMs: PROBE_LIMIT_MS };
     const probe = await probeSchedule(context, schedule, options);
     return probe.kind === 'tried' ? probe.failed.filter(({ isLogin }) => isLogin) : [];
@@ -77,16 +78,9 @@ async function loginObstacles(
   // launchd and Windows run a schedule only during a login, and so with that login's agent.
   const mayLoseAgent =
     Boolean(context.env['SSH_AUTH_SOCK']) && ['cron', 'systemd'].includes(schedule.using);
-  const later = await refusedAmong(
-    logins.map(({ remote }) => remote.name),
-    mayLoseAgent,
-  );
-  const now = mayLoseAgent
-    ? await refusedAmong(
-        later.map(({ name }) => name),
-        false,
-      )
-    : later;
+  const all = logins.map(({ remote }) => remote);
+  const later = await refusedAmong(all, mayLoseAgent);
+  const now = mayLoseAgent ? await refusedAmong(later, false) : later;
   const bySsh = logins.filter(isBySsh);
   const ownKey = ownKeyRepair(context, schedule, bySsh);
   const obstacles = now.map(({ name, message, hint, isRefused }): ScheduleObstacle => {

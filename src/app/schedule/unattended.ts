@@ -67,11 +67,8 @@ async function runUnlessRunning(
 ): Promise<ScheduledRun> {
   const context = variablesFile === null ? given : withStoredVariables(given, variablesFile);
   const { storage } = createDiskPorts(context, findRepository(context.cwd, context.env));
-  const release = await storage.lock(LOCK_PATH);
-  if (release === null) {
-    await checkBegun(storage, context.clock);
-    return { ending: { skipped: true }, problems: null };
-  }
+  const release = await lockUnlessRunning(storage, context.clock);
+  if (release === null) return { ending: { skipped: true }, problems: null };
   try {
     const waitMs = randomBelow(context.rng, jitterMs);
     await storage.replace(BEGUN_PATH, utf8(`${context.clock.wallMs() + waitMs}\n`), false);
@@ -113,12 +110,14 @@ async function syncAndShowTrouble(
 }
 
 /**
- * Throws `busy` if the previous run takes too long. Otherwise a hanging run would silently prevent
- * all later ones.
+ * Null if the previous run is still running. Throws `busy` if that takes too long. Otherwise a
+ * hanging run would silently prevent all later ones.
  */
-async function checkBegun(storage: Storage, clock: Clock): Promise<void> {
+async function lockUnlessRunning(storage: Storage, clock: Clock): ReturnType<Storage['lock']> {
+  const release = await storage.lock(LOCK_PATH);
+  if (release !== null) return release;
   const workedMs = clock.wallMs() - ((await lastRunStartMs(storage)) ?? Infinity);
-  if (!(workedMs > SCHEDULE_RUN_OVERDUE_MS)) return;
+  if (!(workedMs > SCHEDULE_RUN_OVERDUE_MS)) return null;
   throw new WnError('busy', `the run that started ${timeAgoText(workedMs)} is still running`, {
     hint: "nothing was done; if it hangs, end its process; to find it: pgrep -af 'schedule run'",
   });
@@ -132,7 +131,6 @@ export async function lastRunStartMs(storage: Storage): Promise<number | null> {
 
 /** Throws `busy` if a run hangs. */
 export async function checkNoRunHangs(storage: Storage, clock: Clock): Promise<void> {
-  const release = await storage.lock(LOCK_PATH);
-  if (release === null) await checkBegun(storage, clock);
-  else release();
+  const release = await lockUnlessRunning(storage, clock);
+  release?.();
 }
