@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { tryOr } from '../core/errors.js';
 
 const TYPES: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
@@ -20,26 +21,19 @@ export interface StaticAsset {
   readonly etag: string;
 }
 
-const files = new Map<string, StaticAsset | null>();
+const files = new Map<string, StaticAsset>();
 
 /** Loads and caches a static file of the page; `''` means `index.html`. Null if there is none. */
 export function loadStaticAsset(name: string): StaticAsset | null {
   const known = files.get(name);
   if (known !== undefined) return known;
-  if (name !== '' && !/^[\w-][\w.-]*$/.test(name)) return null;
-  const file = read(name === '' ? 'index.html' : name);
-  if (file !== null) files.set(name, file);
-  return file;
-}
-
-function read(name: string): StaticAsset | null {
-  const type = TYPES[extname(name)];
-  if (type === undefined) return null;
-  try {
-    const bytes = readFileSync(join(import.meta.dirname, 'board', name));
-    const etag = `"${createHash('sha256').update(bytes).digest('base64url')}"`;
-    return { type, bytes, gzipped: gzipSync(bytes), etag };
-  } catch {
-    return null;
-  }
+  const file = name || 'index.html';
+  const type = TYPES[extname(file)];
+  if (type === undefined || !/^[\w-][\w.-]*$/.test(file)) return null;
+  const bytes = tryOr(null, () => readFileSync(join(import.meta.dirname, 'board', file)));
+  if (bytes === null) return null;
+  const etag = `"${createHash('sha256').update(bytes).digest('base64url')}"`;
+  const asset = { type, bytes, gzipped: gzipSync(bytes), etag };
+  files.set(name, asset);
+  return asset;
 }

@@ -1,6 +1,7 @@
 /** Reads the body of a request, and drops the connection of a sender that takes too long. */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { parseJson } from '../core/encoding/json.js';
 import { WnError } from '../core/errors.js';
 import { BOARD_BODY_BYTES_MAX, BOARD_BODY_MS } from '../core/limits.js';
 import type { Clock } from '../core/ports.js';
@@ -42,11 +43,9 @@ export class RequestBody {
       }
       parts.push(part);
     }
-    try {
-      return JSON.parse(Buffer.concat(parts).toString('utf8'));
-    } catch {
-      throw new WnError('invalid', 'the request isn’t JSON', { hint: 'nothing was changed' });
-    }
+    const body = parseJson(Buffer.concat(parts));
+    if (body !== undefined) return body;
+    throw new WnError('invalid', 'the request isn’t JSON', { hint: 'nothing was changed' });
   }
 
   /** The bytes of a file, which may take any time as long as they keep coming. */

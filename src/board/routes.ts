@@ -41,8 +41,9 @@ import type * as api from './api.js';
 import { loadDeletedFiles, restoreDeletedFile } from './cards/deleted.js';
 
 export interface RouteRequest {
-  /** The segments of the path that matched a `*` in the route. */
-  readonly parts: readonly string[];
+  /** The segments of the path that matched the route's first and second `*`. */
+  readonly id: string;
+  readonly innerId: string;
   readonly query: URLSearchParams;
   readonly body: unknown;
   /** The bytes of an uploaded file. They are read only once the route asks for them. */
@@ -55,29 +56,23 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'GET workspace': workspace,
   'GET cards': board,
   'POST cards': newCard,
-  'GET cards/*': (session, { parts: [id = ''] }) => card(session, id),
+  'GET cards/*': (session, { id }) => card(session, id),
   'POST cards/*': edit,
-  'GET cards/*/authors': async ({ live, repository, context }, { parts: [id = ''] }) => {
+  'GET cards/*/authors': async ({ live, repository, context }, { id }) => {
     const now = await resolveRevision(repository.replica, '@', context.clock.wallMs());
     return live.read(() => loadAuthors(repository.replica, cardFileById(repository, id), now));
   },
-  'GET cards/*/versions/*': async (
-    { live, repository, context },
-    { parts: [id = '', commit = ''] },
-  ) => {
+  'GET cards/*/versions/*': async ({ live, repository, context }, { id, innerId: commit }) => {
     const moment = await resolveRevision(repository.replica, commit, context.clock.wallMs());
     return live.read(() => loadVersion(repository.replica, parseFileId(id), moment));
   },
   'POST cards/*/undo': undo,
-  'POST cards/*/delete': (session, { parts: [id = ''], body }) =>
+  'POST cards/*/delete': (session, { id, body }) =>
     deleteCard(session, id, expectObject(body)['confirmed'] === true),
-  'GET cards/*/files': async (
-    session,
-    { parts: [id = ''], query },
-  ): Promise<api.UndoableResult> => ({
+  'GET cards/*/files': async (session, { id, query }): Promise<api.UndoableResult> => ({
     commit: await checkAttachment(session, id, expectAttachment(query)),
   }),
-  'POST cards/*/files': async (session, { parts: [id = ''], query, content }) => {
+  'POST cards/*/files': async (session, { id, query, content }) => {
     if (content === undefined) throw malformed('file');
     const saved = await addAttachment(session, id, expectAttachment(query), content);
     return { ...(await card(session, id)), ...saved };
@@ -85,7 +80,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'POST cards/*/links': links,
   'POST cards/*/conflicts': async (session, request) => {
     const { commit } = await resolve(session, request);
-    return { ...(await card(session, request.parts[0] ?? '')), commit };
+    return { ...(await card(session, request.id)), commit };
   },
   'POST cards/*/claim': groupRoute(claimCard, card),
   'POST cards/*/release': groupRoute(releaseCard, card),
@@ -108,29 +103,23 @@ const ROUTES: Readonly<Record<string, Route>> = {
     readCopy(session, (copy) => copy.files(expectTexts(expectObject(body)['ids'], 'ids'))),
   'GET changes': ({ live, repository: { replica } }, { query }) =>
     live.read(() => loadHistory(replica, null, query.get('after') ?? undefined)),
-  'GET changes/*/files/*': async (
-    { live, repository, context },
-    { parts: [commit = '', id = ''] },
-  ) => {
-    const ref = await findOrdinaryCommit(repository.replica, commit, context.clock.wallMs());
-    return live.read(() => loadDifferences(repository.replica, ref, parseFileId(id)));
+  'GET changes/*/files/*': async ({ live, repository: { replica } }, { id: commit, innerId }) => {
+    const ref = await findOrdinaryCommit(replica, commit);
+    return live.read(() => loadDifferences(replica, ref, parseFileId(innerId)));
   },
-  'POST changes/*/undo': (session, { parts: [commit = ''], body }) => {
-    const { repository, context } = session;
+  'POST changes/*/undo': (session, { id: commit, body }) => {
     const files = Number(expectObject(body)['files'] ?? 1);
-    return session.commitRevival(() =>
-      undoChange(repository, commit, { files }, context.clock.wallMs()),
-    );
+    return session.commitRevival(() => undoChange(session.repository, commit, { files }));
   },
-  'GET deleted': loadDeletedFiles,
-  'POST deleted/*/restore': (session, { parts: [id = ''] }) => restoreDeletedFile(session, id),
+  'GET deleted': ({ live, repository }) => live.read(() => loadDeletedFiles(repository.replica)),
+  'POST deleted/*/restore': (session, { id }) => restoreDeletedFile(session, id),
   'GET conflicts': ({ live, repository }) => live.read(() => loadConflicts(repository.replica)),
   'POST conflicts/*': resolve,
   'GET work': work,
-  'GET jobs/*/steps': ({ group }, { parts: [name = ''] }) => loadJobSteps(group, name),
-  'GET jobs/*/log': ({ live, repository }, { parts: [name = ''], query }) =>
+  'GET jobs/*/steps': ({ group }, { id: name }) => loadJobSteps(group, name),
+  'GET jobs/*/log': ({ live, repository }, { id: name, query }) =>
     live.read(() => readJobOutputFrom(repository, name, Number(query.get('from') ?? 0))),
-  'POST jobs/*/answer': async (session, { parts: [name = ''], body }) => {
+  'POST jobs/*/answer': async (session, { id: name, body }) => {
     const text = expectText(expectObject(body)['answer'], 'answer');
     const { live, repository } = session;
     await live.commit(() => answerJob(repository.own, name, text));
@@ -139,21 +128,18 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'POST jobs/*/cancel': groupRoute(({ group }, name) => cancelJob(group, name), work),
   'POST jobs/*/retry': groupRoute(({ group }, name) => retryJob(group, name), work),
   'GET trouble': trouble,
-  'POST questions/*': async (session, { parts: [key = ''], body }) => {
+  'POST questions/*': async (session, { id: key, body }) => {
     const { answer } = expectObject(body);
     if (answer !== 'keep' && answer !== 'other') throw malformed('answer');
     await answerOnBoard(session, key, answer);
     return trouble(session);
   },
   'GET people': people,
-  'POST people/*/revoke': async (session, { parts: [id = ''] }) => {
+  'POST people/*/revoke': async (session, { id }) => {
     await revokeDeviceOrInvitation(session, id, false);
     return people(session);
   },
-  'POST people/*/revoke-preview': async (
-    session,
-    { parts: [id = ''] },
-  ): Promise<api.RevocationNotes> => ({
+  'POST people/*/revoke-preview': async (session, { id }): Promise<api.RevocationNotes> => ({
     notes: await revokeDeviceOrInvitation(session, id, true),
   }),
   'POST pairing': async (session, { body }) => {
@@ -177,7 +163,7 @@ function groupRoute(
   change: (session: BoardSession, name: string) => Promise<unknown>,
   show: (session: BoardSession, name: string) => Promise<unknown>,
 ): Route {
-  return async (session, { parts: [name = ''] }) => {
+  return async (session, { id: name }) => {
     await session.inGroupTurn(() => change(session, name));
     return show(session, name);
   };
@@ -188,7 +174,7 @@ export function handleApiRequest(
   session: BoardSession,
   method: string,
   path: string,
-  request: Omit<RouteRequest, 'parts'>,
+  request: Omit<RouteRequest, 'id' | 'innerId'>,
 ): Promise<unknown> {
   const words = path.split('/').map(decodeURIComponent);
   for (const [route, run] of Object.entries(ROUTES)) {
@@ -196,10 +182,10 @@ export function handleApiRequest(
     const names = pattern.split('/');
     const fits = names.every((name, at) => name === '*' || name === words[at]);
     if (verb !== method || names.length !== words.length || !fits) continue;
-    const parts = words.filter((_, at) => names[at] === '*');
+    const [given = '', innerId = ''] = words.filter((_, at) => names[at] === '*');
     const respond = async (): Promise<unknown> => {
-      if (pattern.startsWith('cards/*')) parts[0] = await resolveCardId(session, parts[0] ?? '');
-      return run(session, { ...request, parts });
+      const id = pattern.startsWith('cards/*') ? await resolveCardId(session, given) : given;
+      return run(session, { ...request, id, innerId });
     };
     const response = WITHOUT_CLAIM_CHECK.test(route) ? respond() : session.withClaimCheck(respond);
     return response
@@ -267,14 +253,12 @@ async function workspace(session: BoardSession): Promise<api.WorkspaceInfo> {
 }
 
 async function board(
-  { live, repository, context, catalog }: BoardSession,
+  { live, repository, catalog }: BoardSession,
   { query }: RouteRequest,
 ): Promise<api.Board> {
   const files = await catalog.current();
   const [by, filter] = [query.get('by') ?? 'status', query.get('query') ?? ''];
-  return live.read(() =>
-    loadBoard(repository, files, { by, filter, nowMs: context.clock.wallMs() }),
-  );
+  return live.read(() => loadBoard(repository, files, by, filter));
 }
 
 function card({ live, repository }: BoardSession, id: string): Promise<api.Card> {
@@ -283,27 +267,20 @@ function card({ live, repository }: BoardSession, id: string): Promise<api.Card>
 
 async function links(
   { live, repository, catalog }: BoardSession,
-  { parts: [id = ''], body }: RouteRequest,
+  { id, body }: RouteRequest,
 ): Promise<readonly (api.LinkedFile | null)[]> {
   const targets = expectTexts(expectObject(body)['targets'], 'targets');
   const { path } = await live.read(() => cardFileById(repository, id));
   return resolveLinks(await catalog.current(), path, targets);
 }
 
-function work({ live, repository, context }: BoardSession): Promise<api.ClaimsAndJobs> {
-  return live.read(() => loadClaimsAndJobs(repository, context.clock.wallMs()));
+function work({ live, repository }: BoardSession): Promise<api.ClaimsAndJobs> {
+  return live.read(() => loadClaimsAndJobs(repository));
 }
 
-async function people({
-  live,
-  repository,
-  context,
-  pairing,
-}: BoardSession): Promise<api.DevicesAndInvitations> {
-  const known = await live.read(() =>
-    loadDevicesAndInvitations(repository, context.clock.wallMs()),
-  );
-  return { ...known, pairing: pairing?.status ?? null };
+async function people(session: BoardSession): Promise<api.DevicesAndInvitations> {
+  const known = await session.live.read(() => loadDevicesAndInvitations(session.repository));
+  return { ...known, pairing: session.pairing?.status ?? null };
 }
 
 async function newCard(session: BoardSession, { body }: RouteRequest): Promise<api.SavedCard> {
@@ -319,10 +296,7 @@ async function newCard(session: BoardSession, { body }: RouteRequest): Promise<a
   return { ...(await card(session, id)), commit };
 }
 
-async function edit(
-  session: BoardSession,
-  { parts: [id = ''], body }: RouteRequest,
-): Promise<api.SavedCard> {
+async function edit(session: BoardSession, { id, body }: RouteRequest): Promise<api.SavedCard> {
   const { version, set, body: text, once } = expectObject(body);
   const base = {
     version: expectText(version, 'version'),
@@ -336,16 +310,12 @@ async function edit(
   return { ...(await card(session, id)), ...saved };
 }
 
-async function undo(
-  session: BoardSession,
-  { parts: [id = ''], body }: RouteRequest,
-): Promise<api.UndoResult> {
+async function undo(session: BoardSession, { id, body }: RouteRequest): Promise<api.UndoResult> {
   const commit = expectText(expectObject(body)['commit'], 'commit');
-  const { repository, context } = session;
-  const undone = await session.commitRevival(() => {
-    const only = cardFileById(repository, id).node;
-    return undoChange(repository, commit, { only }, context.clock.wallMs());
-  });
+  const { repository } = session;
+  const undone = await session.commitRevival(() =>
+    undoChange(repository, commit, { only: cardFileById(repository, id).node }),
+  );
   // Undoing the commit that made the file deletes it.
   const shown = await card(session, id).catch(nullOn('not_found'));
   return { ...undone, card: shown };
@@ -353,14 +323,13 @@ async function undo(
 
 async function resolve(
   { live, repository }: BoardSession,
-  { parts: [id = ''], body }: RouteRequest,
+  { id, body }: RouteRequest,
 ): Promise<api.UndoableResult> {
   const { key, keep } = expectObject(body);
   if (keep !== 'mine' && keep !== 'theirs' && keep !== 'both') throw malformed('keep');
   const options = { key: expectText(key, 'key'), keep } as const;
-  return {
-    commit: commitIdOrNull(await live.commit(() => resolveConflict(repository, id, options))),
-  };
+  const outcome = await live.commit(() => resolveConflict(repository, id, options));
+  return { commit: commitIdOrNull(outcome) };
 }
 
 // Validation of request bodies

@@ -70,11 +70,8 @@ export async function serveBoard(
   const board = new BoardServer({ clock: context.clock, siteAt });
   try {
     const ports = port === null ? [usual, 0] : [port];
-    const here = await board.listen({
-      host: LOOPBACK,
-      ports,
-      advice: 'give a free port: --port N',
-    });
+    const advice = 'give a free port: --port N';
+    const here = await board.listen({ host: LOOPBACK, ports, advice });
     const address = `${here}${path}?key=${signIn.makeKey(() => Promise.resolve(own))}`;
     if (phone === null) await ready({ address });
     else {
@@ -122,14 +119,9 @@ async function keepCurrent(
     if (news.hasListeners && repository.replica.strong.index > 0)
       await group.poll(GROUP_POLL_INTERVAL_MS);
   });
-  // Reads the files before the first search needs them. If this fails, the search tries again.
   watchTakenOut(live, warn);
-  live.start(() =>
-    catalog.current().then(
-      () => undefined,
-      () => undefined,
-    ),
-  );
+  // Reads the files before the first search needs them. If this fails, the search tries again.
+  live.start(async () => void (await catalog.current().catch(() => null)));
   live.start(async () => {
     await context.trimMemory?.();
     return TRIM_MEMORY_MS;

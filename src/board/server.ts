@@ -220,10 +220,7 @@ export class BoardServer {
     if (file === null) return sendText(response, 404, 'The board has no such file.');
     response.setHeader('etag', file.etag);
     response.setHeader('cache-control', 'no-cache');
-    if (headers['if-none-match'] === file.etag) {
-      response.writeHead(304).end();
-      return;
-    }
+    if (headers['if-none-match'] === file.etag) return void response.writeHead(304).end();
     const isGzipped = acceptsGzip(headers);
     response.writeHead(200, {
       'content-type': file.type,
@@ -311,10 +308,7 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
 };
 
 function fail(response: ServerResponse, error: unknown): void {
-  if (response.headersSent) {
-    response.destroy();
-    return;
-  }
+  if (response.headersSent) return void response.destroy();
   const failure = toWnError(error);
   sendFailure(response, STATUS[failure.code] ?? 500, failure);
 }

@@ -6,6 +6,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import { setBounded } from '../core/collections.js';
 import { BOARD_SIGN_IN_LINK_MS } from '../core/limits.js';
 import type { Clock } from '../core/ports.js';
 
@@ -56,9 +57,7 @@ export class BrowserSessions<Session> {
   offerCookie(key: string): string | null {
     if (this.checkKey(key) === null) return null;
     const cookie = newSecret();
-    const [oldest = ''] = this.offers.keys();
-    if (this.offers.size >= OFFERS_MAX) this.offers.delete(oldest);
-    this.offers.set(hashOf(cookie), key);
+    setBounded(this.offers, hashOf(cookie), key, OFFERS_MAX);
     return this.cookieHeader(cookie, COOKIE_SECONDS);
   }
 

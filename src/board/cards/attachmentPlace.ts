@@ -1,6 +1,7 @@
 /** Chooses the path of a file that is added to a note, and writes the link to it. */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
+import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -82,13 +83,8 @@ export function attachmentPath(repository: Repository, note: ViewEntry, name: st
 
 /** Obsidian's `./x` starts at the note's folder, and every other value at the top of the vault. */
 function obsidianFolder(replica: Replica, beside: string): string | null {
-  let setting: unknown;
-  try {
-    const settings = JSON.parse(committedText(replica, OBSIDIAN_SETTINGS) ?? '{}') as object;
-    setting = 'attachmentFolderPath' in settings ? settings.attachmentFolderPath : null;
-  } catch {
-    return null;
-  }
+  const settings = parseJson(committedText(replica, OBSIDIAN_SETTINGS) ?? null);
+  const setting = (settings as { attachmentFolderPath?: unknown } | null)?.attachmentFolderPath;
   if (typeof setting !== 'string') return null;
   const names = setting.split('/').filter((name) => name !== '' && name !== '.');
   const folder = [...(/^\.(\/|$)/.test(setting) ? splitPath(beside) : []), ...names].join('/');

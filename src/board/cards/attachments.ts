@@ -153,19 +153,18 @@ function checkTakesLinks({ view, author }: Replica, { node, path }: ViewEntry): 
   }
 }
 
-function checkNameAndSize(session: BoardSession, { name, key, size }: NewAttachment): void {
-  checkSize(fileLimitsOf(session), attachmentName(name, key).label, size);
-  refuseSecret(name, new Uint8Array());
-}
-
-function checkSize(limits: FileLimits, name: string, size: number): void {
+function checkNameAndSize(session: BoardSession, { name: given, key, size }: NewAttachment): void {
+  const limits = fileLimitsOf(session);
+  const name = attachmentName(given, key).label;
   const [setting, bytesMax] = isMedia(name)
     ? ['commit.newMediaBytesMax', limits.mediaBytesMax]
     : ['commit.newFileBytesMax', limits.otherBytesMax];
-  if (size <= bytesMax) return;
-  throw new WnError('too_large', `${name} has ${size} bytes, and the limit is ${bytesMax}`, {
-    hint: `nothing was added; to raise the limit, on the device that serves the board: wn config ${setting} SIZE`,
-  });
+  if (size > bytesMax) {
+    throw new WnError('too_large', `${name} has ${size} bytes, and the limit is ${bytesMax}`, {
+      hint: `nothing was added; to raise the limit, on the device that serves the board: wn config ${setting} SIZE`,
+    });
+  }
+  refuseSecret(given, new Uint8Array());
 }
 
 function refuseSecret(name: string, head: Uint8Array): void {

@@ -1,4 +1,5 @@
 /** Sorts files into columns by the value of a field. */
+import { pushTo } from '../../core/collections.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
@@ -31,16 +32,15 @@ export function isTask(schema: Schema, { entry: { path }, hasStatus }: FileSumma
 export function loadBoard(
   repository: Repository,
   files: readonly FileSummary[],
-  { by, filter, nowMs }: { readonly by: string; readonly filter: string; readonly nowMs: number },
+  by: string,
+  filter: string,
 ): Board {
   const schema = schemaOrEmpty(repository.work);
   const { all, board } = layOut(schema, files, by);
   const cards = new CardReader(repository.replica, schema);
-  const { found, ...remarks } = filterCards(
-    all.map((file) => cards.filterable(file)),
-    filter,
-    nowMs,
-  );
+  const filterable = all.map((file) => cards.filterable(file));
+  const nowMs = repository.replica.ports.clock.wallMs();
+  const { found, ...remarks } = filterCards(filterable, filter, nowMs);
 
   const summaries = found.map(({ file }) => cards.summarise(file));
   return { ...board, columns: fillColumns(board, summaries), ...remarks };
@@ -110,10 +110,8 @@ export class CardReader {
     this.readiness = new TaskReadiness(replica, schema);
     this.owners = claimOwners(replica);
     for (const conflict of listConflicts(replica)) {
-      for (const { node } of [conflict, ...(conflict.kind === 'name' ? conflict.others : [])]) {
-        if (!this.conflicts.has(node)) this.conflicts.set(node, []);
-        this.conflicts.get(node)?.push(conflict);
-      }
+      for (const { node } of [conflict, ...(conflict.kind === 'name' ? conflict.others : [])])
+        pushTo(this.conflicts, node, conflict);
     }
   }
 

@@ -5,7 +5,7 @@ import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { claimOn } from '../../app/group/requests/claimsHere.js';
+import { activeClaims, claimOn } from '../../app/group/requests/claimsHere.js';
 import { authorText, deviceAndMember, type DeviceAndMember } from '../../app/results/authorship.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { summariseFile } from './fileSummary.js';
@@ -38,18 +38,14 @@ export function claimOnCard(repository: Repository, entry: ViewEntry): CardClaim
 
 /** The owner of each claim, by the claimed file. */
 export function claimOwners(replica: Replica): ReadonlyMap<NodeId, Author> {
-  const owners = new Map<NodeId, Author>();
-  for (const node of replica.index.claimedNodes()) {
-    const claim = claimOn(replica, node);
-    if (claim !== null) owners.set(node, toBoardAuthor(replica, claim.owner));
-  }
-  return owners;
+  const claims = [...activeClaims(replica)];
+  return new Map(claims.map(({ node, claim }) => [node, toBoardAuthor(replica, claim.owner)]));
 }
 
 /** All claims on cards that this copy knows. The one that ends first comes first. */
 export function listCardClaims(repository: Repository): readonly CardClaim[] {
-  return [...claimOwners(repository.replica).keys()]
-    .flatMap((node) => {
+  return [...activeClaims(repository.replica)]
+    .flatMap(({ node }) => {
       const entry = repository.replica.view.entryOf(node);
       // Workers claim the files of jobs, too, but those aren't cards.
       const isCard = entry !== null && !matchesPathFilter(entry.path, [JOBS_FOLDER]);

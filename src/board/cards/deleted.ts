@@ -2,18 +2,18 @@
 import { deletedFiles } from '../../app/history/pastFiles.js';
 import { showId } from '../../core/model/ids.js';
 import { reviveFile } from '../../tree/versions/deleted.js';
+import type { Replica } from '../../repo/replica.js';
 import { parseFileId } from './card.js';
 import type { BoardSession } from './session.js';
 import type { DeletedFileList } from './types.js';
 
 const FILES_SHOWN = 200;
 
-export async function loadDeletedFiles(session: BoardSession): Promise<DeletedFileList> {
-  const all = await session.live.read(() => deletedFiles(session.repository.replica));
-  const files = all.slice(0, FILES_SHOWN).map(({ node, ...file }) => ({
-    id: showId(node),
-    ...file,
-  }));
+export function loadDeletedFiles(replica: Replica): DeletedFileList {
+  const all = deletedFiles(replica);
+  const files = all
+    .slice(0, FILES_SHOWN)
+    .map(({ node, ...file }) => ({ id: showId(node), ...file }));
   return { files, total: all.length };
 }
 

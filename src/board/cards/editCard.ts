@@ -2,6 +2,7 @@
  * Changes cards. An edit names the version that its author saw, and is merged with everything that
  * came since. Nothing is overwritten: if two people changed the same place, it becomes a conflict.
  */
+import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { createWorknode, removeWorknode, type ChangeCommitter } from '../../tree/commit/edit.js';
@@ -163,16 +164,13 @@ function hasRuleForNames(schema: Schema, where: string): boolean {
 /** The folder with most cards, of those in which this device may create files. */
 function usualFolder({ replica, work }: Repository, files: readonly FileSummary[]): string {
   const schema = schemaOrEmpty(work);
-  const counts = new Map<string, number>();
-  for (const file of files.filter((one) => isTask(schema, one))) {
-    const folder = parentPath(file.entry.path);
-    counts.set(folder, (counts.get(folder) ?? 0) + 1);
-  }
+  const cards = files.filter((one) => isTask(schema, one));
+  const byFolder = groupBy(cards, ({ entry }) => parentPath(entry.path));
   const { type, folder: declared } = placeOfNewTasks(schema);
   const place = declared.replace(/\/$/, '');
   const folders = [
     ...(hasRuleForNames(schema, place) ? [place] : []),
-    ...[...counts].sort(([, a], [, b]) => b - a).map(([folder]) => folder),
+    ...[...byFolder].sort(([, a], [, b]) => b.length - a.length).map(([folder]) => folder),
     type === undefined ? 'tasks' : place,
   ];
   const mayCreateIn = (folder: string): boolean =>

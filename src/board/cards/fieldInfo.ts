@@ -1,4 +1,5 @@
 /** Describes the fields that `wn.yaml` declares, for the board's forms and columns. */
+import { getOrInsert } from '../../core/collections.js';
 import { isMap, isScalar, toJson, type FieldValue } from '../../tree/fields/field.js';
 import type { FieldSpec } from '../../tree/fields/fieldSpec.js';
 import type { Schema } from '../../tree/fields/schema.js';
@@ -12,15 +13,10 @@ const STATUSES = ['todo', 'doing', 'done'];
 /** The fields of all file types in `wn.yaml`. If two have the same name, the first one wins. */
 export function declaredFields({ types }: Schema): readonly FieldInfo[] {
   const fields = new Map<string, FieldInfo>();
-  for (const type of types) {
-    for (const [name, spec] of type.fields) {
-      if (!fields.has(name)) fields.set(name, fieldInfo(name, spec));
-    }
-  }
-  if (!fields.has(STATUS)) {
-    return [{ name: STATUS, kind: 'register', values: STATUSES }, ...fields.values()];
-  }
-  return [...fields.values()];
+  for (const [name, spec] of types.flatMap((type) => [...type.fields]))
+    getOrInsert(fields, name, () => fieldInfo(name, spec));
+  if (fields.has(STATUS)) return [...fields.values()];
+  return [{ name: STATUS, kind: 'register', values: STATUSES }, ...fields.values()];
 }
 
 /** The names of fields with a fixed list of values, `status` first. */

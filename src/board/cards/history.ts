@@ -54,16 +54,8 @@ function toHistoryEntry(
       hasDifferences: false,
     }));
     const files = new Set(ops.filter(({ type }) => type !== 'folder').map(({ id }) => id)).size;
-    return {
-      commit,
-      by: authorOnBoard(author),
-      time,
-      message: msg,
-      changed,
-      files,
-      event: null,
-      undoable: false,
-    };
+    const by = authorOnBoard(author);
+    return { commit, by, time, message: msg, changed, files, event: null, undoable: false };
   }
   const commits = commitsOfEntry(replica, listed);
   const isLarge =

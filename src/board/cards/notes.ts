@@ -1,4 +1,5 @@
 /** Lists, searches and reads all files of the workspace, not only its cards. */
+import { memoize } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { encodeText } from '../../core/text/textForm.js';
@@ -47,12 +48,10 @@ export function searchNotes(
 ): NoteSearch {
   const words = typedWords(typed);
   const hasAllWords = allWordsMatcher(words);
-  const folders = new Map<string, string>();
-  const found = files.filter(({ entry: { path, name }, words: text }) => {
-    const folder = path.slice(0, -name.length);
-    if (!folders.has(folder)) folders.set(folder, foldText(folder));
-    return hasAllWords(text, folders.get(folder) ?? '');
-  });
+  const foldFolder = memoize(Infinity, foldText);
+  const found = files.filter(({ entry: { path, name }, words: text }) =>
+    hasAllWords(text, foldFolder(path.slice(0, -name.length))),
+  );
   const hits = bestHits(found, words).map(({ entry, title }) => ({
     id: showId(entry.node),
     path: entry.path,

@@ -1,5 +1,5 @@
 /** Decides what a browser keeps for use without a network, and tells it what has changed. */
-import { memoize } from '../../core/collections.js';
+import { getOrInsert, memoize } from '../../core/collections.js';
 import { showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Schema } from '../../tree/fields/schema.js';
@@ -89,8 +89,7 @@ export class CopyReader {
     const { replica, work } = repository;
     this.schema = schemaOrEmpty(work);
     this.cards = new CardReader(replica, this.schema);
-    this.plan = plans.get(all) ?? planCopy(replica, this.schema, all);
-    plans.set(all, this.plan);
+    this.plan = getOrInsert(plans, all, () => planCopy(replica, this.schema, all));
     this.mayEditAll = replica.author.may(['write'], [replica.root]);
   }
 
@@ -157,14 +156,11 @@ export class CopyReader {
       ...(strongFields.length > 0 && { strongFields }),
       ...(leftOut !== undefined && { leftOut }),
     };
-    if (!this.declarations.has(type))
-      this.declarations.set(
-        type,
-        shortDigest(JSON.stringify(formFields(this.schema, path, new Map()))),
-      );
+    const digestOfType = (): string =>
+      shortDigest(JSON.stringify(formFields(this.schema, path, new Map())));
     const rest = [
       file.digest,
-      this.declarations.get(type),
+      getOrInsert(this.declarations, type, digestOfType),
       this.mayEditAll || replica.author.may(['write'], [node]),
       summary.claimedBy && claimOnCard(this.repository, file.entry),
       this.cards.conflictsOf(node).map((conflict) => toCardConflict(replica, conflict)),

@@ -46,16 +46,8 @@ export class BoardPairing {
     const relay = ways.find((way) => way.relay !== null)?.relay ?? null;
     const flag = relay === null ? '' : ` --relay ${shellQuoteIfNeeded(showRelayLocation(relay))}`;
     const isLocalOnly = ways.every(({ name }) => name === 'lan');
-    const command = `wn join ${words}${flag}`;
-    this.status = {
-      state: 'waiting',
-      words,
-      command,
-      expires,
-      isLocalOnly,
-      deviceName: null,
-      remark: null,
-    };
+    const shown = { words, command: `wn join ${words}${flag}`, expires, isLocalOnly };
+    this.status = { state: 'waiting', ...shown, deviceName: null, remark: null };
   }
 
   /** Resolves once the words no longer work. */

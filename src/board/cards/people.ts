@@ -1,10 +1,9 @@
 /** Lists and revokes the devices and open invitations of a workspace, for the board. */
 import { ALL_RIGHTS, countRights } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
-import { parseDevice, showId } from '../../core/model/ids.js';
+import { parseDevice } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import {
-  rightResult,
   type RightResult,
   whyInvalidText,
   showTimeOrNull,
@@ -13,7 +12,7 @@ import {
 import { backgroundStatus } from '../../app/findings/backgroundStatus.js';
 import { remoteStatusText } from '../../app/remotes/lag.js';
 import { remoteStatuses } from '../../app/remotes/remotes.js';
-import { allCaps, capByPrefix } from '../../app/rights/chains.js';
+import { allCaps, capByPrefix, capResult } from '../../app/rights/chains.js';
 import { listDevices } from '../../app/rights/devices.js';
 import { RevocationPlan } from '../../app/rights/revocationPlan.js';
 import { CapHolderLookup } from '../../app/rights/holders.js';
@@ -37,9 +36,9 @@ const RIGHTS_IN_WORDS: Readonly<Record<string, string>> = {
 
 export async function loadDevicesAndInvitations(
   repository: Repository,
-  nowMs: number,
 ): Promise<Omit<DevicesAndInvitations, 'pairing'>> {
   const { replica } = repository;
+  const nowMs = replica.ports.clock.wallMs();
   const background = await backgroundStatus(repository);
   const remotes = (await remoteStatuses(replica)).map((remote) => remoteStatusText(remote, nowMs));
 
@@ -102,18 +101,16 @@ function pendingIn(replica: Replica, plan: RevocationPlan): readonly Invitation[
     .filter(({ id, cap }) => !used.has(id) && holders.kindOf(cap.aud) === 'ticket')
     .filter((signed) => whyNotInForce(replica, signed) === null)
     .map((signed) => {
-      const giver = holders.giverOf(signed);
-      const by = giver === null ? null : holders.show(giver);
-      const granted = rightResult(replica, signed);
+      const { cap: id, by, byName, ...granted } = capResult(replica, holders, signed);
       // Every ticket has `delegate`, to pass its rights on to the device that joins.
       const act =
         granted.act.length === countRights(ALL_RIGHTS)
           ? granted.act
           : granted.act.filter((right) => right !== 'delegate');
       return {
-        id: showId(signed.id),
+        id,
         right: rightInWords({ ...granted, act }),
-        invitedBy: by && { device: by.device, name: by.deviceName },
+        invitedBy: by === null ? null : { device: by, name: byName },
         until: showTimeOrNull(signed.cap.exp),
         revocable: plan.mayEnd(signed),
       };

@@ -4,6 +4,7 @@
  * are plain text, and the page must not treat them as HTML.
  */
 import type { Json } from '../common/fields.js';
+import type { ExcerptPart } from '../common/search.js';
 
 export type { Json };
 
@@ -201,12 +202,7 @@ export interface NoteSearch {
 export interface NoteSearchHit extends LinkedFile {
   readonly title: string;
   /** The words around the first match. */
-  readonly excerpt: readonly TextPart[];
-}
-
-export interface TextPart {
-  readonly text: string;
-  readonly isMarked: boolean;
+  readonly excerpt: readonly ExcerptPart[];
 }
 
 // History

@@ -13,12 +13,8 @@ import { commitsOfEntry, filesChangedBy } from './history.js';
 import type { UndoChangeResult } from './types.js';
 
 /** Throws `invalid` for a strong commit. */
-export async function findOrdinaryCommit(
-  replica: Replica,
-  commit: string,
-  nowMs: number,
-): Promise<CommitRef> {
-  const found = await resolveRevision(replica, commit, nowMs);
+export async function findOrdinaryCommit(replica: Replica, commit: string): Promise<CommitRef> {
+  const found = await resolveRevision(replica, commit, replica.ports.clock.wallMs());
   if (found.commit !== null) return found.commit;
   throw new WnError('invalid', 'a decision of the consensus group can’t be undone here', {
     hint: `nothing was changed; to see how: wn undo ${commit.slice(0, 10)}`,
@@ -33,9 +29,8 @@ export async function undoChange(
   { replica, own }: Repository,
   commit: string,
   scope: { readonly only: NodeId } | { readonly files: number },
-  nowMs: number,
 ): Promise<UndoChangeResult> {
-  const ref = await findOrdinaryCommit(replica, commit, nowMs);
+  const ref = await findOrdinaryCommit(replica, commit);
   const files = filesChangedBy(replica, commitsOfEntry(replica, ref));
   if ('only' in scope && [...files].some((node) => node !== scope.only)) {
     throw new WnError('invalid', 'this change affects other files, so the card doesn’t undo it', {

@@ -1,6 +1,6 @@
 /** Lists claims and jobs for the board, and claims or releases cards for its users. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { nullOn } from '../../core/errors.js';
 import { claimPath, ownTokenOn, renewClaim } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
@@ -21,9 +21,9 @@ import type { BoardSession } from './session.js';
 const CARD_LEASE_MS = 60 * 60_000;
 const STEP_CHARS_MAX = 200;
 
-export function loadClaimsAndJobs(repository: Repository, nowMs: number): ClaimsAndJobs {
+export function loadClaimsAndJobs(repository: Repository): ClaimsAndJobs {
   const { replica } = repository;
-  const jobs = listJobs(replica, nowMs).map((shown): JobSummary => {
+  const jobs = listJobs(replica, replica.ports.clock.wallMs()).map((shown): JobSummary => {
     const { job: name, state, waits = null, command, attempt } = shown;
     const { wake = null, woken = false } = findJob(replica, name)?.job ?? {};
     const question = wake === null || woken ? null : wake.question;
@@ -76,12 +76,9 @@ export async function claimCard({ group, repository }: BoardSession, id: string)
   const options = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS, handsIn: true };
   const held = claimOn(repository.replica, node);
   if (held !== null && isClaimedHere(repository, node, held)) {
-    try {
-      return void (await renewClaim(group, held.token, options));
-    } catch (error) {
-      // The lease may have ended without this copy knowing.
-      if (!(error instanceof WnError) || error.code !== 'fenced') throw error;
-    }
+    // The lease may have ended without this copy knowing.
+    const renewed = await renewClaim(group, held.token, options).catch(nullOn('fenced'));
+    if (renewed !== null) return;
   }
   await claimPath(group, path, options);
 }

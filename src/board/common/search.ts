@@ -41,7 +41,7 @@ export function bestHits<T extends { readonly nameWords: string }>(
   return best.map(({ file }) => file);
 }
 
-interface ExcerptPart {
+export interface ExcerptPart {
   readonly text: string;
   readonly isMarked: boolean;
 }

@@ -26,7 +26,7 @@ export function Column(props: Props) {
   const name = columnLabel(board, column);
   return (
     <section class={isTarget ? 'column is-target' : 'column'} data-column={index} aria-label={name}>
-      <header>
+      <header class="row">
         <ColumnName board={board} column={column} />
         {setAdding && (
           <IconButton
@@ -55,7 +55,7 @@ export function columnLabel({ by }: Board, { value }: Cards): string {
 export function ColumnName({ board, column }: { board: Board; column: Cards }) {
   const part = columnPositionFraction(board, column);
   return (
-    <h2>
+    <h2 class="row">
       {part !== null && <ProgressRing part={part} />}
       <span class="cut" dir="auto">
         {columnLabel(board, column)}

@@ -24,7 +24,7 @@ export function FilterBar({ pageState: { filter, sort }, board, info, remark }: 
           <option value={text} />
         ))}
       </datalist>
-      <label class="by">
+      <label class="row by">
         <span>Columns</span>
         <select
           value={board?.by}
@@ -35,7 +35,7 @@ export function FilterBar({ pageState: { filter, sort }, board, info, remark }: 
           ))}
         </select>
       </label>
-      <label class="by sort">
+      <label class="row by sort">
         <span>Order</span>
         <select
           value={sort}

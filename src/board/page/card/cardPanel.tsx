@@ -71,7 +71,7 @@ export function CardPanel({ id, info }: { id: string; info: WorkspaceInfo | unde
       onKeyDown={({ key }) => key === 'Escape' && navigateTo({ card: '' })}
       {...(card && takesFiles(card) && fileTargetProps(addFiles))}
     >
-      <header>
+      <header class="row">
         <span class="path cut" dir="auto">
           {card?.path}
         </span>

@@ -41,7 +41,7 @@ export function OwnClaim({ card }: { card: Card }) {
   if (card.claim?.yours !== true) return null;
   const { until } = card.claim;
   return (
-    <p class="own-claim soft">
+    <p class="soft">
       {Date.parse(until) > nowMs
         ? `You have it, ${showTimeLeft(until, nowMs)}.`
         : 'Your claim has run out.'}{' '}

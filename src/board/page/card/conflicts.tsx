@@ -66,6 +66,11 @@ async function resolve(
 
 export function ConflictChoice({ file, conflict, isLocked }: ChoiceProps) {
   const nowMs = useNow();
+  const keepButton = (keep: ResolveConflictRequest['keep'], label: string) => (
+    <button type="button" disabled={isLocked} onClick={() => void resolve(file, conflict, keep)}>
+      {label}
+    </button>
+  );
   return (
     <div class="conflict">
       <h3>{question(conflict)}</h3>
@@ -80,26 +85,12 @@ export function ConflictChoice({ file, conflict, isLocked }: ChoiceProps) {
               {time !== null && `, ${showTimeAgo(time, nowMs)}`}
               {index === 0 && ' · shows now'}
             </p>
-            <button
-              type="button"
-              disabled={isLocked}
-              onClick={() => void resolve(file, conflict, keep)}
-            >
-              {buttonLabel(conflict, value, index === 0)}
-            </button>
+            {keepButton(keep, buttonLabel(conflict, value, index === 0))}
           </div>
         ))}
       </div>
       {conflict.kind === 'body' && (
-        <p class="answers">
-          <button
-            type="button"
-            disabled={isLocked}
-            onClick={() => void resolve(file, conflict, 'both')}
-          >
-            Keep both, as two files
-          </button>
-        </p>
+        <p class="answers">{keepButton('both', 'Keep both, as two files')}</p>
       )}
     </div>
   );

@@ -141,26 +141,21 @@ function DateInput({ id, card, field, value, isLocked, change }: FieldControlPro
 
 function Counter({ id, field, value, isLocked, change }: FieldControlProps) {
   const number = Number(value ?? 0);
-  const name = fieldLabel(field.name);
+  const stepButton = (step: number, sign: string, words: string) => (
+    <button
+      type="button"
+      disabled={isLocked}
+      aria-label={`${fieldLabel(field.name)}: ${words}`}
+      onClick={() => change(number + step)}
+    >
+      {sign}
+    </button>
+  );
   return (
     <div class="counter" role="group" aria-labelledby={`${id}-label`}>
-      <button
-        type="button"
-        disabled={isLocked}
-        aria-label={`${name}: one less`}
-        onClick={() => change(number - 1)}
-      >
-        −
-      </button>
+      {stepButton(-1, '−', 'one less')}
       <output id={id}>{number}</output>
-      <button
-        type="button"
-        disabled={isLocked}
-        aria-label={`${name}: one more`}
-        onClick={() => change(number + 1)}
-      >
-        +
-      </button>
+      {stepButton(1, '+', 'one more')}
     </div>
   );
 }

@@ -70,10 +70,7 @@ export function ListFieldControl({ id, card, field, value, isLocked, change }: F
           value={typed.text}
           onInput={({ currentTarget }) => typed.type(currentTarget.value)}
           onBlur={() => add(typed.text.trim() || null)}
-          onKeyDown={(event) => {
-            if (event.key !== 'Enter') return;
-            add(typed.text.trim() || null);
-          }}
+          onKeyDown={({ key }) => key === 'Enter' && add(typed.text.trim() || null)}
         />
       )}
       {field.kind === 'refs' && typed.text !== '' && (

@@ -5,7 +5,7 @@ import type { Card } from '../../api.js';
 import { storedDraft, storeDraft } from '../data/drafts.js';
 import { queueCardEdit } from '../data/edits.js';
 import { notify } from '../data/notices.js';
-import { RenderedText } from '../markdown/renderedText.js';
+import { RenderedText } from '../markdown/markdown.js';
 import { contentUrl, isPicture } from '../data/files.js';
 import { withTick, type CheckboxTick } from '../data/ticks.js';
 import { useTextDraft } from './useTextDraft.js';

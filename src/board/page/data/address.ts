@@ -25,16 +25,11 @@ export interface PageState {
   readonly at: string;
 }
 
-const NAMES = {
-  view: 'view',
-  filter: 'query',
-  by: 'by',
-  sort: 'sort',
-  search: 'search',
-  who: 'who',
-  card: 'card',
-  at: 'at',
-} as const;
+const TEXT_PARTS = ['filter', 'by', 'sort', 'search', 'who', 'card', 'at'] as const;
+
+function parameterOf(part: (typeof TEXT_PARTS)[number]): string {
+  return part === 'filter' ? 'query' : part;
+}
 
 export const pageState = new Store<PageState>(read());
 
@@ -42,17 +37,9 @@ addEventListener('popstate', () => pageState.set(read()));
 
 function read(): PageState {
   const given = new URLSearchParams(location.search);
-  const view = given.get(NAMES.view);
-  return {
-    view: VIEWS.find((name) => name === view) ?? 'board',
-    filter: given.get(NAMES.filter) ?? '',
-    by: given.get(NAMES.by) ?? '',
-    sort: given.get(NAMES.sort) ?? '',
-    search: given.get(NAMES.search) ?? '',
-    who: given.get(NAMES.who) ?? '',
-    card: given.get(NAMES.card) ?? '',
-    at: given.get(NAMES.at) ?? '',
-  };
+  const view = VIEWS.find((name) => name === given.get('view')) ?? 'board';
+  const texts = TEXT_PARTS.map((part) => [part, given.get(parameterOf(part)) ?? '']);
+  return { view, ...Object.fromEntries(texts) } as PageState;
 }
 
 function changedState(change: Partial<PageState>): PageState {
@@ -62,10 +49,8 @@ function changedState(change: Partial<PageState>): PageState {
 export function urlWithPageState(change: Partial<PageState>): string {
   const { view, ...rest } = changedState(change);
   const given = new URLSearchParams();
-  if (view !== 'board') given.set(NAMES.view, view);
-  for (const name of ['filter', 'by', 'sort', 'search', 'who', 'card', 'at'] as const) {
-    if (rest[name] !== '') given.set(NAMES[name], rest[name]);
-  }
+  if (view !== 'board') given.set('view', view);
+  for (const part of TEXT_PARTS) if (rest[part] !== '') given.set(parameterOf(part), rest[part]);
   // `?` alone would leave a question mark in the address.
   const query = given.toString();
   return query === '' ? location.pathname : `?${query}`;

@@ -42,7 +42,7 @@ const brokenUploads = new Set<string>();
 
 export async function startSendingEdits(): Promise<void> {
   await loadTypedValues();
-  upgradeStoredEdits((edit) => void storeTyped(edit.key, edit));
+  upgradeStoredEdits();
   sending = 'idle';
   connectionStateStore.subscribe(() => void sendPendingEdits());
   await sendPendingEdits();

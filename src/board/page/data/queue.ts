@@ -1,7 +1,7 @@
 /** The queue of changes, as the page shows it. `edits.ts` adds to it and sends it. */
 import { EDIT_KEY_PREFIX, upgradedEdit, type PendingEdit } from './pending.js';
 import { Store } from './store.js';
-import { typedValues } from './typedStorage.js';
+import { storeTyped, typedValues } from './typedStorage.js';
 
 /** What cards show on top of the server's state, oldest first. */
 export const pendingEdits = new Store<readonly PendingEdit[]>([]);
@@ -22,12 +22,12 @@ export function unsentEdits(): readonly PendingEdit[] {
   return storedEdits().filter(({ refusal }) => refusal === undefined);
 }
 
-/** Stores the edits of an earlier version of the page in today's form, through `store`. */
-export function upgradeStoredEdits(store: (edit: PendingEdit) => void): void {
+/** Stores the edits of an earlier version of the page in today's form. */
+export function upgradeStoredEdits(): void {
   const all = unsentEdits();
   for (const [at, old] of all.entries()) {
     const upgraded = upgradedEdit(old, all.slice(0, at));
-    if (upgraded !== old) store(upgraded);
+    if (upgraded !== old) void storeTyped(upgraded.key, upgraded);
   }
 }
 

@@ -39,7 +39,7 @@ function OpenDialog() {
       aria-label={title}
       onClose={() => isDeviceDialogOpen.set(false)}
     >
-      <div class="unsent-head">
+      <div class="row unsent-head">
         <h2>{title}</h2>
         <IconButton icon="close" label="Close" onClick={() => dialog.current!.close()} />
       </div>
@@ -82,7 +82,7 @@ function StoredData() {
       {warning !== null && <p class="hint">{warning}</p>}
       {install === 'installed' ? <CopyFacts /> : <p>{WHY_NO_COPY[install]}</p>}
       {(install === 'installed' || install === 'off') && (
-        <label class="choice">
+        <label class="row choice">
           <input
             type="checkbox"
             checked={install === 'installed'}

@@ -26,7 +26,7 @@ export function UnsentList({
   const refused = texts.flatMap(({ edit }) => (edit?.refusal === undefined ? [] : edit));
   return (
     <section class="unsent" aria-label="Unsent text">
-      <div class="unsent-head">
+      <div class="row unsent-head">
         <h3>Not sent</h3>
         <CopyButton label="Copy all" text={asPlainText(texts)} />
       </div>
@@ -49,7 +49,7 @@ function UnsentItem({ item, mayDecide }: { item: UnsentText; mayDecide: boolean 
   const isRefused = edit?.refusal !== undefined;
   return (
     <li>
-      <div class="unsent-head">
+      <div class="row unsent-head">
         <strong class="cut" dir="auto">
           {title}
         </strong>

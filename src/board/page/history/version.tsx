@@ -1,6 +1,6 @@
 /** A file as it was after a change. */
 import type { Card, EarlierVersion } from '../../api.js';
-import { RenderedText } from '../markdown/renderedText.js';
+import { RenderedText } from '../markdown/markdown.js';
 import { fieldLabel, showValue } from '../data/format.js';
 import { useQuery } from '../data/query.js';
 

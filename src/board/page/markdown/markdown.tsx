@@ -1,7 +1,10 @@
 /** Shows Markdown. The parser is a third of the page's code, and is loaded after the board is shown. */
 import { useLayoutEffect } from 'preact/hooks';
 
+import type { Card } from '../../api.js';
 import { Store, useStore } from '../data/store.js';
+import { isMarkdown } from '../data/files.js';
+import type { CheckboxTick } from '../data/ticks.js';
 import type { MarkdownProps } from './renderMarkdown.js';
 
 type Renderer = typeof import('./renderMarkdown.js');
@@ -26,4 +29,17 @@ export function Markdown(props: MarkdownProps) {
   ) : (
     <loaded.RenderedMarkdown {...props} />
   );
+}
+
+interface RenderedProps {
+  readonly card: Card;
+  readonly text: string;
+  readonly onTick?: ((tick: CheckboxTick) => void) | undefined;
+}
+
+/** A text of a file, as Markdown or as plain text. */
+export function RenderedText({ card, text, onTick }: RenderedProps) {
+  // Markdown would show a broken front matter as a heading, and hide its mistake.
+  if (!isMarkdown(card.path) || card.broken) return <pre tabIndex={0}>{text}</pre>;
+  return <Markdown file={card.id} text={text} title={card.title} onTick={onTick} />;
 }

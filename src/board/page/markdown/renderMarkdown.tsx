@@ -88,12 +88,12 @@ function parseOrNull(text: string): ParsedMarkdown | null {
 
 const WRAPPERS = { strong: 'strong', em: 'em', del: 'del', highlight: 'mark' } as const;
 const CALLOUT = /^\[!([\w-]+)[^\]\n]*\]([+-]?)/;
-const CALLOUT_TONES = {
-  good: /^(tip|hint|important|success|check|done)$/,
-  warning: /^(warning|caution|attention|question|help|faq)$/,
-  danger: /^(danger|error|bug|failure|fail|missing)$/,
-  plain: /^(quote|cite|example)$/,
-};
+const CALLOUT_STYLES = [
+  { tone: 'good', icon: 'tick', types: /^(tip|hint|important|success|check|done)$/ },
+  { tone: 'warning', icon: 'conflict', types: /^(warning|caution|attention|question|help|faq)$/ },
+  { tone: 'danger', icon: 'conflict', types: /^(danger|error|bug|failure|fail|missing)$/ },
+  { tone: 'plain', icon: 'info', types: /^(quote|cite|example)$/ },
+] as const;
 
 class TokenRenderer {
   private embeds = 0;
@@ -229,27 +229,17 @@ class TokenRenderer {
     const end = inline.findIndex((token) => token.type === 'br');
     const titled = end < 0 ? inline : inline.slice(0, end);
     const text = decode(opening!.raw.slice(mark.length)).trimStart();
-    const tone = Object.entries(CALLOUT_TONES).find(([, types]) =>
-      types.test(type.toLowerCase()),
-    )?.[0];
+    const style = CALLOUT_STYLES.find(({ types }) => types.test(type.toLowerCase()));
     const [Box, Title] =
       folding === '' ? (['div', 'div'] as const) : (['details', 'summary'] as const);
     return (
       <Box
-        class={`callout is-${tone ?? 'info'}`}
+        class={`callout is-${style?.tone ?? 'info'}`}
         dir="auto"
         {...(folding === '+' && { open: true })}
       >
         <Title class="callout-title">
-          <Icon
-            name={
-              tone === 'warning' || tone === 'danger'
-                ? 'conflict'
-                : tone === 'good'
-                  ? 'tick'
-                  : 'info'
-            }
-          />
+          <Icon name={style?.icon ?? 'info'} />
           <span>
             {text === '' && titled.length === 0
               ? fieldLabel(type.toLowerCase())

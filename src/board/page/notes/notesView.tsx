@@ -24,7 +24,7 @@ export function NotesView({
     <main class="notes">
       <h1 class="hidden">Notes</h1>
       <div class="notes-side">
-        <div class="notes-tools">
+        <div class="row notes-tools">
           <SearchBox part="search" label="Search" placeholder="Search names and text" />
           {mayWrite && (
             <IconButton

@@ -47,13 +47,13 @@ export function showTimeLeft(until: string, nowMs: number): string {
   return hours > 0 ? `${hours} h${rest} left` : `${minutes} min left`;
 }
 
-/** Returns the current time, and renders the component again every `everyMs`. */
-export function useNow(everyMs = 30_000): number {
+/** Returns the current time, and renders the component again twice a minute. */
+export function useNow(): number {
   const [nowMs, setNow] = useState(Date.now);
   useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), everyMs);
+    const timer = setInterval(() => setNow(Date.now()), 30_000);
     return () => clearInterval(timer);
-  }, [everyMs]);
+  }, []);
   return nowMs;
 }
 

@@ -26,8 +26,16 @@ export function JobRow({ job, info }: { job: JobSummary; info: WorkspaceInfo | u
   const { name, state, command, attempt, waits } = job;
   const isUnderWay = ['queued', 'running', 'waiting', 'cancelling'].includes(state);
   const path = `jobs/${encodeURIComponent(name)}`;
-  const post = (action: string, result: string): void =>
-    void postAndReport(`${path}/${action}`, {}, result);
+  const actionButton = (label: 'Cancel' | 'Retry', result: string) => (
+    <button
+      type="button"
+      aria-label={`${label} ${name}`}
+      onClick={() => void postAndReport(`${path}/${label.toLowerCase()}`, {}, result)}
+    >
+      {label}
+    </button>
+  );
+  const mayCancel = isUnderWay && state !== 'cancelling' && info?.rights.write;
   return (
     <li class="job">
       <div class="line">
@@ -42,24 +50,8 @@ export function JobRow({ job, info }: { job: JobSummary; info: WorkspaceInfo | u
           <span class="job-name">{name}</span>
           <code class="cut">{command.join(' ')}</code>
         </button>
-        {isUnderWay && state !== 'cancelling' && info?.rights.write && (
-          <button
-            type="button"
-            aria-label={`Cancel ${name}`}
-            onClick={() => post('cancel', `${name} cancelled.`)}
-          >
-            Cancel
-          </button>
-        )}
-        {!isUnderWay && info?.rights.execute && (
-          <button
-            type="button"
-            aria-label={`Retry ${name}`}
-            onClick={() => post('retry', `${name} is queued again.`)}
-          >
-            Retry
-          </button>
-        )}
+        {mayCancel && actionButton('Cancel', `${name} cancelled.`)}
+        {!isUnderWay && info?.rights.execute && actionButton('Retry', `${name} is queued again.`)}
       </div>
       {isOpen && (
         <div class="output">
