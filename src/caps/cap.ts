@@ -207,17 +207,14 @@ export function signCap(cap: Cap, signer: Signer): SignedCap & { readonly sig: U
   return { id, cap, sig: signer.sign(fromHex(id)) };
 }
 
-/** The creator's capability, the root of all others in the workspace. */
-export function rootCap(ws: WorkspaceId, creator: DeviceId): SignedCap {
-  return impliedCap(ws, creator, creator);
+/** The roots that a genesis commit implies, the creator's first. */
+export function rootCaps(ws: WorkspaceId, creator: DeviceId, recovery: DeviceId | null) {
+  const holders = recovery === null ? [creator] : [creator, recovery];
+  return holders.map((holder) => rootCap(ws, creator, holder));
 }
 
-/** The root capability of the recovery key that genesis names. */
-export function recoveryCap(ws: WorkspaceId, creator: DeviceId, recovery: DeviceId): SignedCap {
-  return impliedCap(ws, creator, recovery);
-}
-
-function impliedCap(ws: WorkspaceId, creator: DeviceId, holder: DeviceId): SignedCap {
+/** A root capability, from which all others descend: the creator's, or the recovery key's. */
+export function rootCap(ws: WorkspaceId, creator: DeviceId, holder = creator): SignedCap {
   const cap: Cap = {
     ws,
     iss: creator,

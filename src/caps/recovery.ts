@@ -1,6 +1,6 @@
 /**
  * The recovery key's file: text that people can keep, print and type in again. It holds the seed of
- * the key that genesis names. `recoveryCap` is that key's capability.
+ * the key that genesis names. `rootCaps` has that key's capability.
  */
 import { concat, fromBase32, fromHex, toBase32, toHex, utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';

@@ -7,7 +7,7 @@
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
 import { id, identityCodec, record, validated, type Decoded } from '../core/encoding/codec.js';
 import { whyBadPublicKey } from '../core/model/crypto.js';
-import { WnError } from '../core/errors.js';
+import { orNull, WnError } from '../core/errors.js';
 import { CAP_REQUEST_BYTES_MAX } from '../core/limits.js';
 import { decodeLine, encodeLine, type MailedLineFormat } from '../core/encoding/mailedLine.js';
 import { asName } from '../core/model/op.js';
@@ -35,12 +35,9 @@ export function decodeCapRequest(text: string): CapRequest {
     });
   }
   if (typeof payload === 'string') throw invalid('is damaged or cut short');
-  try {
-    return REQUEST.decode(decodeCanonical(payload, CAP_REQUEST_BYTES_MAX));
-  } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-    throw invalid('was not made by wn');
-  }
+  const request = orNull(() => REQUEST.decode(decodeCanonical(payload, CAP_REQUEST_BYTES_MAX)));
+  if (request === null) throw invalid('was not made by wn');
+  return request;
 }
 
 function invalid(what: string): WnError {

@@ -18,7 +18,7 @@
 import { logId, NO_WORKSPACE, nodeId, rootNode } from '../core/model/ids.js';
 import type { CapId, CommitId, DeviceId, NodeId, WorkspaceId } from '../core/model/ids.js';
 import type { OpGroup, Header } from '../core/model/commit.js';
-import { WnError } from '../core/errors.js';
+import { rethrowIfBug } from '../core/errors.js';
 import { hlcMs } from '../core/model/hlc.js';
 import {
   CAP_GRANTS_PER_COMMIT_MAX,
@@ -252,8 +252,7 @@ function carriedCaps(groups: DecodedCommit['groups']): readonly ReceivedCap[] | 
       try {
         caps.push(decodeCap(op.cap, op.sig));
       } catch (error) {
-        if (!(error instanceof WnError)) throw error;
-        return deniedVerdict('malformed_cap', error.message);
+        return deniedVerdict('malformed_cap', rethrowIfBug(error).message);
       }
     }
   }
@@ -313,9 +312,8 @@ function withOwnCreations(
   { header, groups }: DecodedCommit,
   authority: Pick<AuthorizationLookup, 'creationChainOf'>,
 ): CreationChainOf {
-  if (!groups.some((group) => group?.ops.some(isCreate) ?? false)) {
+  if (!groups.some((group) => group?.ops.some(({ op }) => op === 'create')))
     return (node) => authority.creationChainOf(node);
-  }
   const own = new Map<NodeId, readonly NodeId[] | null>();
   const creationChainOf: CreationChainOf = (node) =>
     own.has(node) ? (own.get(node) ?? null) : authority.creationChainOf(node);
@@ -328,10 +326,6 @@ function withOwnCreations(
     });
   }
   return creationChainOf;
-}
-
-function isCreate(op: Op): boolean {
-  return op.op === 'create';
 }
 
 interface Judge {

@@ -31,13 +31,8 @@ interface Arrival {
 export async function prepareArrivalsFile(replica: ReplicaState): Promise<void> {
   const { history, ports } = replica;
   const size = await ports.storage.size(PATH);
-  if (size === null) {
-    noteArrivals(
-      replica,
-      history.allLogs().map((log) => history.logIdOf(log)),
-    );
-  }
-  if (size !== null && size > ARRIVALS_FILE_BYTES_MAX) await thinOut(replica);
+  if (size === null) noteArrivals(replica, history.allLogIds());
+  else if (size > ARRIVALS_FILE_BYTES_MAX) await thinOut(replica);
 }
 
 /**

@@ -527,7 +527,7 @@ export class CommitAuthor {
    */
   private adjacentEpoch(old: LogId, start: string): Epoch {
     const { history, device, ports } = this.replica;
-    const others = history.allLogs().map((record) => history.logIdOf(record));
+    const others = history.allLogIds();
     for (;;) {
       const epoch = start + toHex(ports.rng.bytes(8)).slice(start.length);
       if (areAdjacent(logId(device, epoch), old, others)) return epoch;

@@ -5,14 +5,14 @@
 import { checkCommit, type Commit } from '../core/model/commit.js';
 import { groupBy } from '../core/collections.js';
 import { orNull } from '../core/errors.js';
-import { SEGMENT_BYTES_MAX } from '../core/limits.js';
-import { encodePayload, RECORD_HEAD_BYTES } from '../core/model/frame.js';
+import { encodePayload } from '../core/model/frame.js';
 import type { LogId } from '../core/model/ids.js';
+import { segmentAt } from './damage/segments.js';
+import { commitsInRange } from './history/change.js';
 import { saveFormerText } from './index/formerTexts.js';
 import type { CommitRef, History } from './history/history.js';
 import { incompleteCommits, whyIncomplete } from './history/incomplete.js';
-import { stageSegments } from './log/rewrite.js';
-import { encodeSegment } from './log/segment.js';
+import { layOutSegment, stageSegments } from './log/rewrite.js';
 import { whyForged, withStandIns } from './purge/standIns.js';
 import type { Replica } from './replica.js';
 
@@ -58,21 +58,11 @@ function completedSegment(
   first: number,
   whole: ReadonlyMap<number, Commit>,
 ): readonly Uint8Array[] {
-  const streams: Uint8Array[] = [];
-  const isInSegment = (seq: number): boolean =>
-    history.record({ log, seq })?.position.segment === first;
-  for (let seq = first; isInSegment(seq);) {
-    const start = history.place({ log, seq });
-    const payloads: Uint8Array[] = [];
-    for (let bytes = encodeSegment(start, []).byteLength; bytes < SEGMENT_BYTES_MAX; seq++) {
-      if (!isInSegment(seq)) break;
-      const stored = history.commit({ log, seq });
-      const { header, groups } = whole.get(seq) ?? stored;
-      const payload = encodePayload({ ...stored, header, groups }, history.place({ log, seq }));
-      payloads.push(payload);
-      bytes += RECORD_HEAD_BYTES + payload.byteLength;
-    }
-    streams.push(encodeSegment(start, payloads));
-  }
-  return streams;
+  const { last } = segmentAt(history, log, first)!;
+  const commits = commitsInRange({ log, first, last }).map((at) => {
+    const [stored, place] = [history.commit(at), history.place(at)];
+    const { header, groups } = whole.get(at.seq) ?? stored;
+    return { place, payload: encodePayload({ ...stored, header, groups }, place) };
+  });
+  return layOutSegment(commits).streams;
 }

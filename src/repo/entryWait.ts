@@ -17,7 +17,7 @@ import {
   type EntryMark,
 } from '../core/model/entryMark.js';
 import type { LogId } from '../core/model/ids.js';
-import { decodeSeq, encodeSeq } from './index/records.js';
+import { encodeSeq } from './index/records.js';
 import { key, type Key } from './index/tables.js';
 import type { ReplicaState } from './replicaState.js';
 
@@ -25,6 +25,7 @@ import type { ReplicaState } from './replicaState.js';
 const PATH = 'waiting';
 /** The start of a wait that is over, but whose commits may not be folded yet. */
 const GIVEN_UP = 0;
+const SINCE = key.meta('entryWait');
 
 export class EntryWait {
   private isUnsaved = false;
@@ -78,7 +79,7 @@ export class EntryWait {
     const { sinceMs } = this;
     if (sinceMs === null) return;
     this.isUnsaved ||= sinceMs !== GIVEN_UP;
-    this.replica.tables.remove(sinceKey());
+    this.replica.tables.remove(SINCE);
   }
 
   /**
@@ -88,7 +89,7 @@ export class EntryWait {
   async resume(): Promise<void> {
     const { ports, tables } = this.replica;
     const text = Buffer.from((await ports.storage.read(PATH)) ?? []).toString('latin1');
-    tables.put(sinceKey(), encodeSeq(/^\d{1,14}$/.test(text) ? Number(text) : GIVEN_UP));
+    tables.put(SINCE, encodeSeq(/^\d{1,14}$/.test(text) ? Number(text) : GIVEN_UP));
   }
 
   /** Call this before the commits are written. */
@@ -127,18 +128,13 @@ export class EntryWait {
   }
 
   private get sinceMs(): number | null {
-    const since = this.replica.tables.get(sinceKey());
-    return since === undefined ? null : decodeSeq(since);
+    return this.replica.tables.number(SINCE);
   }
 
   private change(sinceMs: number): void {
-    this.replica.tables.put(sinceKey(), encodeSeq(sinceMs));
+    this.replica.tables.put(SINCE, encodeSeq(sinceMs));
     this.isUnsaved = true;
   }
-}
-
-function sinceKey(): Key {
-  return key.meta('entryWait');
 }
 
 function namedKey(log: LogId): Key {

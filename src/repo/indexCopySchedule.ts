@@ -2,8 +2,8 @@
  * Decides when a new synced copy of the index (`indexCopy.ts`) pays. Making it compresses the index's
  * texts, and the logs are sealed at the same time. So small commands never wait for compression.
  */
-import { WnError } from '../core/errors.js';
-import { decodeSeq, encodeSeq } from './index/records.js';
+import { rethrowIfBug } from '../core/errors.js';
+import { encodeSeq } from './index/records.js';
 import { key } from './index/tables.js';
 import { saveIndexCopy } from './indexCopy.js';
 import { withWriterLock } from './lock.js';
@@ -88,7 +88,7 @@ export class IndexCopySchedule {
     this.compactions = replica.tables.compactions;
     if (!isTooOld || replica.damage !== null) return;
     // The healing decides what becomes of damaged segments.
-    if (!replica.knownDamage.isAny) await unlessFailing(() => sealLogs(replica, SEALED_BYTES_MIN));
+    if (!replica.knownDamage.isAny) await sealLogs(replica, SEALED_BYTES_MIN).catch(rethrowIfBug);
     await this.save();
   }
 
@@ -97,21 +97,18 @@ export class IndexCopySchedule {
     const { replica, work } = this;
     this.lastMs = replica.ports.clock.monotonicMs();
     this.foldedBytes = 0;
-    await unlessFailing(async () => {
-      await saveIndexCopy(replica);
-      replica.tables.mark(key.meta('copiedWork'), encodeSeq(work));
-    });
+    await saveIndexCopy(replica)
+      .then(() => replica.tables.mark(key.meta('copiedWork'), encodeSeq(work)))
+      .catch(rethrowIfBug);
   }
 
   /** Takes the lock. If another process has it, that one's next write finds that the copy is due. */
   async saveAtEnd(): Promise<void> {
     const { ports, tables } = this.replica;
-    await unlessFailing(() =>
-      withWriterLock(ports, 0, async () => {
-        tables.renew();
-        if (!tables.isWiped) await this.saveIfDue();
-      }),
-    );
+    await withWriterLock(ports, 0, async () => {
+      tables.renew();
+      if (!tables.isWiped) await this.saveIfDue();
+    }).catch(rethrowIfBug);
   }
 
   /** Call this for an index that was just restored from the copy. */
@@ -137,15 +134,6 @@ export class IndexCopySchedule {
   }
 
   private read(name: 'work' | 'copiedWork'): number {
-    const bytes = this.replica.tables.get(key.meta(name));
-    return bytes === undefined ? 0 : decodeSeq(bytes);
-  }
-}
-
-async function unlessFailing(work: () => Promise<unknown>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    if (!(error instanceof WnError)) throw error;
+    return this.replica.tables.number(key.meta(name)) ?? 0;
   }
 }

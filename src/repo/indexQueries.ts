@@ -2,14 +2,13 @@
  * The questions that other layers ask the index. They get ids and records, never keys, so a table
  * can change its layout without them.
  */
-import type { CapId, DeviceId, LogId, NodeId } from '../core/model/ids.js';
+import type { CapId, NodeId } from '../core/model/ids.js';
 import { summaryRows, type FieldSummary, type SummaryRow } from './fold/fieldSummaries.js';
 import { decodeNode, type NodeRecord } from './fold/node.js';
 import { declarationsFrom, strongIndexSeenAt } from './fold/seen.js';
 import type { CommitRef, History } from './history/history.js';
 import { autosavesNear, type Autosave } from './index/autosaves.js';
 import { childrenNamed, childrenOf, namesakeGroups, type Child } from './index/children.js';
-import { citedCapRanges, type CitedCapRange } from './index/citations.js';
 import { nodesEverBelow } from './index/places.js';
 import { key, type TableName, type Tables } from './index/tables.js';
 import {
@@ -133,17 +132,8 @@ export class IndexQueries {
     return declarationsFrom(this.tables, this.history, from);
   }
 
-  citedCapRanges(log: LogId): readonly CitedCapRange[] {
-    return citedCapRanges(this.tables, log);
-  }
-
   hasPendingCommits(): boolean {
     return this.tables.hasPrefix(key.table('pending'));
-  }
-
-  /** Devices that have a capability or a name. */
-  devices(): readonly DeviceId[] {
-    return this.idsIn('device');
   }
 
   caps(): readonly CapId[] {
@@ -151,7 +141,6 @@ export class IndexQueries {
   }
 
   private idsIn(name: TableName): string[] {
-    const table = key.table(name);
-    return Array.from(this.tables.prefix(table), ([at]) => at.slice(table.length));
+    return this.tables.suffixes(key.table(name));
   }
 }

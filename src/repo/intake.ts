@@ -15,7 +15,7 @@ import { blobWritesInOps } from './blobs/wanted.js';
 import { EntryWait } from './entryWait.js';
 import { strongIndexDeclaredIn } from './fold/seen.js';
 import { isLargeCommit } from './fold/ops.js';
-import { commitKey, type CommitRef } from './history/history.js';
+import { commitKey, refOfCommit, type CommitRef } from './history/history.js';
 import { noteIfIncomplete } from './history/incomplete.js';
 import { addToHistoryTables } from './historyTables.js';
 import { forgetAutosave } from './index/autosaves.js';
@@ -103,10 +103,7 @@ export class CommitIntake {
     }
     const { groups } = this.replica.fold;
     if (this.kept.size < PENDING_KEPT_MAX && !isLargeCommit(commit) && !this.replica.ports.isBare)
-      this.kept.set(commitKey({ log: commit.log, seq: commit.header.seq }), [
-        commit,
-        groups.of(commit),
-      ]);
+      this.kept.set(commitKey(refOfCommit(commit)), [commit, groups.of(commit)]);
     groups.release(commit);
     this.mayWait = true;
     if (history.log(commit.log)?.folded === commit.header.seq - 1) this.noteAwaitedDep(commit);
@@ -196,9 +193,7 @@ export class CommitIntake {
   /** The logs with pending commits. It may also name one whose last was folded just now. */
   waitingLogs(): readonly LogId[] {
     const { tables, history } = this.replica;
-    return [...tables.prefix(key.table('pending'))].map(([at]) =>
-      history.logOfNumber(parseInt(at.slice(2), 16)),
-    );
+    return tables.suffixes(key.table('pending')).map((at) => history.logOfNumber(parseInt(at, 16)));
   }
 
   /**
@@ -353,12 +348,12 @@ export class CommitIntake {
     if (state !== 'held') fold.apply(commit, state === 'live');
     addToHistoryTables(this.replica, commit, groups, state === 'live');
     if (state === 'dead') authority.noteIfAwaiting(commit, groups);
-    const cutting = authority.revocations.takeCut({ log: commit.log, seq: commit.header.seq });
+    const cutting = authority.revocations.takeCut(refOfCommit(commit));
     if (changed.length + cutting.length > 0)
       this.rejudging.push(this.rejudge([...changed, ...cutting]));
     if (isRestampedEpoch(commit.header.epoch)) {
       this.restamped = null;
-      this.rejudging.push(this.rejudgeOriginals([{ log: commit.log, seq: commit.header.seq }]));
+      this.rejudging.push(this.rejudgeOriginals([refOfCommit(commit)]));
     }
     this.entryWait.noteFolded(commit);
     this.onFold(commit.log);

@@ -85,7 +85,7 @@ async function restore(ports: ReplicaPorts): Promise<Replica | null> {
   await removeBootId(ports);
   if (!(await restoreIndexCopy(ports))) return null;
   return complete(ports, ({ tables, indexCopy }) => {
-    for (const [at] of [...tables.prefix(key.untilReboot(''))]) tables.remove(at);
+    tables.removeAll(key.untilReboot(''));
     indexCopy.noteRestored();
   });
 }

@@ -8,7 +8,6 @@ import { decodeCap, type ReceivedCap } from '../caps/cap.js';
 import { revokesChain } from '../caps/revocation.js';
 import { authorizeCommit, type DecodedCommit } from '../caps/verdict.js';
 import { orNull } from '../core/errors.js';
-import type { NodeId } from '../core/model/ids.js';
 import type { LogPosition, Op } from '../core/model/op.js';
 import type { ReplicaState } from './replicaState.js';
 
@@ -60,7 +59,7 @@ function rightsIn({ authority }: ReplicaState, commits: readonly DecodedCommit[]
   const lookup = {
     ...view,
     isRevoked: (chain: CapChain, at: LogPosition | null) => authority.isRevoked(chain, at),
-    creationChainOf: (node: NodeId) => authority.creationChainOf(node),
+    creationChainOf: authority.creationChainOf,
   };
   const revocations = commits
     .filter((commit) => opsOf(commit).some(({ op }) => op === 'revoke'))

@@ -9,9 +9,9 @@ import type { Commit } from '../core/model/commit.js';
 import { logId } from '../core/model/ids.js';
 import { indexFormerTexts } from './index/formerTexts.js';
 import type { CommitWithDiskPosition } from './history/history.js';
-import { encodeSeq, PRESENCE_MARKER } from './index/records.js';
+import { encodeSeq } from './index/records.js';
 import { INDEX_VERSION, key, TABLE_NAMES } from './index/tables.js';
-import { forbidResuming, INDEX_VERSION_REBUILDING } from './index/version.js';
+import { forbidResuming, INDEX_VERSION_REBUILDING, markAsRebuilding } from './index/version.js';
 import { removeIndexCopies } from './indexCopy.js';
 import { reportRebuild } from './lock.js';
 import { damage } from './log/records.js';
@@ -51,18 +51,15 @@ export async function renewIndex(
   change?: () => Promise<void>,
 ): Promise<void> {
   const { tables, ports } = replica;
-  forbidResuming(tables);
-  tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
+  markAsRebuilding(tables);
   await reportRebuild(ports, 0);
   await removeIndexCopies(ports.storage);
   await ports.storage.remove(KEPT_STARTING_POINT);
   await change?.();
   const before = replica.index.nodes();
-  for (const table of TABLE_NAMES) {
-    for (const [at] of [...tables.prefix(key.table(table))]) tables.remove(at);
-  }
+  for (const table of TABLE_NAMES) tables.removeAll(key.table(table));
   // Some of these worknodes may no longer exist, and then their files must be removed.
-  for (const node of before) tables.put(key.dirty(node), PRESENCE_MARKER);
+  for (const node of before) tables.setFlag(key.dirty(node));
   tables.put(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
   tables.put(key.meta('resumable'), encodeSeq(INDEX_VERSION));
   tables.put(key.meta('renewed'), mark);

@@ -65,8 +65,8 @@ export class Replica extends ReplicaState {
   readonly author: CommitAuthor;
   readonly pacer: FoldPacer;
   readonly indexCopy: IndexCopySchedule;
+  readonly forks = new ForkRepair(this);
   private readonly lock: InProcessSharedLock;
-  private forkRepair: ForkRepair | null = null;
   private openLedger: LedgerPort | undefined;
   private grouped = false;
   private generation = '';
@@ -120,28 +120,23 @@ export class Replica extends ReplicaState {
   /** A fold that needs a damaged commit can't be finished. A fold from the start ends before it. */
   private renewAfterDamage(): Promise<void> {
     this.abandon();
-    return this.renewAfterCut(() => Promise.resolve());
+    return this.renewAfterCut();
   }
 
   /** Like `renew`, for a `change` that rewrites the logs. Nothing of the old index stays on disk. */
-  async renewInNewFile(change: () => Promise<void>): Promise<void> {
-    await this.renew(async () => {
-      this.rewrites += 1;
+  renewInNewFile(change: () => Promise<void>): Promise<void> {
+    return this.renewAfterCut(async () => {
       await change();
       this.fold.groups.forget();
       await this.tables.replace(await this.ports.openIndex(true));
       this.tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
-    }).finally(() => (this.rewrites += 1));
+    });
   }
 
   /** Like `renew`, for a `change` that takes commits out of the logs. */
-  async renewAfterCut(change: () => Promise<void>): Promise<void> {
+  async renewAfterCut(change?: () => Promise<void>): Promise<void> {
     this.rewrites += 1;
     await this.renew(change).finally(() => (this.rewrites += 1));
-  }
-
-  get forks(): ForkRepair {
-    return (this.forkRepair ??= new ForkRepair(this));
   }
 
   /** Undefined for a copy without a strong log. */
@@ -327,7 +322,7 @@ export class Replica extends ReplicaState {
   async flush(signer: Signer | null, extra: readonly FileAppend[] = []): Promise<void> {
     this.intake.rejudgeAll();
     await this.intake.entryWait.save();
-    if (!this.hasRaisedFormat && this.history.hasTeamFormat) await this.raiseFormat();
+    await this.raiseFormatIfUpgraded();
     if (this.unwritten) {
       await writeCommits(this, signer, extra);
       this.author.noteWritten();
@@ -341,7 +336,8 @@ export class Replica extends ReplicaState {
   }
 
   /** Locks earlier programs out of this copy before the upgrade to format 4 is on its disk. */
-  private async raiseFormat(): Promise<void> {
+  private async raiseFormatIfUpgraded(): Promise<void> {
+    if (this.hasRaisedFormat || !this.history.hasTeamFormat) return;
     await raiseRepositoryFormat(this.ports.storage, FORMAT_FOR_TEAMS);
     this.hasRaisedFormat = true;
   }
@@ -398,9 +394,9 @@ export class Replica extends ReplicaState {
    * the index. If the process ends before `flush`, the next one that opens the index folds the rest.
    */
   async savePart(): Promise<void> {
-    if (!this.hasRaisedFormat && this.history.hasTeamFormat) await this.raiseFormat();
+    await this.raiseFormatIfUpgraded();
     await this.pacer.mergeTexts();
-    this.tables.put(key.meta('partial'), PRESENCE_MARKER);
+    this.tables.setFlag(key.meta('partial'));
     this.isPartial = true;
     this.writeIndex();
     const folded = this.history.commitCount() - this.view.waiting().pending;
@@ -454,7 +450,7 @@ export class Replica extends ReplicaState {
   }
 
   markOutdated(node: NodeId): void {
-    if (!this.tables.has(key.dirty(node))) this.tables.put(key.dirty(node), PRESENCE_MARKER);
+    if (!this.tables.has(key.dirty(node))) this.tables.setFlag(key.dirty(node));
   }
 
   /** Notes that the files of these worknodes are up to date. */

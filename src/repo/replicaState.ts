@@ -131,8 +131,7 @@ export class ReplicaState {
 
   /** The workspace's first commit. Null if it isn't here yet. */
   get genesis(): Commit | null {
-    if (this.first?.id === this.ws) return this.first;
-    this.first = this.history.genesis();
+    if (this.first?.id !== this.ws) this.first = this.history.genesis();
     return this.first;
   }
 
@@ -147,7 +146,7 @@ export class ReplicaState {
 
   /** Worknodes that changed since the files were last updated. */
   dirtyNodes(): readonly NodeId[] {
-    return Array.from(this.tables.prefix(key.table('dirty')), ([at]) => at.slice(2));
+    return this.tables.suffixes(key.table('dirty'));
   }
 
   hasDirtyNodes(): boolean {

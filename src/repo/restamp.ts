@@ -12,6 +12,7 @@ import type { NodeId } from '../core/model/ids.js';
 import type { Op } from '../core/model/op.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
 import { CommitRepeater, type LogMove } from './forks/repeat.js';
+import { commitsInRange } from './history/change.js';
 import type { CommitRef, History } from './history/history.js';
 import {
   candidatesForOriginal,
@@ -32,7 +33,7 @@ export interface RestampResult {
 /** Repeats the pending commits of a log from `first` on, in a new log. The caller flushes. */
 export async function restampCommits(replica: Replica, first: CommitRef): Promise<RestampResult> {
   const { history, author, fold } = replica;
-  const link = newestFoldedBefore(history, first);
+  const link = history.causality.newestFolded({ log: first.log, seq: first.seq - 1 });
   const shift = first.seq - (link === null ? 0 : link.seq + 1);
   await author.startNewLog({ epochStart: startOfRestampedEpoch(shift), link });
   const move = { ...first, into: author.writingLog(), shift };
@@ -60,17 +61,8 @@ export async function restampCommits(replica: Replica, first: CommitRef): Promis
 }
 
 function commitsFrom(history: History, { log, seq: first }: CommitRef): readonly Commit[] {
-  const length = (history.log(log)?.stored.seq ?? -1) + 1 - first;
-  return Array.from({ length }, (_, at) => history.commitOnce({ log, seq: first + at }));
-}
-
-function newestFoldedBefore(history: History, { log, seq }: CommitRef): CommitRef | null {
-  const record = history.log(log);
-  if (record === null) return null;
-  const folded = Math.min(record.folded, seq - 1);
-  if (folded >= record.firstSeq) return { log, seq: folded };
-  const { link } = record;
-  return link && newestFoldedBefore(history, { log: link.log, seq: link.seq + 1 });
+  const last = history.log(log)?.stored.seq ?? -1;
+  return commitsInRange({ log, first, last }).map((at) => history.commitOnce(at));
 }
 
 function hasItsBase(history: History, op: Extract<Op, { op: 'text' }>, first: CommitRef): boolean {
@@ -105,11 +97,8 @@ export async function dropRestampedOriginals(replica: Replica, made: LogRecord):
     const end = { log: first.log, seq: first.seq - 1 };
     const endSignature = history.record(end) && history.commit(end).sig;
     const move: LogMove = { ...first, epoch: made.epoch, into, endSignature };
-    await dropOriginals(
-      replica,
-      [move],
-      originals.map(({ id }) => id),
-    );
+    const ids = originals.map(({ id }) => id);
+    await dropOriginals(replica, [move], ids);
     return;
   }
 }

@@ -3,7 +3,7 @@
  * and judged by `authority`. `sync` handles frames, credit and connections.
  */
 import { checkCommit, verifyCommit, type Commit, type OpGroup } from '../core/model/commit.js';
-import { orNull, WnError } from '../core/errors.js';
+import { orNull, rethrowIfBug, WnError } from '../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../core/model/frame.js';
 import { logId, type CapId, type CommitId } from '../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS, SYNC_RUN_BYTES_TARGET } from '../core/limits.js';
@@ -451,8 +451,7 @@ function checkPayload(
     const why = whyIncomplete(commit) ?? whyForged(purges, commit);
     return why === null ? { commit, groups, place, payload } : { seq, id: commit.id, why };
   } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-    return { seq, id: null, why: error.message };
+    return { seq, id: null, why: rethrowIfBug(error).message };
   }
 }
 

@@ -15,14 +15,7 @@ import { isControlOp } from '../../src/core/model/op.js';
 import type { Rng } from '../../src/core/ports.js';
 import { parseRights } from '../../src/caps/acts.js';
 import type { CapLookup, CapTerms } from '../../src/caps/attenuate.js';
-import {
-  capId,
-  encodeCap,
-  recoveryCap,
-  rootCap,
-  type Cap,
-  type SignedCap,
-} from '../../src/caps/cap.js';
+import { capId, encodeCap, rootCap, type Cap, type SignedCap } from '../../src/caps/cap.js';
 import {
   authorizeCommit,
   type AuthorizationLookup,
@@ -65,7 +58,7 @@ export const genesis: Commit = genesisCommit([
 export const WS = genesis.id;
 export const ROOT = rootNode(WS);
 export const ROOT_CAP = rootCap(WS, creator.publicKey);
-export const RECOVERY_CAP = recoveryCap(WS, creator.publicKey, recovery.publicKey);
+export const RECOVERY_CAP = rootCap(WS, creator.publicKey, recovery.publicKey);
 
 export function genesisCommit(ops: readonly Op[], change: Partial<Header> = {}): Commit {
   const header = {

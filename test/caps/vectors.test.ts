@@ -3,13 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fromHex, toHex } from '../../src/core/bytes.js';
 import { WnError } from '../../src/core/errors.js';
 import { verifyChain, type CapLookup } from '../../src/caps/attenuate.js';
-import {
-  decodeCap,
-  encodeCap,
-  recoveryCap,
-  rootCap,
-  type ReceivedCap,
-} from '../../src/caps/cap.js';
+import { decodeCap, encodeCap, rootCap, type ReceivedCap } from '../../src/caps/cap.js';
 import { decodeTicket } from '../../src/caps/ticket.js';
 import { outcome } from './fixtures.js';
 
@@ -36,7 +30,7 @@ const file = new URL('../vectors/caps.json', import.meta.url);
 const vectors = JSON.parse(readFileSync(file, 'utf8')) as Vectors;
 
 const ROOT = rootCap(vectors.workspace, vectors.creator);
-const RECOVERY = recoveryCap(vectors.workspace, vectors.creator, vectors.recovery);
+const RECOVERY = rootCap(vectors.workspace, vectors.creator, vectors.recovery);
 
 function judge(chain: readonly ReceivedCap[]): string {
   const leaf = chain[chain.length - 1];

@@ -80,7 +80,7 @@ export function listDevicesByTicket(replica: Replica, options: PageOptions): Pag
 function allDevices(replica: Replica): readonly DeviceResult[] {
   const holders = new CapHolderLookup(replica);
   const written = lastWrites(replica);
-  const devices = new Set([replica.device, ...written.keys(), ...replica.index.devices()]);
+  const devices = new Set([replica.device, ...written.keys(), ...replica.authority.allDevices()]);
   return [...devices]
     .filter((device) => holders.kindOf(device) === 'device')
     .map((device) => deviceResult(replica, holders, device, written.get(device)))

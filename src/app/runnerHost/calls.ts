@@ -4,7 +4,7 @@
  */
 import { parseJson } from '../../core/encoding/json.js';
 import { NODE_ID_CODEC } from '../../consensus/strong/actions.js';
-import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/entry.js';
+import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/request.js';
 import { asArray, type Canonical } from '../../core/encoding/canonical.js';
 import {
   bytes,

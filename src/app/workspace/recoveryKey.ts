@@ -1,7 +1,7 @@
 /** Reads a recovery key, which has every right in its workspace. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { recoveryCap, type SignedCap } from '../../caps/cap.js';
+import { rootCap, type SignedCap } from '../../caps/cap.js';
 import { parseRecoveryKey } from '../../caps/recovery.js';
 import { capOfEnrolment } from '../../caps/roster/roster.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
@@ -46,7 +46,7 @@ export function readRecoveryKey(
     });
   }
   if (ws === replica.ws && genesis?.recovery === key.publicKey) {
-    return { key, root: recoveryCap(ws, genesis.creator, key.publicKey) };
+    return { key, root: rootCap(ws, genesis.creator, key.publicKey) };
   }
   throw new WnError('denied', 'that recovery key is of another workspace', {
     hint: `nothing was changed; this one is ${showId(replica.ws)}`,

@@ -5,6 +5,7 @@
  *
  *   greeting = [member, id, seat]      the dialler, then the id and seat that it wants to reach
  */
+import { getOrInsert } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { id, record, uint } from '../../core/encoding/codec.js';
 import { rethrowIfBug } from '../../core/errors.js';
@@ -75,9 +76,7 @@ export class MemberLinks {
   }
 
   private link(member: Member): Link {
-    const known = this.links.get(member.id) ?? new Link(member, this.options);
-    this.links.set(member.id, known);
-    return known;
+    return getOrInsert(this.links, member.id, () => new Link(member, this.options));
   }
 }
 

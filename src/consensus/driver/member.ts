@@ -225,21 +225,7 @@ export class RunningMember {
     this.outbox.heard(read, from.id);
     switch (read.frame) {
       case 'raft':
-        if (read.message.from !== from.id || read.message.to !== this.options.id) return;
-        if (
-          isLeaderClockTooFarAhead(
-            read.message,
-            this.options.clock.wallMs(),
-            this.overlay.last.timeMs,
-          )
-        ) {
-          return;
-        }
-        if (this.isBelowFloor(read.message)) return;
-        this.peers.met(from);
-        this.leadership.heard(read.message);
-        this.inbox.push(read.message);
-        return this.kick();
+        return this.takeRaft(read.message, from);
       case 'vote':
         if (read.vote.member === from.id) this.certifier.count(read.vote);
         return this.kick();
@@ -264,6 +250,17 @@ export class RunningMember {
     }
   }
 
+  private takeRaft(message: Message, from: GroupMember): void {
+    const { id, clock } = this.options;
+    if (message.from !== from.id || message.to !== id) return;
+    if (isLeaderClockTooFarAhead(message, clock.wallMs(), this.overlay.last.timeMs)) return;
+    if (this.isBelowFloor(message)) return;
+    this.peers.met(from);
+    this.leadership.heard(message);
+    this.inbox.push(message);
+    this.kick();
+  }
+
   /** True for a candidate that may lack entries which this member has confirmed and then lost. */
   private isBelowFloor({ type, logTerm: term, index }: Message): boolean {
     const isRequest = type === 'MsgVote' || type === 'MsgPreVote';
@@ -282,16 +279,12 @@ export class RunningMember {
   private tick(): void {
     if (this.stopped) return;
     this.cancelTick = this.options.clock.after(this.options.tickMs, () => {
-      this.raftTick();
+      this.ticks += 1;
+      if (this.isLeader) this.certifier.remind(this.log.lastIndex(), this.committed);
+      this.certifier.askIfStuck();
+      this.kick();
       this.tick();
     });
-  }
-
-  private raftTick(): void {
-    this.ticks += 1;
-    if (this.isLeader) this.certifier.remind(this.log.lastIndex(), this.committed);
-    this.certifier.askIfStuck();
-    this.kick();
   }
 
   private kick(): void {

@@ -1,4 +1,5 @@
 /** Looks up the group's other members and their addresses. */
+import { setBounded } from '../../core/collections.js';
 import { STRONG_MEMBERS_MAX } from '../limits.js';
 import { membersOf } from '../strong/configuration.js';
 import type { Member, MemberId } from '../strong/types.js';
@@ -18,9 +19,7 @@ export class MemberDirectory {
 
   met(caller: Member): void {
     this.callers.delete(caller.id);
-    this.callers.set(caller.id, caller);
-    const [oldest] = this.callers.keys();
-    if (this.callers.size > STRONG_MEMBERS_MAX && oldest !== undefined) this.callers.delete(oldest);
+    setBounded(this.callers, caller.id, caller, STRONG_MEMBERS_MAX);
   }
 
   /** Includes members that are about to leave, because the change may need their votes. */

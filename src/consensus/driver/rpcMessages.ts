@@ -44,7 +44,7 @@ import {
   STRONG_RPC_CBOR_ITEMS_MAX,
   STRONG_MEMBERS_MAX,
 } from '../limits.js';
-import { SIGNED_REQUEST_CODEC } from '../strong/entry.js';
+import { SIGNED_REQUEST_CODEC } from '../strong/request.js';
 import { ATTESTATIONS_CODEC, INQUIRY_FIELD_CODECS } from '../strong/fresh.js';
 
 const CALL_OPTIONS = {

@@ -32,7 +32,7 @@ import { isInterruptedAppend } from '../../core/model/tornTail.js';
 import { limitSize, type EntryId } from '../raft/entries.js';
 import type { ConfState, RaftEntry, HardState, Index, LogStorage, Term } from '../raft/types.js';
 import { raftConfState } from '../strong/configuration.js';
-import { RAFT_ENTRY_FIELD_CODECS, typeNumber } from '../strong/entry.js';
+import { RAFT_ENTRY_FIELD_CODECS } from '../strong/entry.js';
 import { groupId } from '../strong/group.js';
 import type { Ledger } from '../ledger/ledger.js';
 import type { GroupId } from '../strong/types.js';
@@ -333,6 +333,6 @@ function hardRecord({ term, vote, commit }: HardState): Canonical {
   return [0, term, vote, commit];
 }
 
-function entryRecord({ index, term, type, data }: RaftEntry): Canonical {
-  return [1, index, term, typeNumber(type), data];
+function entryRecord(entry: RaftEntry): Canonical {
+  return [1, ...ENTRY.encode(entry)];
 }

@@ -28,7 +28,8 @@ import { STRONG_FRAME_BYTES_MAX } from '../limits.js';
 import { newMessage } from '../raft/messages.js';
 import type { Message, MessageType } from '../raft/types.js';
 import { CERTIFICATE_CODEC, VOTE_CODEC } from '../strong/certificate.js';
-import { RAFT_ENTRY_FIELD_CODECS, SIGNED_REQUEST_CODEC } from '../strong/entry.js';
+import { RAFT_ENTRY_FIELD_CODECS } from '../strong/entry.js';
+import { SIGNED_REQUEST_CODEC } from '../strong/request.js';
 
 const { index: _index, term: _term, ...BODY } = RAFT_ENTRY_FIELD_CODECS;
 

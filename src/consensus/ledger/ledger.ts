@@ -565,20 +565,7 @@ export class Ledger {
   }
 
   private async proof(index: number): Promise<Proof> {
-    let entry: StrongEntry | null = null;
-    for await (const { record } of this.readFrom(index)) {
-      if (record.record === 'entry') {
-        const { term, type, data } = record;
-        entry ??= { index, term, type, data };
-        continue;
-      }
-      assert(entry !== null, () => `the offset of entry ${index} points to a certificate`);
-      return this.proofBy(record.certificate, entry);
-    }
-    throw ledgerDamageError(
-      this.ledgerIndex.logOffset(index),
-      'the certificate after it is missing',
-    );
+    return this.proofBy(await this.certificateOf(index), this.entry(index));
   }
 
   private async reportFork(evidence: EquivocationEvidence): Promise<never> {

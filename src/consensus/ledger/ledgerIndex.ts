@@ -3,23 +3,17 @@
  * entry's position, hash, request id and outcome, and the tree's hashes. Missing files are rebuilt
  * from the log. A checkpoint writes them first and the state (`strong/state`) last.
  */
-import {
-  asArray,
-  asBytes,
-  asUint,
-  decodeCanonical,
-  encodeCanonical,
-  fromUint64,
-} from '../../core/encoding/canonical.js';
-import { concat, equalBytes, fromHex, cachedFromHex, toHex } from '../../core/bytes.js';
-import { decodeHlc } from '../../core/model/commit.js';
-import { assert, WnError } from '../../core/errors.js';
+import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
+import { bufferOf, concat, equalBytes, fromHex } from '../../core/bytes.js';
+import { bytes, hex, id, nullable, record, uint } from '../../core/encoding/codec.js';
+import { HLC_CODEC } from '../../core/model/commit.js';
+import { assert, orNull, WnError } from '../../core/errors.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import { FRAME_BYTES_MAX } from '../../core/limits.js';
 import type { Path, Storage } from '../../core/ports.js';
 import type { Basis } from '../strong/basis.js';
-import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
+import { CERTIFICATE_CODEC } from '../strong/certificate.js';
 import { entryLeafHash, initialChainHash, type Leaf } from '../strong/entry.js';
 import { initialState, type Evaluation } from '../strong/evaluate.js';
 import {
@@ -30,7 +24,7 @@ import {
   inclusionPath,
   type MerkleFrontier,
 } from '../strong/merkle.js';
-import { decodeOutcome, encodeOutcome } from '../strong/outcome.js';
+import { OUTCOME_CODEC } from '../strong/outcome.js';
 import { hasCertificateEndingAt } from './records.js';
 import { BufferedIndexFile } from './sideFile.js';
 import { decodeState, encodeState } from './snapshot.js';
@@ -73,6 +67,22 @@ interface IndexedEntry extends SettledEntry {
   /** Known only for entries since the last checkpoint. */
   readonly basis?: Basis | undefined;
 }
+
+const OUTCOME = record('outcome', {
+  timeMs: uint('time'),
+  request: nullable(hex('request')),
+  author: nullable(id('author')),
+  hlc: nullable(HLC_CODEC),
+  outcomeHash: bytes('hash of the outcome', HASH_BYTES),
+  outcome: OUTCOME_CODEC,
+});
+
+/** The first record of a checkpoint. The state follows it. */
+const CHECKPOINT = record('checkpoint', {
+  logEnd: uint('end of the log'),
+  outcomeBytes: uint('length of the outcomes'),
+  certificate: nullable(CERTIFICATE_CODEC),
+});
 
 export class LedgerIndex {
   /** Results since the last checkpoint, kept decoded. */
@@ -180,14 +190,14 @@ export class LedgerIndex {
     const { index, timeMs } = state;
     const { request = null, author = null, hlc = null, basis } = asked ?? {};
     this.recent.push({ index, timeMs, request, author, hlc, outcome, leaf, basis });
-    const value = [
+    const value = OUTCOME.encode({
       timeMs,
-      asked === null ? null : fromHex(asked.request),
-      asked === null ? null : cachedFromHex(asked.author),
-      asked === null || asked.hlc === null ? null : fromUint64(asked.hlc),
-      leaf.outcome,
-      encodeOutcome(outcome),
-    ];
+      request,
+      author,
+      hlc,
+      outcomeHash: leaf.outcome,
+      outcome,
+    });
     this.outcomes.append(encodeRecord(encodeCanonical(value)));
   }
 
@@ -201,8 +211,8 @@ export class LedgerIndex {
       () => `the checkpoint is of entry ${state.index}, but ${this.count} entries are indexed`,
     );
     for (const file of [this.places, this.hashes, this.outcomes]) await file.write();
-    const certified = certificate === null ? null : encodeCertificate(certificate);
-    const head = encodeRecord(encodeCanonical([logEnd, this.outcomes.size, certified]));
+    const fields = CHECKPOINT.encode({ logEnd, outcomeBytes: this.outcomes.size, certificate });
+    const head = encodeRecord(encodeCanonical(fields));
     const bytes = encodeState(state, head);
     await this.storage.replace(LEDGER_CHECKPOINT_PATH, bytes);
     this.recent = [];
@@ -222,8 +232,7 @@ export class LedgerIndex {
       index > 0 && index <= this.count,
       () => `entry ${index} isn’t among the ${this.count} indexed entries`,
     );
-    const bytes = this.places.read((index - 1) * PLACE_BYTES, index * PLACE_BYTES);
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    return bufferOf(this.places.read((index - 1) * PLACE_BYTES, index * PLACE_BYTES));
   }
 
   /** Returns the offset of an entry's record in the log. */
@@ -251,23 +260,8 @@ export class LedgerIndex {
     if (to <= from || to > this.outcomes.size) throw this.damageError(PLACES);
     const record = readRecord(this.outcomes.read(from, to), 0);
     if (!record.ok) throw this.damageError(OUTCOMES);
-    const [time, request, author, hlc, outcomeHash, outcome] = asArray(
-      decodeCanonical(record.payload),
-      'outcome',
-      6,
-    );
-    return {
-      index,
-      timeMs: asUint(time, 'time'),
-      request: request === null ? null : toHex(asBytes(request, 'request', 32)),
-      author: author === null ? null : toHex(asBytes(author, 'author', 32)),
-      hlc: hlc === null ? null : decodeHlc(hlc),
-      outcome: decodeOutcome(outcome),
-      leaf: {
-        entry: this.entryHash(index),
-        outcome: asBytes(outcomeHash, 'hash of the outcome', HASH_BYTES),
-      },
-    };
+    const { outcomeHash, ...settled } = OUTCOME.decode(decodeCanonical(record.payload));
+    return { index, ...settled, leaf: { entry: this.entryHash(index), outcome: outcomeHash } };
   }
 
   /**
@@ -327,20 +321,8 @@ async function readCheckpoint(storage: Storage, group: GroupIdentity): Promise<C
   const bytes = await storage.read(LEDGER_CHECKPOINT_PATH);
   const record = bytes === null ? null : readRecord(bytes, 0, FRAME_BYTES_MAX);
   if (bytes === null || record?.ok !== true) return null;
-  try {
-    const [end, outcomeBytes, certificate] = asArray(
-      decodeCanonical(record.payload),
-      'checkpoint',
-      3,
-    );
-    const head = {
-      logEnd: asUint(end, 'end of the log'),
-      certificate: certificate === null ? null : decodeCertificate(certificate),
-    };
-    const state = decodeState(bytes.subarray(record.next), group);
-    return { state, head, outcomeBytes: asUint(outcomeBytes, 'length of the outcomes') };
-  } catch (error) {
-    if (error instanceof WnError) return null;
-    throw error;
-  }
+  return orNull(() => {
+    const { outcomeBytes, ...head } = CHECKPOINT.decode(decodeCanonical(record.payload));
+    return { state: decodeState(bytes.subarray(record.next), group), head, outcomeBytes };
+  });
 }

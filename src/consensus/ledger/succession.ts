@@ -10,13 +10,11 @@ import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { compareSuccessions } from '../../core/model/successions.js';
-import { signVote } from '../strong/certificate.js';
 import { chainedHash, earliestEntryTime, evaluate } from '../strong/evaluate.js';
 import { groupId } from '../strong/group.js';
-import { runForMove } from './appender.js';
+import { certificateFor, runForMove } from './appender.js';
 import { Ledger } from './ledger.js';
 import { LEDGER_CHECKPOINT_PATH } from './ledgerIndex.js';
-import { rootOf } from '../strong/merkle.js';
 import { decodeLedgerRecord, LEDGER_LOG_PATH, readRecords } from './records.js';
 import {
   capOfRecovery,
@@ -64,10 +62,9 @@ export async function recoverGroup(ledger: Ledger, options: RecoveryOptions): Pr
     evaluation.outcome.outcome === 'accepted',
     'the evaluation rejects the recovery entry that this device has just made',
   );
-  const { group, configuration, term, tree } = evaluation.state;
-  const ballot = { configuration: index, term, index, root: rootOf(tree) };
-  const { member, sig } = signVote(group.id, configuration, recovery.member.id, ballot, signer);
-  const certificate = { ...ballot, signatures: [{ member, sig }] };
+  // The new configuration certifies its own entry.
+  const alone = { member: recovery.member.id, signer, term: entry.term, nowMs };
+  const certificate = certificateFor(evaluation.state, evaluation.state, alone);
   await ledger.extend([{ evaluated: [{ entry, evaluation }], certificate }]);
 }
 

@@ -14,11 +14,12 @@ import { orNull } from '../../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
 import { whyInvalidCertificate, type CertificateFault } from '../strong/certificate.js';
 import {
+  findVoter,
   isJoint,
   leaveJointConfiguration,
+  loneVoterConfiguration,
   membersOf,
   sameConfiguration,
-  findVoter,
 } from '../strong/configuration.js';
 import { decodeEntryData, encodeLeaf, entryHash } from '../strong/entry.js';
 import { whyInvalidFreshness, type FreshnessFault } from '../strong/fresh.js';
@@ -175,8 +176,7 @@ function beginsAnew(walk: Walk, { entry, prev, leaf }: Proof, made: Configuratio
   if (group === null || !isAuthorizedRecovery(group, place, recovery)) return false;
   walk.recovered = { index: entry.index, predecessor };
   walk.group = toHex(leaf.entry);
-  const alone = { index: entry.index, voters: [member], outgoing: [], learners: [] };
-  return sameConfiguration(made, alone);
+  return sameConfiguration(made, loneVoterConfiguration(entry.index, member));
 }
 
 /** Any member can certify for a storage, so a move counts only by its administrator's signature. */
@@ -184,7 +184,7 @@ function isValidMove(walk: Walk, { entry, certificate }: Proof, made: Configurat
   const move = decodeMoveOrNull(entry.data);
   const group = move && identityFor(walk, move.by);
   if (move === null || group === null || certificate.configuration === made.index) return false;
-  const alone = { index: entry.index, voters: [move.member], outgoing: [], learners: [] };
+  const alone = loneVoterConfiguration(entry.index, move.member);
   return isAuthorizedMove(group, entry.index, move) && sameConfiguration(made, alone);
 }
 

@@ -62,12 +62,8 @@ export class AnsweredRequests {
   ) {}
 
   static stored(records: CheckpointRecords): AnsweredRequests {
-    return new AnsweredRequests(
-      records,
-      0,
-      AnsweredRequests.none.later,
-      AnsweredRequests.none.queue,
-    );
+    const { later, queue } = AnsweredRequests.none;
+    return new AnsweredRequests(records, 0, later, queue);
   }
 
   get size(): number {
@@ -99,13 +95,6 @@ export class AnsweredRequests {
     if (oldest === undefined) return this;
     if (this.left > 0) return new AnsweredRequests(stored, dropped + 1, later, queue);
     return new AnsweredRequests(null, 0, later.without(oldest.key), shifted(queue));
-  }
-
-  *[Symbol.iterator](): Generator<AnsweredRequest> {
-    for (let place = this.dropped; place < (this.stored?.count ?? 0); place++) {
-      yield this.decoded(place);
-    }
-    yield* inOrder(this.queue);
   }
 
   /** Yields the framed records of a checkpoint. */

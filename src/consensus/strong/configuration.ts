@@ -66,6 +66,10 @@ export function storageOf({ voters, outgoing }: Configuration): Member | null {
   return first?.device === STORAGE_DEVICE && voters.length + outgoing.length === 1 ? first : null;
 }
 
+export function loneVoterConfiguration(index: number, voter: Member): Configuration {
+  return { index, voters: [voter], outgoing: [], learners: [] };
+}
+
 const hashes = new WeakMap<Configuration, Uint8Array>();
 
 export function configurationHash(configuration: Configuration): Uint8Array {

@@ -10,13 +10,8 @@ import { concat, fromHex, cachedFromHex } from '../../core/bytes.js';
 import { hashEncoded } from '../../core/model/crypto.js';
 import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';
 import { leafHash } from './merkle.js';
-import { decodeSignedRequest, encodeSignedRequest } from './request.js';
+import { SIGNED_REQUEST_CODEC } from './request.js';
 import type { StrongEntryType, GroupId, SignedRequest } from './types.js';
-
-export const SIGNED_REQUEST_CODEC: Codec<SignedRequest> = {
-  encode: encodeSignedRequest,
-  decode: decodeSignedRequest,
-};
 
 const DATA = record('entry', {
   /** The leader's wall clock, but never less than the previous entry's time. */

@@ -25,6 +25,7 @@ import {
   enterJointConfiguration,
   isJoint,
   leaveJointConfiguration,
+  loneVoterConfiguration,
   membersOf,
   storageOf,
 } from './configuration.js';
@@ -40,21 +41,23 @@ import { recordsOfRosterRequest } from './rosterRequest.js';
 import { NodeStates } from './nodes.js';
 import { Trie } from './trie.js';
 import type { StrongState } from './state.js';
-import type {
-  Configuration,
-  Effect,
-  EntryOutcome,
-  GroupId,
-  GroupIdentity,
-  MembershipChange,
-  RefusedTransaction,
-  RejectionReason,
-  Request,
-  RequestId,
-  SignedRequest,
-  StrongEntry,
-  StrongEntryType,
-  TransactionSize,
+import {
+  type Member,
+  type Winner,
+  type Configuration,
+  type Effect,
+  type EntryOutcome,
+  type GroupId,
+  type GroupIdentity,
+  type MembershipChange,
+  type RefusedTransaction,
+  type RejectionReason,
+  type Request,
+  type RequestId,
+  type SignedRequest,
+  type StrongEntry,
+  type StrongEntryType,
+  type TransactionSize,
 } from './types.js';
 import {
   applyCreate,
@@ -63,7 +66,6 @@ import {
   applyDelete,
   applySet,
   type ActionContext,
-  type ActionRejection,
   type ActionResult,
 } from './worknodes.js';
 
@@ -148,7 +150,11 @@ function accepted(state: StrongState, effects: readonly Effect[]): Judged {
   return { state, outcome: { outcome: 'accepted', effects } };
 }
 
-function rejected(state: StrongState, { reason, winner }: ActionRejection): Judged {
+function rejected(
+  state: StrongState,
+  reason: RejectionReason,
+  winner: Winner | null = null,
+): Judged {
   return { state, outcome: { outcome: 'rejected', reason, winner } };
 }
 
@@ -159,8 +165,8 @@ function judge(state: StrongState, entry: StrongEntry): Judged {
     return entry.type === 'normal' ? accepted(state, []) : leave(state, entry.index);
   }
   const read = nullIfInvalid(() => decodeEntryData(entry.data));
-  if (read === null) return rejected(state, actionRejection('malformed'));
-  if (read.timeMs < earliestEntryTime(state)) return rejected(state, actionRejection('time'));
+  if (read === null) return rejected(state, 'malformed');
+  if (read.timeMs < earliestEntryTime(state)) return rejected(state, 'time');
   return judgeSigned({ ...state, timeMs: read.timeMs }, entry, read.signed);
 }
 
@@ -204,44 +210,42 @@ export function whyInadmissible(
 function recovered(state: StrongState, entry: StrongEntry): Judged {
   const { index, data } = entry;
   const recovery = nullIfInvalid(() => decodeRecovery(data));
-  if (recovery === null) return rejected(state, actionRejection('malformed'));
+  if (recovery === null) return rejected(state, 'malformed');
   const { timeMs, predecessor, member } = recovery;
-  if (timeMs < earliestEntryTime(state)) return rejected(state, actionRejection('time'));
-  if (predecessor !== state.group.id) return rejected(state, actionRejection('group'));
+  if (timeMs < earliestEntryTime(state)) return rejected(state, 'time');
+  if (predecessor !== state.group.id) return rejected(state, 'group');
   const place = { ws: state.group.ws, index, prev: state.entryHash };
   const signer = signerOfRecovery(state.group, recovery, false);
   if (signer === null || !isRecoverySignedBy(signer.key, place, recovery))
-    return rejected(state, actionRejection('signature'));
-  if (member.id !== state.nextMember) return rejected(state, actionRejection('member'));
+    return rejected(state, 'signature');
+  if (member.id !== state.nextMember) return rejected(state, 'member');
   const id = toHex(entryHash(state.group.id, entry, state.entryHash));
   const successions = [...state.successions, { index, group: id, chosen: signer.isRecoveryKey }];
   const group = { ...state.group, id };
-  return configured(
-    { ...state, timeMs, group, successions, nextMember: member.id + 1 },
-    { index, voters: [member], outgoing: [], learners: [] },
-  );
+  return withLoneVoter({ ...state, timeMs, group, successions }, index, member);
 }
 
 /** Evaluates a move: a group of one gets another only voter, which may be a storage. */
 function moved(state: StrongState, { index, data }: StrongEntry): Judged {
   const move = decodeMoveOrNull(data);
-  if (move === null) return rejected(state, actionRejection('malformed'));
+  if (move === null) return rejected(state, 'malformed');
   const { timeMs, root, member } = move;
-  if (timeMs < earliestEntryTime(state)) return rejected(state, actionRejection('time'));
+  if (timeMs < earliestEntryTime(state)) return rejected(state, 'time');
   const strict = { ...move, by: withoutLinks(move.by) };
   if (!equalBytes(root, rootOf(state.tree)) || !isAuthorizedMove(state.group, index, strict))
-    return rejected(state, actionRejection('signature'));
+    return rejected(state, 'signature');
   const isAlone = membersOf(state.configuration).length === 1 && !isJoint(state.configuration);
-  if (!isAlone || member.id !== state.nextMember) return rejected(state, actionRejection('member'));
-  return configured(
-    { ...state, timeMs, nextMember: member.id + 1 },
-    { index, voters: [member], outgoing: [], learners: [] },
-  );
+  if (!isAlone || member.id !== state.nextMember) return rejected(state, 'member');
+  return withLoneVoter({ ...state, timeMs }, index, member);
+}
+
+function withLoneVoter(state: StrongState, index: number, voter: Member): Judged {
+  return configured({ ...state, nextMember: voter.id + 1 }, loneVoterConfiguration(index, voter));
 }
 
 /** Evaluates Raft's entry that ends a joint configuration. */
 function leave(state: StrongState, index: number): Judged {
-  if (!isJoint(state.configuration)) return rejected(state, actionRejection('joint'));
+  if (!isJoint(state.configuration)) return rejected(state, 'joint');
   return configured(state, leaveJointConfiguration(state.configuration, index));
 }
 
@@ -263,9 +267,9 @@ function judgeSigned(
     const asked = { request: id, author: before.author, hlc: null };
     return { state, outcome: { outcome: 'repeat', first: before.index }, asked };
   }
-  if (request === null) return rejected(state, actionRejection('malformed'));
+  if (request === null) return rejected(state, 'malformed');
   const fault = unfit(entry.type, request, isSigned);
-  if (fault !== null) return rejected(state, actionRejection(fault));
+  if (fault !== null) return rejected(state, fault);
   const asked = {
     request: id,
     author: request.author,
@@ -273,7 +277,7 @@ function judgeSigned(
     basis: basisOfRequest(request),
   };
   const late = untimely(state, request);
-  if (late !== null) return { ...rejected(state, actionRejection(late)), asked };
+  if (late !== null) return { ...rejected(state, late), asked };
   // From here on the answer is final and remembered for repeats.
   const { timeMs } = state;
   const { author, hlc } = request;
@@ -313,21 +317,22 @@ function rightsOf(
 
 function judgeRequest(state: StrongState, index: number, request: Request): Judged {
   const rights = rightsOf(state, request);
-  if (typeof rights === 'string') return rejected(state, actionRejection(rights));
+  if (typeof rights === 'string') return rejected(state, rights);
   const acting = { index, timeMs: state.timeMs, request, rights };
   if (request.transactions !== undefined) return several(state, acting, request.transactions);
   const failed = failedExpectation(state.nodes, request.expects);
-  if (failed !== null) return rejected(state, failed);
+  if (failed !== null) return rejected(state, failed.reason, failed.winner);
   const [first] = request.actions;
   if (first?.action === 'configure') return configure(state, index, first.changes);
   if (first?.action === 'roster') {
     const records = recordsOfRosterRequest(state, index, request, first, rights.held);
-    if (records === null) return rejected(state, actionRejection('roster'));
+    if (records === null) return rejected(state, 'roster');
     const group = { ...state.group, roster: state.group.roster.with(records) };
     return accepted({ ...state, group }, [{ effect: 'roster', records }]);
   }
   const step = act(state, acting, 0, request.actions.length);
-  return step.ok ? accepted({ ...state, nodes: step.nodes }, step.effects) : rejected(state, step);
+  if (!step.ok) return rejected(state, step.reason, step.winner);
+  return accepted({ ...state, nodes: step.nodes }, step.effects);
 }
 
 /** Evaluates transactions in order. A failed one has no effect and doesn't stop the others. */
@@ -365,12 +370,11 @@ function configure(
   index: number,
   changes: readonly MembershipChange[],
 ): Judged {
-  if (isJoint(state.configuration)) return rejected(state, actionRejection('joint'));
-  if (storageOf(state.configuration) !== null) return rejected(state, actionRejection('member'));
-  if (!newMembersMayVote(state.group, changes, state.timeMs))
-    return rejected(state, actionRejection('capability'));
+  if (isJoint(state.configuration)) return rejected(state, 'joint');
+  if (storageOf(state.configuration) !== null) return rejected(state, 'member');
+  if (!newMembersMayVote(state.group, changes, state.timeMs)) return rejected(state, 'capability');
   const change = enterJointConfiguration(state.configuration, changes, index, state.nextMember);
-  if (change === null) return rejected(state, actionRejection('member'));
+  if (change === null) return rejected(state, 'member');
   return configured({ ...state, nextMember: change.nextMember }, change.configuration);
 }
 

@@ -2,13 +2,14 @@
  * Derives a workspace's consensus group from its genesis commit. `configuration.ts` has later
  * changes.
  */
-import { recoveryCap, rootCap } from '../../caps/cap.js';
+import { rootCaps } from '../../caps/cap.js';
 import { asArray, asBytes, decodeCanonical } from '../../core/encoding/canonical.js';
 import { fromHex, toHex } from '../../core/bytes.js';
 import { checkCommit, encodeHeader, type Commit } from '../../core/model/commit.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { rootNode, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
+import { loneVoterConfiguration } from './configuration.js';
 import { RosterState } from './rosterState.js';
 import type { Configuration, GenesisSettings, GroupIdentity, GroupId, Seat } from './types.js';
 
@@ -38,20 +39,18 @@ export function groupFromGenesis({
   seat,
   recovery,
 }: Omit<GenesisSettings, 'header'>): GroupIdentity {
-  const root = rootCap(ws, creator);
   return {
     id: groupId(ws),
     ws,
     root: rootNode(ws),
-    roots: recovery === null ? [root] : [root, recoveryCap(ws, creator, recovery)],
+    roots: rootCaps(ws, creator, recovery),
     first: firstConfiguration(creator, seat),
     roster: RosterState.empty,
   };
 }
 
 export function firstConfiguration(creator: DeviceId, seat: Seat): Configuration {
-  const founder = { id: 1, device: creator, seat, address: '' };
-  return { index: 0, voters: [founder], outgoing: [], learners: [] };
+  return loneVoterConfiguration(0, { id: 1, device: creator, seat, address: '' });
 }
 
 /**

@@ -7,13 +7,13 @@ import { setBounded } from '../../core/collections.js';
 import {
   asArray,
   asBytes,
-  asUint,
   decodeCanonical,
   encodeCanonical,
   fromUint64,
   type Canonical,
 } from '../../core/encoding/canonical.js';
 import { equalBytes, cachedFromHex, cachedToHex, toHex } from '../../core/bytes.js';
+import { bytes, id, list, record, uint, validated, type Codec } from '../../core/encoding/codec.js';
 import { ALGORITHM_SUITE_ID, decodeHlc } from '../../core/model/commit.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
 import { assert, orNull, WnError } from '../../core/errors.js';
@@ -50,6 +50,25 @@ const SIGNATURES_CACHED_MAX = 512;
 const [ONE, SEVERAL] = [1, 2];
 const PARTS = 11;
 
+const STEP = record('step of a creation chain', {
+  device: id('device'),
+  salt: bytes('salt', 16),
+  index: uint('index of a create'),
+});
+// The limit includes the root, which isn't listed.
+const STEPS: Codec<readonly CreationStep[]> = validated(
+  list('creation chain', STEP),
+  (steps) => steps.length < CREATION_CHAIN_IDS_MAX,
+  'a creation chain that is too deep',
+);
+const EXTENTS = list(
+  'transactions',
+  record('transaction', {
+    actions: uint('count of actions'),
+    expects: uint('count of expectations'),
+  }),
+);
+
 /** Throws `invalid`, or `too_large` if a limit is exceeded. */
 export function encodeRequest(request: Request): Uint8Array {
   const { transactions, actions, expects } = request;
@@ -70,10 +89,10 @@ export function encodeRequest(request: Request): Uint8Array {
     encodeCaps(request.caps),
     fromUint64(request.hlc),
     request.nonce,
-    request.creationSteps.map((steps) => steps.map(encodeStep)),
+    request.creationSteps.map(STEPS.encode),
     actions.map(encodeAction),
     expects.map(encodeExpectation),
-    ...(transactions === undefined ? [] : [transactions.map(encodeExtent)]),
+    ...(transactions === undefined ? [] : [EXTENTS.encode(transactions)]),
   ]);
   if (bytes.byteLength > STRONG_REQUEST_BYTES_MAX) {
     throw new WnError(
@@ -112,7 +131,7 @@ export function decodeRequest(bytes: Uint8Array): Request {
     caps: decodeCaps(caps),
     hlc: decodeHlc(hlc),
     nonce: asBytes(nonce, 'nonce', 16),
-    creationSteps: asArray(chains, 'creation chains').map(decodeSteps),
+    creationSteps: asArray(chains, 'creation chains').map(STEPS.decode),
     actions: actionList.map(decodeAction),
     expects: expectList.map(decodeExpectation),
     ...(isSeveral && { transactions: decodeExtents(extents, actionList, expectList) }),
@@ -132,23 +151,13 @@ export function changesConfiguration({ actions }: Pick<Request, 'actions'>): boo
   return actions.some(({ action }) => action === 'configure');
 }
 
-function encodeExtent({ actions, expects }: TransactionSize): Canonical {
-  return [actions, expects];
-}
-
 /** Checks that the transactions cover the whole request. */
 function decodeExtents(
   value: Canonical | undefined,
   actions: readonly Canonical[],
   expects: readonly Canonical[],
 ): readonly TransactionSize[] {
-  const extents = asArray(value, 'transactions').map((extent) => {
-    const [acting, expecting] = asArray(extent, 'transaction', 2);
-    return {
-      actions: asUint(acting, 'count of actions'),
-      expects: asUint(expecting, 'count of expectations'),
-    };
-  });
+  const extents = EXTENTS.decode(value);
   const sum = (of: keyof TransactionSize): number =>
     extents.reduce((count, one) => count + one[of], 0);
   const isWhole = sum('actions') === actions.length && sum('expects') === expects.length;
@@ -156,25 +165,6 @@ function decodeExtents(
     throw new WnError('invalid', 'transactions that don’t match the request');
   }
   return extents;
-}
-
-function encodeStep({ device, salt, index }: CreationStep): Canonical {
-  return [cachedFromHex(device), salt, index];
-}
-
-function decodeSteps(value: Canonical): readonly CreationStep[] {
-  const steps = asArray(value, 'creation chain');
-  // The limit includes the root, which isn't listed.
-  if (steps.length >= CREATION_CHAIN_IDS_MAX)
-    throw new WnError('invalid', 'a creation chain that is too deep');
-  return steps.map((step) => {
-    const [device, salt, index] = asArray(step, 'step of a creation chain', 3);
-    return {
-      device: cachedToHex(asBytes(device, 'device', 32)),
-      salt: asBytes(salt, 'salt', 16),
-      index: asUint(index, 'index of a create'),
-    };
-  });
 }
 
 export function requestIdBytes(bytes: Uint8Array): Uint8Array {
@@ -300,37 +290,18 @@ function junction(step: PathStep, siblings: readonly Uint8Array[], known: Checke
   return mine.every((sibling, level) => equalBytes(sibling, others[level] ?? subtree)) ? at : -1;
 }
 
-export function encodeSignedRequest({
-  bytes,
-  leaf,
-  leaves,
-  siblings,
-  sig,
-}: SignedRequest): Canonical {
-  return [bytes, leaf, leaves, siblings, sig];
-}
-
 const SIBLINGS_MAX = Math.ceil(Math.log2(STRONG_SIGNED_TOGETHER_MAX));
 
-/** Throws `invalid`. */
-export function decodeSignedRequest(value: Canonical | undefined): SignedRequest {
-  const [bytes, leaf, leaves, siblings, sig] = asArray(value, 'signed request', 5);
-  const signed = {
-    bytes: asBytes(bytes, 'request'),
-    leaf: asUint(leaf, 'place of a request'),
-    leaves: asUint(leaves, 'count of requests'),
-    siblings: asHashes(siblings, SIBLINGS_MAX),
-    sig: asBytes(sig, 'signature', 64),
-  };
-  if (signed.leaf >= signed.leaves || signed.leaves > STRONG_SIGNED_TOGETHER_MAX) {
-    throw new WnError('invalid', 'a request out of its place');
-  }
-  return signed;
-}
+export const SIGNED_REQUEST_CODEC: Codec<SignedRequest> = validated(
+  record('signed request', {
+    bytes: bytes('request'),
+    leaf: uint('place of a request'),
+    leaves: uint('count of requests'),
+    siblings: list('siblings', bytes('sibling', HASH_BYTES), SIBLINGS_MAX),
+    sig: bytes('signature', 64),
+  }),
+  ({ leaf, leaves }) => leaf < leaves && leaves <= STRONG_SIGNED_TOGETHER_MAX,
+  'a request out of its place',
+);
 
-/** Throws `invalid`. */
-export function asHashes(value: Canonical | undefined, most: number): readonly Uint8Array[] {
-  const hashes = asArray(value, 'siblings');
-  if (hashes.length > most) throw new WnError('invalid', `${hashes.length} siblings`);
-  return hashes.map((sibling) => asBytes(sibling, 'sibling', HASH_BYTES));
-}
+export const { encode: encodeSignedRequest, decode: decodeSignedRequest } = SIGNED_REQUEST_CODEC;

@@ -13,7 +13,8 @@ import {
   type RosterRow,
 } from '../../caps/roster/records.js';
 import { Roster } from '../../caps/roster/roster.js';
-import { concat } from '../../core/bytes.js';
+import { bufferOf, concat } from '../../core/bytes.js';
+import { lowerBound } from '../../core/collections.js';
 import { Trie } from './trie.js';
 
 const [COUNT_BYTES, ROW_BYTES, END_BYTES] = [4, 16, 4];
@@ -24,7 +25,7 @@ class StoredRoster {
   private readonly piece: Buffer;
 
   constructor(readonly bytes: Uint8Array) {
-    this.piece = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.piece = bufferOf(bytes);
     this.count = this.piece.readUInt32LE(0);
   }
 
@@ -49,14 +50,9 @@ class StoredRoster {
   }
 
   find(row: RosterRow): RosterRecord | undefined {
-    for (let [low, high] = [0, this.count]; low < high;) {
-      const middle = (low + high) >>> 1;
-      const found = this.row(middle);
-      if (found === row) return decodeRosterRecord(this.record(middle));
-      if (found < row) low = middle + 1;
-      else high = middle;
-    }
-    return undefined;
+    const place = lowerBound(this.count, (at) => this.row(at) < row);
+    const isHere = place < this.count && this.row(place) === row;
+    return isHere ? decodeRosterRecord(this.record(place)) : undefined;
   }
 }
 

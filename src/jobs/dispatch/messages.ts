@@ -7,7 +7,7 @@ import { ENCODED_CAP_CODEC } from '../../caps/cap.js';
 import { STRONG_FORWARDED_TOGETHER_MAX } from '../../consensus/limits.js';
 import { PROOF_CODEC } from '../../consensus/receipts/receiptText.js';
 import { NODE_ID_CODEC, NODE_NAME_CODEC } from '../../consensus/strong/actions.js';
-import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/entry.js';
+import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/request.js';
 import { OUTCOME_CODEC } from '../../consensus/strong/outcome.js';
 import {
   flag,

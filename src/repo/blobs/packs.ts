@@ -15,7 +15,6 @@ import { hashHex, secretChecksum } from '../../core/model/crypto.js';
 import { orNull } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import type { Path, Storage } from '../../core/ports.js';
-import { PRESENCE_MARKER } from '../index/records.js';
 import { key, type Key, type Tables } from '../index/tables.js';
 import type { Chunk } from '../history/transfer.js';
 import { hex, list, record, uint } from '../../core/encoding/codec.js';
@@ -123,7 +122,7 @@ export function matchesFingerprint(tables: Tables, hash: string, bytes: Uint8Arr
 }
 
 export function indexSingleChunk(tables: Tables, hash: string): void {
-  if (!tables.has(key.packed(hash))) tables.put(key.packed(hash), PRESENCE_MARKER);
+  if (!tables.has(key.packed(hash))) tables.setFlag(key.packed(hash));
 }
 
 function fileOfRecord(at: Key, value: Uint8Array): Path {
@@ -133,9 +132,7 @@ function fileOfRecord(at: Key, value: Uint8Array): Path {
 
 /** The packs and single chunks that the index refers to. */
 export function indexedChunkFiles(tables: Tables): ReadonlySet<Path> {
-  const files = new Set<Path>();
-  for (const [at, value] of tables.prefix(key.table('packed'))) files.add(fileOfRecord(at, value));
-  return files;
+  return new Set(Array.from(tables.prefix(key.table('packed')), (row) => fileOfRecord(...row)));
 }
 
 /** The chunks that the index expects in these files. */

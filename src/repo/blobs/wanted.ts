@@ -12,7 +12,6 @@ import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { register } from '../../crdt/register.js';
 import { fieldState, type NodeFieldStates } from '../../crdt/registry.js';
-import { PRESENCE_MARKER } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { decodeBlobRef, type BlobRef, type Blobs } from './blobs.js';
 
@@ -72,7 +71,7 @@ export class MissingChunkTracker {
   /** Marks the missing chunks of blobs that were written at `timeMs` as wanted. */
   note(writes: Iterable<BlobWrite>, timeMs: number): void {
     for (const { node, ref } of writes) {
-      if (this.isLarge(ref)) this.tables.put(key.largeFile(node), PRESENCE_MARKER);
+      if (this.isLarge(ref)) this.tables.setFlag(key.largeFile(node));
       if (!this.mayLeaveOut(ref, timeMs)) this.want(ref);
     }
   }
@@ -148,8 +147,7 @@ export class MissingChunkTracker {
   private *oldBlobsThatShow(): Generator<BlobRef> {
     const { tables, source } = this;
     if (source.oldVersionsUpToMs() === undefined) return;
-    const [anyLargeFile] = tables.prefix(key.table('largeFile'));
-    if (anyLargeFile === undefined) return;
+    if (!tables.hasPrefix(key.table('largeFile'))) return;
     const omitted = source.omitted();
     if (omitted.hasAllContents) return;
     for (const node of this.possiblyUnwritten(omitted)) {
@@ -175,8 +173,8 @@ export class MissingChunkTracker {
 
   /** Call this for an index from an earlier time, which may want chunks that have arrived since. */
   forgetArrived(): void {
-    for (const [at] of [...this.tables.prefix(key.table('blob'))])
-      if (this.blobs.holds(at.slice(2))) this.arrived(at.slice(2));
+    for (const hash of this.tables.suffixes(key.table('blob')))
+      if (this.blobs.holds(hash)) this.arrived(hash);
   }
 
   /** Call this after a chunk was stored. */

@@ -54,8 +54,7 @@ export class ClaimHistory {
   }
 
   *lastClaims(): Iterable<ClaimRecord> {
-    const table = key.table('lastClaim');
-    for (const [at] of this.tables.prefix(table)) yield this.lastClaimOn(at.slice(table.length))!;
+    for (const node of this.tables.suffixes(key.table('lastClaim'))) yield this.lastClaimOn(node)!;
   }
 
   /** All claims that were made by the entry in `name`. */

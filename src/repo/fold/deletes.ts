@@ -9,11 +9,11 @@ import type { NodeId } from '../../core/model/ids.js';
 import { withEntry } from '../../core/persistentMap.js';
 import type { Placement } from '../../crdt/tree.js';
 import { commitsOfChange, belongToSameChange } from '../history/change.js';
-import type { CommitRef, History } from '../history/history.js';
+import { commitKey, type CommitRef, type History } from '../history/history.js';
 import { opRefsOfNode } from '../index/touches.js';
 import type { Tables } from '../index/tables.js';
 import { copyNodeWith, type PlaceOp, type NodeRecord } from './node.js';
-import { opAt, type OpGroupCache } from './ops.js';
+import { readOp, type OpGroupCache } from './ops.js';
 import { isCreatedOrOwnedByStrongLog } from './strong.js';
 
 export class DeleteResolver {
@@ -117,7 +117,7 @@ export class DeleteResolver {
   deletedWith(deletes: readonly CommitRef[]): ReadonlySet<NodeId> {
     const commits = deletes.flatMap((ref) => commitsOfChange(this.history, ref));
     const nodes = new Set<NodeId>();
-    for (const ref of new Map(commits.map((each) => [`${each.log}/${each.seq}`, each])).values()) {
+    for (const ref of new Map(commits.map((each) => [commitKey(each), each])).values()) {
       if (this.history.record(ref) === null) continue;
       for (const group of this.groups.of(this.history.commit(ref)))
         for (const op of group?.ops ?? []) if (op.op === 'delete') nodes.add(op.node);
@@ -196,13 +196,10 @@ export class DeleteResolver {
     const { created, placed, moves } = this.node(id);
     if (moves.length === 0) return placed;
     let last: Placement | null = created;
-    for (const { time, log, seq, isText } of opRefsOfNode(this.tables, id)) {
-      if (isText) continue;
-      const ref = { log: this.history.logOfNumber(log), seq };
-      const record = this.history.record(ref);
-      if (record?.state !== 'live' || !this.history.isKnownTo(ref, seenBy)) continue;
-      const commit = this.history.commit(ref);
-      const op = opAt(commit, this.groups.of(commit), Number(time - record.hlc))?.op;
+    for (const touch of opRefsOfNode(this.tables, id)) {
+      const found = touch.isText ? null : this.history.locate(touch);
+      if (found?.live !== true || !this.history.isKnownTo(found.ref, seenBy)) continue;
+      const op = readOp(this.history, this.groups, found.ref, found.index);
       if (op?.op === 'place') last = { parent: op.parent, name: op.name, at: last?.at ?? '' };
     }
     return last;

@@ -20,7 +20,7 @@ import {
 } from '../../crdt/text/op.js';
 import type { OpenClash } from '../../crdt/text/clashes.js';
 import type { History } from '../history/history.js';
-import { decodeClashes, encodeClashes } from '../index/records.js';
+import { CLASHES } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { TextCheckpointTable, type CheckpointExtent } from '../index/textCheckpoints.js';
 import { newestOpRefsOfNode, opRefsOfNode, type NodeOpRef } from '../index/touches.js';
@@ -210,8 +210,7 @@ export class TextDocumentStore {
   clashes(node: NodeId): readonly OpenClash[] {
     const known = this.changed.has(node) ? this.known.get(node) : undefined;
     if (known !== undefined) return this.document(node, known).clashes();
-    const bytes = this.tables.get(key.clashes(node));
-    return bytes === undefined ? [] : decodeClashes(bytes);
+    return this.tables.read(key.clashes(node), CLASHES) ?? [];
   }
 
   /** Clears a document. The caller adds all its ops again with their current liveness. */
@@ -274,7 +273,7 @@ export class TextDocumentStore {
     this.tables.put(key.text(node, known.origin), utf8(document.text()));
     // Even an empty list matters: it makes the next open replay the ops, not use the text.
     if (document.isByUnits) {
-      this.tables.put(key.clashes(node), encodeClashes(document.clashes()));
+      this.tables.write(key.clashes(node), CLASHES, document.clashes());
     } else if (known.size > 1 && this.needsHistory(node)) this.tables.remove(key.clashes(node));
     this.checkpointIfDue(node, document);
     if (this.open.size > DOCUMENTS_OPEN_MAX) this.close(node);
@@ -300,7 +299,7 @@ export class TextDocumentStore {
   }
 
   private needsHistory(node: NodeId): boolean {
-    return this.tables.get(key.clashes(node)) !== undefined;
+    return this.tables.has(key.clashes(node));
   }
 
   private snapshot(node: NodeId, { size, origin }: DocumentHeads): string {

@@ -23,7 +23,6 @@ import {
   type Child,
 } from '../index/children.js';
 import { encodeNewFile, type NewFile } from '../index/newFiles.js';
-import { PRESENCE_MARKER } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { opRefsOfNode, NodeOpIndexWriter, type NodeOpRef } from '../index/touches.js';
 import { ClaimHistory } from './claimHistory.js';
@@ -224,11 +223,7 @@ export class Fold {
     const touched = new Set<NodeId>();
     for (const at of verdicts) {
       this.history.setState(at, at.live ? 'live' : 'dead');
-      const commit = this.history.commit(at);
-      for (const stamped of stampedOps(commit, this.groups.of(commit))) {
-        const node = nodeAffectedByOp(commit, stamped);
-        if (node !== null) touched.add(node);
-      }
+      for (const { node } of this.groups.nodeOps(this.history.commit(at))) touched.add(node);
       yield;
     }
     for (const node of touched) this.documents.forgetCheckpoints(node);
@@ -264,11 +259,8 @@ export class Fold {
 
   /** Recomputes a worknode but keeps its text, which doesn't depend on the strong log. */
   private refoldFields(id: NodeId): void {
-    this.foldFromStart(
-      id,
-      this.touchesWithEffect(id, () => true),
-      this.node(id).document,
-    );
+    const touches = this.touchesWithEffect(id, () => true);
+    this.foldFromStart(id, touches, this.node(id).document);
   }
 
   /**
@@ -291,13 +283,12 @@ export class Fold {
   }
 
   /** Null if the op isn't here, or isn't readable. */
-  private read({ time, log, seq }: NodeOpRef): StoredOp | null {
-    const ref = { log: this.history.logOfNumber(log), seq };
-    const record = this.history.record(ref);
-    if (record === null) return null;
-    const index = Number(time - record.hlc);
+  private read(touch: NodeOpRef): StoredOp | null {
+    const found = this.history.locate(touch);
+    if (found === null) return null;
+    const { ref, index, live } = found;
     const op = readOp(this.history, this.groups, ref, index);
-    return op && { op, at: stamp(time, ref.log), ref, index, live: record.state === 'live' };
+    return op && { op, at: stamp(touch.time, ref.log), ref, index, live };
   }
 
   /** `document`: the text ops that the worknode's text includes already. */
@@ -355,8 +346,7 @@ export class Fold {
     const created = new Set(effects.filter(({ effect }) => effect === 'created').map(nodeOf));
     const written = new Set(effects.filter((effect) => !isAboutClaim(effect)).map(nodeOf));
     for (const id of after.keys()) {
-      if (this.node(id).strong?.claim == null) this.tables.remove(key.claim(id));
-      else this.tables.put(key.claim(id), PRESENCE_MARKER);
+      this.tables.setFlag(key.claim(id), this.node(id).strong?.claim != null);
       // A text merges by the name at its creation. After a write, ordinary writes may have begun or
       // ceased to count. A claim changes neither.
       if (created.has(id)) this.refold(id);
@@ -462,7 +452,8 @@ export class Fold {
   /**
    * Stores a worknode and updates everything that follows from it: its visibility and its folder.
    */
-  protected put(id: NodeId, node: NodeRecord, before: NodeRecord = this.node(id)): void {
+  protected put(id: NodeId, node: NodeRecord): void {
+    const before = this.node(id);
     const isPurged = this.history.purges.scope.nodes.has(id);
     const shown = (!isPurged && this.isVisibleByItself(node)) || node.kids > 0;
     const conflict = !isPurged && this.hasConflict(id, node, shown);
@@ -471,7 +462,7 @@ export class Fold {
     this.changed.set(id, after);
     this.summaries.noteChange(id, before);
     this.deletesToCheck.push(...deletesToRecheck(before, node));
-    if (before.conflict !== conflict) this.flagConflict(id, after);
+    if (before.conflict !== conflict) this.tables.setFlag(key.conflict(id), conflict);
     const [from, to] = [before.placed, after.placed];
     const moved = from?.parent !== to?.parent || from?.name !== to?.name;
     const isRetyped = before.created?.type !== after.created?.type;
@@ -517,7 +508,7 @@ export class Fold {
   /** Returns the other worknodes at a place. Marks them, because they may be shown differently now. */
   private markNamesakes({ parent, name }: Placement, id: NodeId): readonly Child[] {
     const others = childrenNamed(this.tables, parent, name).filter(({ node }) => node !== id);
-    for (const { node } of others) this.tables.put(key.dirty(node), PRESENCE_MARKER);
+    for (const { node } of others) this.tables.setFlag(key.dirty(node));
     return others;
   }
 
@@ -528,11 +519,6 @@ export class Fold {
       if (isCreatedOrOwnedByStrongLog(node.strong)) return true;
     }
     return node.touches.size > 0 && this.deletes.leavesVisible(node);
-  }
-
-  private flagConflict(id: NodeId, node: NodeRecord): void {
-    if (node.conflict) this.tables.put(key.conflict(id), PRESENCE_MARKER);
-    else this.tables.remove(key.conflict(id));
   }
 
   /** The worknodes whose summaries may be out of date until `save`. */
@@ -573,7 +559,7 @@ export class Fold {
   }
 
   private markChanged(id: NodeId): void {
-    if (this.onDisk?.has(id) !== true) this.tables.put(key.dirty(id), PRESENCE_MARKER);
+    if (this.onDisk?.has(id) !== true) this.tables.setFlag(key.dirty(id));
   }
 
   /** Clears the caches, because another process may have changed the index. */

@@ -6,6 +6,7 @@
  * each holder began with. A new mark or claim updates only the claims that it concerns. The result
  * doesn't depend on the order of arrival, and listing reads only the work that is still open.
  */
+import { getOrInsert } from '../../core/collections.js';
 import { list } from '../../core/encoding/codec.js';
 import {
   claimKey,
@@ -17,16 +18,14 @@ import {
   type ClaimMark,
   type ClaimMarkKind,
 } from '../../core/model/claimMark.js';
-import { stampedOps, type Commit } from '../../core/model/commit.js';
-import { stamp } from '../../core/model/hlc.js';
+import { type Commit } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { commitsOfChange } from '../history/change.js';
 import { commitKey, type CommitRef, type History } from '../history/history.js';
-import { PRESENCE_MARKER } from '../index/records.js';
-import { key, parseClaimMarkKey, type Tables } from '../index/tables.js';
+import { key, type Tables } from '../index/tables.js';
 import { CLAIM_KEY, keyOfClaim, type ClaimHistory, type ClaimRecord } from './claimHistory.js';
-import { nodeAffectedByOp, type OpGroupCache } from './ops.js';
+import { type OpGroupCache } from './ops.js';
 
 const CLAIM_KEYS = list('claims', CLAIM_KEY);
 
@@ -59,7 +58,7 @@ export class LateWorkIndex {
 
   /** The worknodes with open late work. */
   nodes(): readonly NodeId[] {
-    return [...this.tables.prefix(key.table('lateWork'))].map(([at]) => at.slice(2));
+    return this.tables.suffixes(key.table('lateWork'));
   }
 
   has(node: NodeId): boolean {
@@ -73,8 +72,7 @@ export class LateWorkIndex {
       this.claimsLateOn(node).flatMap((name) => {
         const claim = this.claims.claim(name);
         if (claim === null) return [];
-        const open = known.get(name) ?? this.openWork(claim, this.changesUnder(name));
-        known.set(name, open);
+        const open = getOrInsert(known, name, () => this.openWork(claim, this.changesUnder(name)));
         return open.get(node) ?? [];
       });
   }
@@ -95,7 +93,7 @@ export class LateWorkIndex {
     const ref = { log: commit.log, seq: commit.header.seq };
     const log = this.history.log(ref.log)?.number ?? 0;
     for (const { kind, key: name } of this.marksOfChange(ref, commit)) {
-      this.tables.put(key.claimMark(name, claimMarkNumber(kind), log, ref.seq), PRESENCE_MARKER);
+      this.tables.setFlag(key.claimMark(name, claimMarkNumber(kind), log, ref.seq));
       if (kind === 'settled') this.updateClaimsOfEntry(name);
       else this.addWork(this.claims.claim(name), [{ ref, kind }]);
     }
@@ -120,10 +118,7 @@ export class LateWorkIndex {
   /** Decides again about all work of a claim. */
   private update(claim: ClaimRecord): void {
     const name = keyOfClaim(claim);
-    const prefix = key.lateNodesOf(name);
-    for (const [at] of [...this.tables.prefix(prefix)]) {
-      this.setLate(name, at.slice(prefix.length), false);
-    }
+    for (const node of this.tables.suffixes(key.lateNodesOf(name))) this.setLate(name, node, false);
     this.addWork(claim, this.changesUnder(name));
   }
 
@@ -147,9 +142,7 @@ export class LateWorkIndex {
       if (!isByOwner || this.claims.beganWith(next, ref)) continue;
       for (const node of this.nodesChangedBy(ref)) {
         if ((kind === 'file' && node !== claim.node) || this.isSettled(claim, node, ref)) continue;
-        const work = open.get(node) ?? { claim, next, changes: [] };
-        work.changes.push(ref);
-        open.set(node, work);
+        getOrInsert(open, node, () => ({ claim, next, changes: [] })).changes.push(ref);
       }
     }
     return open;
@@ -176,12 +169,8 @@ export class LateWorkIndex {
     const nodes = new Set<NodeId>();
     for (const ref of commitsOfChange(this.history, last)) {
       if (this.history.record(ref)?.state !== 'live') continue;
-      const commit = this.history.commit(ref);
-      for (const stamped of stampedOps(commit, this.groups.of(commit))) {
-        const node = nodeAffectedByOp(commit, stamped);
-        const isNewFolder = stamped.op.op === 'create' && stamped.op.type === 'folder';
-        if (node !== null && !isNewFolder) nodes.add(node);
-      }
+      for (const { node, op } of this.groups.nodeOps(this.history.commit(ref)))
+        if (op.op !== 'create' || op.type !== 'folder') nodes.add(node);
     }
     return nodes;
   }
@@ -201,23 +190,17 @@ export class LateWorkIndex {
   }
 
   private marked(name: ClaimKey, kind: ClaimMarkKind): readonly CommitRef[] {
-    return [...this.tables.prefix(key.claimMarks(name, claimMarkNumber(kind)))].map(([at]) => {
-      const { log, seq } = parseClaimMarkKey(at);
-      return { log: this.history.logOfNumber(log), seq };
-    });
+    const rows = this.tables.suffixes(key.claimMarks(name, claimMarkNumber(kind)));
+    return rows.map((row) => this.history.refOfKey(row));
   }
 
   /** The changes that were made under a claim, oldest first. */
   private changesUnder(name: ClaimKey): readonly MarkedChange[] {
     const changes = (['file', 'change'] as const).flatMap((kind) =>
-      this.marked(name, kind).map((ref) => ({ ref, kind, at: this.stampOf(ref) })),
+      this.marked(name, kind).map((ref) => ({ ref, kind, at: this.history.stampOf(ref) })),
     );
     const distinct = new Map(changes.map((change) => [commitKey(change.ref), change]));
     return [...distinct.values()].sort((a, b) => (a.at < b.at ? -1 : 1));
-  }
-
-  private stampOf(ref: CommitRef): string {
-    return stamp(this.history.record(ref)?.hlc ?? 0n, ref.log);
   }
 
   // The open work, by worknode and by claim
@@ -231,7 +214,6 @@ export class LateWorkIndex {
     const names = isLate ? [...others, name].sort() : others;
     if (names.length === 0) this.tables.remove(key.lateWork(node));
     else this.tables.write(key.lateWork(node), CLAIM_KEYS, names);
-    if (isLate) this.tables.put(key.lateNodesOf(name) + node, PRESENCE_MARKER);
-    else this.tables.remove(key.lateNodesOf(name) + node);
+    this.tables.setFlag(key.lateNodesOf(name) + node, isLate);
   }
 }

@@ -4,8 +4,9 @@
  * Marks are fields of a placeholder that no file shows, so the group and earlier versions of wn
  * treat them like any other write (docs/design/consensus.md).
  */
-import { fromHex, toHex } from '../../core/bytes.js';
-import { asArray, asBytes, asUint, type Canonical } from '../../core/encoding/canonical.js';
+import { fromHex } from '../../core/bytes.js';
+import { type Canonical } from '../../core/encoding/canonical.js';
+import { hex, list, record, uint } from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { FieldPath } from '../../core/model/op.js';
@@ -18,6 +19,8 @@ import type { StrongField } from './strong.js';
 
 /** For each log, the last commit that an author had of those that matter to the mark. */
 export type SeenCommits = ReadonlyMap<LogId, number>;
+
+const SEEN = list('mark', record('commit of a mark', { log: hex('log', 16), seq: uint('seq') }));
 
 export interface NodeRecords {
   node(id: NodeId): NodeRecord;
@@ -51,12 +54,7 @@ export function seenByWritersOf(
 /** Null if the mark has no such list, or a malformed one. */
 export function seenCommitsIn(mark: StrongField | null): SeenCommits | null {
   if (mark?.value === undefined) return null;
-  return orNull(() => new Map(asArray(mark.value, 'mark').map(decodeSeenCommit)));
-}
-
-function decodeSeenCommit(value: Canonical): readonly [LogId, number] {
-  const [log, seq] = asArray(value, 'commit of a mark', 2);
-  return [toHex(asBytes(log, 'log', 16)), asUint(seq, 'seq')];
+  return orNull(() => new Map(SEEN.decode(mark.value).map(({ log, seq }) => [log, seq])));
 }
 
 export function encodeSeenCommits(seen: SeenCommits): Canonical {

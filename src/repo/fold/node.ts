@@ -12,12 +12,12 @@ import {
   type Canonical,
 } from '../../core/encoding/canonical.js';
 import { fromHex, toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { withEntry } from '../../core/persistentMap.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
-import type { NodeType } from '../../core/model/op.js';
+import { NODE_TYPES, type NodeType } from '../../core/model/op.js';
 import {
   applyFieldOp,
   decodeFields,
@@ -34,12 +34,7 @@ import { notePlace } from '../index/places.js';
 import { key, type Tables } from '../index/tables.js';
 import { keepOpsOfNewFile } from '../index/touches.js';
 import type { FieldOp } from './newFiles.js';
-import {
-  decodeStrongNode,
-  encodeStrongNode,
-  overlayStrongFields,
-  type StrongNode,
-} from './strong.js';
+import { overlayStrongFields, STRONG_NODE, type StrongNode } from './strong.js';
 
 /** Heads of a document, and each log's last op on it. */
 export interface DocumentHeads {
@@ -163,15 +158,9 @@ export function fieldsWith(
   at: Stamp,
 ): NodeFieldStates {
   if (isModifiedTimesOp(op)) return fields;
-  try {
-    return applyFieldOp(fields, op.path, op.type, op.arg, own, at) ?? fields;
-  } catch (error) {
-    if (error instanceof WnError) return fields;
-    throw error;
-  }
+  return orNull(() => applyFieldOp(fields, op.path, op.type, op.arg, own, at)) ?? fields;
 }
 
-const TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
 const [TIME_DIGITS, ID_DIGITS, STAMP_DIGITS] = [16, 32, 48];
 
 /**
@@ -188,7 +177,7 @@ export function encodeNode(node: NodeRecord): Uint8Array {
     [...seqs].map(([log, seq]) => ref({ log, seq }));
   const parts: Canonical[] = [
     updated !== null,
-    created && [placement(created), TYPES.indexOf(created.type)],
+    created && [placement(created), NODE_TYPES.indexOf(created.type)],
     placed && (isSamePlacement(placed, created) || placement(placed)),
     node.moves.map((move) => [placement(move), move.seq]),
     node.deletes.map(ref),
@@ -205,7 +194,7 @@ export function encodeNode(node: NodeRecord): Uint8Array {
     node.shown,
     node.conflict,
     node.kids,
-    encodeStrongNode(node.strong),
+    STRONG_NODE.encode(node.strong),
   ];
   parts.push(fromHex(ids + (document?.origin ?? '')));
   return encodeCanonical(parts);
@@ -280,7 +269,7 @@ export function decodeNode(bytes: Uint8Array): NodeRecord {
     shown: parts[10] === true,
     conflict: parts[11] === true,
     kids: asUint(parts[12], 'kids'),
-    strong: decodeStrongNode(parts[13] ?? null),
+    strong: STRONG_NODE.decode(parts[13]),
   };
 }
 
@@ -304,7 +293,7 @@ class PartReader {
   creation(part: Part): NodeRecord['created'] {
     const [named, type] = asArray(part, 'create', 2);
     const { at, parent, name } = this.placement(named);
-    return { at, parent, name, type: TYPES[asUint(type, 'type')] ?? 'file' };
+    return { at, parent, name, type: NODE_TYPES[asUint(type, 'type')] ?? 'file' };
   }
 
   move(part: Part): PlaceOp {

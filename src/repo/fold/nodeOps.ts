@@ -70,11 +70,10 @@ export function newestLiveTextOps(
 }
 
 /** Empty unless the op is live. */
-function liveLocation(history: History, { time, log, seq }: NodeOpRef): readonly OpLocation[] {
-  const ref = { log: history.logOfNumber(log), seq };
-  const record = history.record(ref);
-  if (record?.state !== 'live') return [];
-  return [{ ref, index: Number(time - record.hlc), at: stamp(time, ref.log) }];
+function liveLocation(history: History, touch: NodeOpRef): readonly OpLocation[] {
+  const found = history.locate(touch);
+  if (found?.live !== true) return [];
+  return [{ ref: found.ref, index: found.index, at: stamp(touch.time, found.ref.log) }];
 }
 
 export function* liveOpsAt(

@@ -1,5 +1,11 @@
 /** Cache of decoded groups, because the folds of several worknodes read the same commit. */
-import { decodeGroup, type Commit, type OpGroup, type StampedOp } from '../../core/model/commit.js';
+import {
+  decodeGroup,
+  stampedOps,
+  type Commit,
+  type OpGroup,
+  type StampedOp,
+} from '../../core/model/commit.js';
 import { nodeId, type CommitId, type NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { erasedGroup } from '../../core/model/purge.js';
@@ -34,6 +40,14 @@ export class OpGroupCache {
     });
     this.cached.set(commit.id, groups);
     return groups;
+  }
+
+  /** The readable ops of a commit that change or create a worknode. */
+  nodeOps(commit: Commit): readonly { readonly node: NodeId; readonly op: Op }[] {
+    return stampedOps(commit, this.of(commit)).flatMap((stamped) => {
+      const node = nodeAffectedByOp(commit, stamped);
+      return node === null ? [] : { node, op: stamped.op };
+    });
   }
 
   /** Spares `of` the decoding, unless the groups may hold purged content. */

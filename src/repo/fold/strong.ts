@@ -6,19 +6,29 @@
  * writes count if their author had seen the release. So the result doesn't depend on the order in
  * which strong and ordinary changes arrive. `consensus` decides the log's entries.
  */
+import { getOrInsert } from '../../core/collections.js';
 import {
   asArray,
-  asText,
-  asUint,
   decodeCanonical,
   encodeCanonical,
   type Canonical,
 } from '../../core/encoding/canonical.js';
-import { fromHex, toHex } from '../../core/bytes.js';
+import {
+  enumByIndex,
+  flag,
+  hex,
+  id,
+  nullable,
+  record,
+  text,
+  uint,
+  type Codec,
+  type Decoded,
+} from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
 import { stamp, stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, LogId, NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, type FieldPath, type NodeType } from '../../core/model/op.js';
+import { ATTRIBUTE, NODE_TYPES, type FieldPath } from '../../core/model/op.js';
 import {
   FieldStateByType,
   fieldTypeByNumber,
@@ -27,69 +37,94 @@ import {
   type NodeFieldStates,
   type PathKey,
 } from '../../crdt/registry.js';
-import type { Placement } from '../../crdt/tree.js';
 import type { StrongChange, StrongEffect } from '../../core/model/strong.js';
 
 /** Stands for the log's id in the stamps of strong writes. No real log has this id. */
 export const STRONG_LOG_ID: LogId = '0'.repeat(32);
 
-export interface StrongField {
-  readonly path: FieldPath;
+const AUTHOR = id('author');
+
+const FIELD = record('strong field', {
+  path: {
+    encode: (path: FieldPath) => encodeCanonical(path),
+    decode: (bytes) => decodeCanonical(bytes as Uint8Array) as FieldPath,
+  },
   /** The last entry that wrote the field. */
-  readonly index: number;
-  readonly author: DeviceId;
-  readonly at: Stamp;
+  index: uint('index'),
+  at: text('stamp'),
   /** Number of the field type. */
-  readonly type: number;
+  type: uint('type of a field'),
   /** The whole value. Undefined means unset. */
-  readonly value: Canonical | undefined;
+  value: {
+    encode: (value: Canonical | undefined) => (value === undefined ? [] : [value]),
+    decode: (held) => asArray(held, 'value')[0],
+  },
   /** The entry that released the field. Null while the strong log owns it. */
-  readonly released: number | null;
-  /** The entry with which the strong log began to own the field, and its author. */
-  readonly taken: { readonly index: number; readonly author: DeviceId };
+  released: nullable(uint('index')),
   /**
    * True if the fold ignored an ordinary write that is newer than the strong write, or that the
    * strong write's author hadn't seen. This counts as a conflict.
    */
-  readonly ignored: boolean;
-}
+  ignored: flag,
+  author: AUTHOR,
+  /** The entry with which the strong log began to own the field, and its author. */
+  taken: record('taking of a field', { index: uint('index'), author: AUTHOR }),
+});
+export type StrongField = Decoded<typeof FIELD>;
 
-export interface FoldedClaim {
+const CLAIM = record('claim', {
   /** The fencing token. */
-  readonly token: number;
+  token: uint('token'),
   /** Index of the entry that made the claim, by which the group names it. */
-  readonly entry: number;
-  readonly owner: DeviceId;
-  readonly leaseMs: number;
-  readonly renewal: number;
+  entry: uint('index'),
+  owner: AUTHOR,
+  leaseMs: uint('lease'),
+  renewal: uint('renewal'),
   /**
-   * Time of the claim or its last renewal, by the leader's wall clock in milliseconds. It never
-   * ends a claim.
+   * Time of the claim or its last renewal, by the leader's wall clock in milliseconds. It never ends
+   * a claim.
    */
-  readonly sinceMs: number;
-}
+  sinceMs: uint('time'),
+});
+export type FoldedClaim = Decoded<typeof CLAIM>;
 
-export interface StrongCreate extends Placement {
-  readonly type: NodeType;
-  readonly index: number;
-  readonly author: DeviceId;
-}
+const CREATE = record('strong create', {
+  at: text('stamp'),
+  parent: hex('parent', 16),
+  name: text('name'),
+  type: enumByIndex('type', NODE_TYPES),
+  index: uint('index'),
+  author: AUTHOR,
+});
+export type StrongCreate = Decoded<typeof CREATE>;
 
 /** The last time that a claim ended without a release by its holder. */
-export interface Lapse {
+const LAPSE = record('lapse', {
   /** By the leader's wall clock. */
-  readonly ms: number;
+  ms: uint('time'),
   /** False once another claim was made. */
-  readonly isLast: boolean;
-}
+  isLast: flag,
+});
 
-export interface StrongNode {
-  readonly created: StrongCreate | null;
-  readonly deleted: boolean;
-  readonly fields: ReadonlyMap<PathKey, StrongField>;
-  readonly claim: FoldedClaim | null;
-  readonly lapsed: Lapse | null;
-}
+const FIELDS: Codec<ReadonlyMap<PathKey, StrongField>> = {
+  encode: (fields) => Array.from(fields.values(), FIELD.encode),
+  decode: (value) => {
+    const fields = asArray(value, 'strong fields').map(FIELD.decode);
+    return new Map(fields.map((field) => [pathKey(field.path), field]));
+  },
+};
+
+/** As a part of the worknode's record in the index. */
+export const STRONG_NODE = nullable(
+  record('strong part of a worknode', {
+    created: nullable(CREATE),
+    deleted: flag,
+    fields: FIELDS,
+    claim: nullable(CLAIM),
+    lapsed: nullable(LAPSE),
+  }),
+);
+export type StrongNode = NonNullable<Decoded<typeof STRONG_NODE>>;
 
 export const EMPTY_STRONG_NODE: StrongNode = {
   created: null,
@@ -99,19 +134,10 @@ export const EMPTY_STRONG_NODE: StrongNode = {
   lapsed: null,
 };
 
-/** The stamp of an accepted entry's writes. */
-function strongStamp({ hlc }: Pick<StrongChange, 'hlc'>): Stamp {
-  return stamp(hlc, STRONG_LOG_ID);
-}
-
 /** A mutable copy, because thousands of effects may concern one worknode. */
-interface StrongDraft extends StrongNode {
-  created: StrongCreate | null;
-  deleted: boolean;
+type StrongDraft = { -readonly [Part in keyof StrongNode]: StrongNode[Part] } & {
   readonly fields: Map<PathKey, StrongField>;
-  claim: FoldedClaim | null;
-  lapsed: Lapse | null;
-}
+};
 
 function draftOf(node: StrongNode | null): StrongDraft {
   const { created, deleted, fields, claim, lapsed } = node ?? EMPTY_STRONG_NODE;
@@ -184,11 +210,10 @@ export function applyStrongChanges(
 ): ReadonlyMap<NodeId, StrongNode> {
   const drafts = new Map<NodeId, StrongDraft>();
   for (const change of changes) {
-    const at = strongStamp(change);
+    const at = stamp(change.hlc, STRONG_LOG_ID);
     const token = tokens.get(change.index) ?? change.index;
     for (const effect of change.effects) {
-      const draft = drafts.get(effect.node) ?? draftOf(before(effect.node));
-      drafts.set(effect.node, draft);
+      const draft = getOrInsert(drafts, effect.node, () => draftOf(before(effect.node)));
       applyEffect(draft, effect, { change, at, token });
     }
   }
@@ -325,115 +350,5 @@ function wholeState(type: AnyFieldType, { value, at }: StrongField): unknown {
 
 function wholeArg(type: AnyFieldType, value: Canonical | undefined): Canonical {
   if (type.number === REGISTER) return value === undefined ? [[]] : [[], value];
-  if (type.number === SET) {
-    return [value ?? [], []];
-  }
-  return value ?? 0;
-}
-
-// Index encoding
-
-export function encodeStrongNode(node: StrongNode | null): Canonical {
-  if (node === null) return null;
-  const { created, deleted, fields, claim, lapsed } = node;
-  return [
-    created === null
-      ? null
-      : [
-          created.at,
-          fromHex(created.parent),
-          created.name,
-          NODE_TYPES.indexOf(created.type),
-          created.index,
-          fromHex(created.author),
-        ],
-    deleted,
-    [...fields.values()].map((field): Canonical => [
-      encodeCanonical(field.path),
-      field.index,
-      field.at,
-      field.type,
-      field.value === undefined ? [] : [field.value],
-      field.released,
-      field.ignored,
-      fromHex(field.author),
-      [field.taken.index, fromHex(field.taken.author)],
-    ]),
-    claim === null
-      ? null
-      : [
-          claim.token,
-          claim.entry,
-          fromHex(claim.owner),
-          claim.leaseMs,
-          claim.renewal,
-          claim.sinceMs,
-        ],
-    lapsed && [lapsed.ms, lapsed.isLast],
-  ];
-}
-
-const NODE_TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
-
-export function decodeStrongNode(value: Canonical): StrongNode | null {
-  if (value === null) return null;
-  const [created, deleted, fields, claim, lapsed] = asArray(value, 'strong part of a worknode', 5);
-  return {
-    created: created === null || created === undefined ? null : createdOf(created),
-    deleted: deleted === true,
-    fields: new Map(
-      asArray(fields, 'strong fields').map((part) => {
-        const field = fieldOf(part);
-        return [pathKey(field.path), field] as const;
-      }),
-    ),
-    claim: claim === null || claim === undefined ? null : claimOf(claim),
-    lapsed: lapsed === null || lapsed === undefined ? null : lapseOf(lapsed),
-  };
-}
-
-function lapseOf(value: Canonical): Lapse {
-  const [ms, isLast] = asArray(value, 'lapse', 2);
-  return { ms: asUint(ms, 'time'), isLast: isLast === true };
-}
-
-function createdOf(value: Canonical): NonNullable<StrongNode['created']> {
-  const [at, parent, name, type, index, author] = asArray(value, 'strong create', 6);
-  return {
-    at: asText(at, 'stamp'),
-    parent: toHex(parent as Uint8Array),
-    name: asText(name, 'name'),
-    type: NODE_TYPES[asUint(type, 'type')] ?? 'file',
-    index: asUint(index, 'index'),
-    author: toHex(author as Uint8Array),
-  };
-}
-
-function fieldOf(part: Canonical): StrongField {
-  const parts = asArray(part, 'strong field', 9);
-  const [path, index, at, type, held, released, ignored, author, taken] = parts;
-  const [takenIndex, taker] = asArray(taken, 'taking of a field', 2);
-  return {
-    path: decodeCanonical(path as Uint8Array) as FieldPath,
-    index: asUint(index, 'index'),
-    at: asText(at, 'stamp'),
-    type: asUint(type, 'type of a field'),
-    value: asArray(held, 'value')[0],
-    released: released === null ? null : asUint(released, 'index'),
-    ignored: ignored === true,
-    author: toHex(author as Uint8Array),
-    taken: { index: asUint(takenIndex, 'index'), author: toHex(taker as Uint8Array) },
-  };
-}
-
-function claimOf(value: Canonical): FoldedClaim {
-  const [token, entry, owner, leaseMs, renewal, sinceMs] = asArray(value, 'claim', 6);
-  return {
-    token: asUint(token, 'token'),
-    entry: asUint(entry, 'index'),
-    owner: toHex(owner as Uint8Array),
-    leaseMs: asUint(leaseMs, 'lease'),
-    renewal: asUint(renewal, 'renewal'),
-    sinceMs: asUint(sinceMs, 'time'),
-  };
+  return type.number === SET ? [value ?? [], []] : (value ?? 0);
 }

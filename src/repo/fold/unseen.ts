@@ -3,11 +3,11 @@
  * For an entry without one, its author commits a `seen` op in its own log right afterwards. If a
  * change isn't in that commit's past, the author overruled it without having seen it.
  */
+import { getOrInsert } from '../../core/collections.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { CommitRef, History } from '../history/history.js';
-import { PRESENCE_MARKER } from '../index/records.js';
-import { key, seqOfKey, type Tables } from '../index/tables.js';
+import { key, type Tables } from '../index/tables.js';
 import { hadSeen, seenByWritersOf, type NodeRecords, type SeenCommits } from './marks.js';
 import type { StrongField } from './strong.js';
 
@@ -23,7 +23,7 @@ export class OverruledChangeDetector {
 
   /** Notes that an entry wrote a field of a worknode. */
   wrote(index: number, node: NodeId): void {
-    this.tables.put(key.strongWrite(index, node), PRESENCE_MARKER);
+    this.tables.setFlag(key.strongWrite(index, node));
   }
 
   /**
@@ -34,11 +34,9 @@ export class OverruledChangeDetector {
   noteSeen(at: CommitRef, index: number): readonly NodeId[] {
     const number = this.history.log(at.log)?.number;
     if (number === undefined) return [];
-    for (const _ of this.tables.prefix(key.strongWitnessesIn(index, number))) return [];
-    this.tables.put(key.strongWitness(index, number, at.seq), PRESENCE_MARKER);
-    return [...this.tables.prefix(key.strongWritesOf(index))].map(([written]) =>
-      written.slice(-32),
-    );
+    if (this.tables.hasPrefix(key.strongWitnessesIn(index, number))) return [];
+    this.tables.setFlag(key.strongWitness(index, number, at.seq));
+    return this.tables.suffixes(key.strongWritesOf(index));
   }
 
   /**
@@ -46,8 +44,7 @@ export class OverruledChangeDetector {
    * when the field was taken over.
    */
   missed(node: NodeId, field: StrongField, ref: CommitRef): boolean {
-    if (!this.marks.has(field)) this.marks.set(field, seenByWritersOf(this.records, node, field));
-    const marked = this.marks.get(field) ?? null;
+    const marked = getOrInsert(this.marks, field, () => seenByWritersOf(this.records, node, field));
     if (marked !== null) return !hadSeen(marked, ref);
     const { taken, index, author } = field;
     const first = this.firstSeenBy(taken.index, taken.author);
@@ -61,16 +58,12 @@ export class OverruledChangeDetector {
    * declare it later.
    */
   private firstSeenBy(index: number, author: DeviceId): CommitRef | null {
-    const prefix = key.strongWitnessesOf(index);
     let first: { readonly ref: CommitRef; readonly at: Stamp } | null = null;
-    for (const [at] of this.tables.prefix(prefix)) {
-      const log = this.history.logOfNumber(
-        parseInt(at.slice(prefix.length, prefix.length + 8), 16),
-      );
-      const ref = { log, seq: seqOfKey(at) };
-      const record = this.history.log(log)?.dev === author ? this.history.record(ref) : null;
+    for (const row of this.tables.suffixes(key.strongWitnessesOf(index))) {
+      const ref = this.history.refOfKey(row);
+      const record = this.history.log(ref.log)?.dev === author ? this.history.record(ref) : null;
       if (record === null) continue;
-      const declaredAt = stamp(record.hlc, log);
+      const declaredAt = stamp(record.hlc, ref.log);
       if (first === null || declaredAt < first.at) first = { ref, at: declaredAt };
     }
     return first?.ref ?? null;

@@ -56,8 +56,8 @@ export class WholeTextVersions {
     if (log === STRONG_LOG_ID) return [{ log, seq: index, index: 0 }];
     return opRefsOfNode(this.tables, node).flatMap((touch): readonly TextOpId[] => {
       if (touch.time !== time || this.history.logOfNumber(touch.log) !== log) return [];
-      const record = this.history.record({ log, seq: touch.seq });
-      return record === null ? [] : [{ log, seq: touch.seq, index: Number(time - record.hlc) }];
+      const found = this.history.locate(touch);
+      return found === null ? [] : [{ log, seq: touch.seq, index: found.index }];
     });
   }
 

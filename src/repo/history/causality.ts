@@ -6,7 +6,7 @@ import type { LogId } from '../../core/model/ids.js';
 import { DepIndex } from '../index/deps.js';
 import type { CommitRefByLogNumber } from '../index/ids.js';
 import { PastIndex, type CommitPast } from '../index/pasts.js';
-import { PRESENCE_MARKER, type LogNumber } from '../index/records.js';
+import { type LogNumber } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { TipIndex } from '../index/tips.js';
 import type { CommitRef, History } from './history.js';
@@ -63,7 +63,7 @@ export class Causality {
   /** `upgrade` is the commit that was folded last. */
   noteTeamFormat(upgrade: CommitRef): void {
     this.pasts.markTeamFormat(this.byLogNumber(upgrade));
-    this.tables.put(TEAM_FORMAT, PRESENCE_MARKER);
+    this.tables.setFlag(TEAM_FORMAT);
     this.teamFormat = true;
   }
 
@@ -114,7 +114,7 @@ export class Causality {
   }
 
   /** `at`, or the last folded commit before it: the deps of a pending commit aren't in the index. */
-  private newestFolded(at: CommitRef): CommitRef | null {
+  newestFolded(at: CommitRef): CommitRef | null {
     const log = this.logs.log(at.log);
     if (log === null) return null;
     if (Math.min(at.seq, log.folded) < log.firstSeq) return log.link && this.newestFolded(log.link);

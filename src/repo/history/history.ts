@@ -1,5 +1,6 @@
 /** The commits stored here, by id and by position. `causality.ts` has the past of each. */
 import { getOrInsert, pushTo, RecentCache, setBounded } from '../../core/collections.js';
+import { decodeCanonical } from '../../core/encoding/canonical.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import {
@@ -20,18 +21,17 @@ import {
 import { commitRecord, commitRecords, putCommitRecord } from '../index/commits.js';
 import { CommitIdIndex } from '../index/ids.js';
 import {
-  decodeLogRecord,
-  encodeLogRecord,
-  PRESENCE_MARKER,
   copyLogRecordWith,
+  LOG_RECORD,
   type CommitRecord,
   type CommitState,
   type LogNumber,
   type LogRecord,
 } from '../index/records.js';
+import type { NodeOpRef } from '../index/touches.js';
 import { offsetAfterRecord, type RecordPosition } from '../log/segment.js';
 import type { LogStore } from '../log/store.js';
-import { key, type Tables } from '../index/tables.js';
+import { key, seqOfKey, type Tables } from '../index/tables.js';
 import { Causality } from './causality.js';
 import { PurgeOrders } from './purgeOrders.js';
 
@@ -122,13 +122,17 @@ export class History {
   log(log: LogId): LogRecord | null {
     const known = this.logs.get(log);
     if (known !== undefined) return known;
-    const bytes = this.tables.get(key.log(log));
-    return bytes === undefined ? null : this.remember(log, decodeLogRecord(bytes));
+    const stored = this.tables.read(key.log(log), LOG_RECORD);
+    return stored && this.remember(log, stored);
   }
 
   allLogs(): readonly LogRecord[] {
     this.loadLogs();
     return [...this.logs.values()];
+  }
+
+  allLogIds(): readonly LogId[] {
+    return this.allLogs().map((record) => this.logIdOf(record));
   }
 
   logsOfDevice(device: DeviceId): readonly LogRecord[] {
@@ -165,11 +169,16 @@ export class History {
     return log;
   }
 
+  /** Reads the end of a key that consists of a log's number and a seq. */
+  refOfKey(suffix: string): CommitRef {
+    return { log: this.logOfNumber(parseInt(suffix.slice(0, 8), 16)), seq: seqOfKey(suffix) };
+  }
+
   private loadLogs(): void {
     if (this.logsComplete) return;
     for (const [at, bytes] of this.tables.prefix(key.table('log'))) {
       const log = at.slice(2);
-      if (!this.logs.has(log)) this.remember(log, decodeLogRecord(bytes));
+      if (!this.logs.has(log)) this.remember(log, LOG_RECORD.decode(decodeCanonical(bytes)));
     }
     this.logsComplete = true;
   }
@@ -200,7 +209,7 @@ export class History {
   save(): void {
     for (const log of this.changedLogs) {
       const record = this.logs.get(log);
-      if (record !== undefined) this.tables.put(key.log(log), encodeLogRecord(record));
+      if (record !== undefined) this.tables.write(key.log(log), LOG_RECORD, record);
     }
     this.changedLogs.clear();
     this.ids.save();
@@ -259,6 +268,13 @@ export class History {
   private putRecord(log: LogNumber, seq: number, record: CommitRecord): void {
     if (this.cachedRecords.size > 0) this.cachedRecords.clear();
     putCommitRecord(this.tables, log, seq, record);
+  }
+
+  /** Finds an op that the index lists for a worknode. Null if its commit isn't here. */
+  locate({ time, log, seq }: NodeOpRef): { ref: CommitRef; index: number; live: boolean } | null {
+    const ref = { log: this.logOfNumber(log), seq };
+    const record = this.record(ref);
+    return record && { ref, index: Number(time - record.hlc), live: record.state === 'live' };
   }
 
   /** The position of the previous commit. Needs no lookup by id. */
@@ -353,9 +369,7 @@ export class History {
   }
 
   private capOf(at: CommitRef): CapId | null {
-    let last = this.lastCited.get(at.log);
-    if (last === undefined)
-      this.lastCited.set(at.log, (last = lastCitedCapRange(this.tables, at.log)));
+    const last = getOrInsert(this.lastCited, at.log, () => lastCitedCapRange(this.tables, at.log));
     if (last === null) return null;
     return at.seq >= last.first ? last.cap : capCitedAt(this.tables, at);
   }
@@ -385,13 +399,13 @@ export class History {
     } else {
       this.putRecord(log.number, header.seq, recordOf(commit, state, position));
       // The commits that arrive next are likely to name this one.
-      this.found.set(commit.id, { log: commit.log, seq: header.seq });
+      this.found.set(commit.id, refOfCommit(commit));
     }
     if (commit.id === this.ws)
       this.tables.put(GENESIS_COPY, encodePayload({ ...commit, sig: null }, LOG_START));
     this.ids.note(commit.id, { log: log.number, seq: header.seq });
     if (header.cap !== null && header.cap !== log.cap) {
-      recordCitedCap(this.tables, { log: commit.log, seq: header.seq }, header.cap);
+      recordCitedCap(this.tables, refOfCommit(commit), header.cap);
       this.lastCited.delete(commit.log);
       this.allCited.delete(commit.log);
     }
@@ -416,7 +430,7 @@ export class History {
       );
       return ref;
     });
-    this.causality.add({ log: commit.log, seq: header.seq }, this.before(commit), deps);
+    this.causality.add(refOfCommit(commit), this.before(commit), deps);
     if (state === 'dead') this.voided += 1;
     const held = log.held + (state === 'held' ? 1 : 0);
     this.putLog(commit.log, copyLogRecordWith(log, { folded: header.seq, held }));
@@ -443,7 +457,7 @@ export class History {
   /** Records the new positions and signatures of commits whose segment was written again. */
   rewritten(placed: readonly CommitWithDiskPosition[]): void {
     for (const { commit, position } of placed) {
-      const at = { log: commit.log, seq: commit.header.seq };
+      const at = refOfCommit(commit);
       const [log, { state }] = [this.log(at.log)!, this.record(at)!];
       this.putRecord(log.number, at.seq, recordOf(commit, state, position));
       if (at.seq === log.stored.seq)
@@ -522,15 +536,14 @@ export class History {
   }
 
   noteRunner(device: DeviceId): void {
-    this.tables.put(key.runner(device), PRESENCE_MARKER);
+    this.tables.setFlag(key.runner(device));
     this.runners.set(device, true);
   }
 
   isRunnerLog(log: LogId): boolean {
     const device = this.log(log)?.dev;
     if (device === undefined) return false;
-    if (!this.runners.has(device)) this.runners.set(device, this.tables.has(key.runner(device)));
-    return this.runners.get(device) === true;
+    return getOrInsert(this.runners, device, () => this.tables.has(key.runner(device)));
   }
 
   /** Commits of one log from `from` to `to`, inclusive, in ascending order. */
@@ -541,6 +554,10 @@ export class History {
 }
 
 const NOWHERE: RecordPosition = { segment: 0, offset: 0, length: 0 };
+
+export function refOfCommit({ log, header }: Commit): CommitRef {
+  return { log, seq: header.seq };
+}
 
 /** Tells commits apart in sets and maps. */
 export function commitKey({ log, seq }: CommitRef): string {

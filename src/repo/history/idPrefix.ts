@@ -2,7 +2,6 @@
  * Abbreviated ids: any unique prefix of a printed id. Callers decide whether a word is an id or a
  * path.
  */
-import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ID_PREFIX_CHARS_MIN, ID_PREFIX_MATCHES_MAX } from '../../core/limits.js';
@@ -54,12 +53,9 @@ export function keyPrefixOfId(word: string): string {
 
 /** Converts characters of a printed id to complete hex digits. */
 function hexOf(word: string): string {
-  let bits = '';
-  for (const char of word) bits += ALPHABET.indexOf(char).toString(2).padStart(BITS, '0');
-  const bytes = new Uint8Array(Math.ceil(bits.length / 8)).map((_, index) =>
-    parseInt(bits.slice(index * 8, index * 8 + 8).padEnd(8, '0'), 2),
-  );
-  return toHex(bytes).slice(0, Math.min(ID_HEX_DIGITS, Math.floor(bits.length / 4)));
+  const bits = [...word].map((char) => ALPHABET.indexOf(char).toString(2).padStart(BITS, '0'));
+  const digits = (bits.join('').match(/.{4}/g) ?? []).slice(0, ID_HEX_DIGITS);
+  return digits.map((digit) => parseInt(digit, 2).toString(16)).join('');
 }
 
 /** Throws `invalid` if there are several, with some longer prefixes as a hint. */

@@ -9,8 +9,8 @@ import type { Commit } from '../../core/model/commit.js';
 import type { LogId } from '../../core/model/ids.js';
 import type { CommitRef, History } from './history.js';
 import type { RejectedRun } from './transfer.js';
-import { PRESENCE_MARKER, type LogRecord } from '../index/records.js';
-import { key, seqOfKey } from '../index/tables.js';
+import { type LogRecord } from '../index/records.js';
+import { key } from '../index/tables.js';
 
 /** Few copies ever have such a commit. Looking for this key spares the others a search in each log. */
 const HAD_ANY = key.meta('hadIncomplete');
@@ -26,16 +26,13 @@ export function whyIncomplete({ header, groups }: Commit): string | null {
 export function noteIfIncomplete(history: History, commit: Commit): void {
   if (whyIncomplete(commit) === null) return;
   const log = history.log(commit.log)?.number ?? 0;
-  history.tables.put(key.incomplete(log, commit.header.seq), PRESENCE_MARKER);
-  history.tables.put(HAD_ANY, PRESENCE_MARKER);
+  history.tables.setFlag(key.incomplete(log, commit.header.seq));
+  history.tables.setFlag(HAD_ANY);
 }
 
 /** The stored commits that are incomplete, in the order of their logs. */
 export function incompleteCommits(history: History): readonly CommitRef[] {
-  return [...history.tables.prefix(key.table('incomplete'))].map(([at]) => ({
-    log: history.logOfNumber(parseInt(at.slice(2, 10), 16)),
-    seq: seqOfKey(at),
-  }));
+  return history.tables.suffixes(key.table('incomplete')).map((row) => history.refOfKey(row));
 }
 
 /** True if this copy stores the commit with its content. */

@@ -53,7 +53,7 @@ export function epochForMove(history: History, { id, log, header }: Commit): Epo
   const moves = isAgain ? Math.min(parseInt(header.epoch.slice(4, 6), 16) + 1, 0xff) : 1;
   const original = isAgain ? header.epoch.slice(6, 10) : log.slice(0, 4);
   const start = TAG + moves.toString(16).padStart(2, '0') + original;
-  const others = history.allLogs().map((record) => history.logIdOf(record));
+  const others = history.allLogIds();
   for (let attempt = 0; ; attempt++) {
     const epoch = start + hashHex('wn/moved-log/1', utf8(`${id} ${attempt}`)).slice(0, 6);
     const moved = logId(header.dev, epoch);

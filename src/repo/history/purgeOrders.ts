@@ -8,6 +8,7 @@
  *   purges/STEP     = the number of orders for which that step is done, in decimal
  */
 import { concat, utf8 } from '../../core/bytes.js';
+import { pushTo } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, hex, record, uint, type Decoded } from '../../core/encoding/codec.js';
 import { assert, orNull, WnError } from '../../core/errors.js';
@@ -106,7 +107,7 @@ export class PurgeOrders {
     if (this.listings !== null) return this.listings;
     const listings = new Map<string, string[]>();
     for (const { original, standIn } of this.all.flatMap((order) => this.details(order).standIns))
-      listings.set(original, [...(listings.get(original) ?? []), standIn]);
+      pushTo(listings, original, standIn);
     return (this.listings = listings);
   }
 

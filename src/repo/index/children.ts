@@ -8,8 +8,7 @@
 import { fromHex, toHex } from '../../core/bytes.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { NodeType } from '../../core/model/op.js';
-import { PRESENCE_MARKER } from './records.js';
+import { NODE_TYPES, type NodeType } from '../../core/model/op.js';
 import { childKeyOfSharedName, key, nameOfChildKey, type Tables } from './tables.js';
 
 export interface Child {
@@ -18,7 +17,6 @@ export interface Child {
   readonly type: NodeType;
 }
 
-const TYPES: readonly NodeType[] = ['folder', 'file', 'symlink'];
 const NODE_DIGITS = 32;
 const CHILD_DIGITS = NODE_DIGITS + 2;
 
@@ -47,8 +45,7 @@ export function setChildrenNamed(
   const parts = children.map(digitsOf);
   if (parts.length === 0) tables.remove(at);
   else tables.put(at, fromHex(parts.sort().join('')));
-  if (parts.length > 1) tables.put(shared, PRESENCE_MARKER);
-  else if (tables.has(shared)) tables.remove(shared);
+  if (parts.length > 1 || tables.has(shared)) tables.setFlag(shared, parts.length > 1);
 }
 
 /** Like `setChildrenNamed`, for a name that no worknode had. */
@@ -57,7 +54,7 @@ export function setOnlyChildNamed(tables: Tables, folder: NodeId, child: Child):
 }
 
 function digitsOf({ node, type }: Child): string {
-  return `${node}0${TYPES.indexOf(type)}`;
+  return `${node}0${NODE_TYPES.indexOf(type)}`;
 }
 
 /** The groups of worknodes that have the same name in the same folder. */
@@ -73,7 +70,7 @@ function decodeEntry(name: string, entry: Uint8Array): readonly Child[] {
   const children = new Array<Child>(digits.length / CHILD_DIGITS);
   for (let at = 0; at < children.length; at++) {
     const start = at * CHILD_DIGITS;
-    const type = TYPES[Number(digits[start + CHILD_DIGITS - 1])] ?? 'file';
+    const type = NODE_TYPES[Number(digits[start + CHILD_DIGITS - 1])] ?? 'file';
     children[at] = { node: digits.slice(start, start + NODE_DIGITS), name, type };
   }
   return children;

@@ -3,12 +3,8 @@
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import type { CapId, LogId } from '../../core/model/ids.js';
+import type { LogPosition } from '../../core/model/op.js';
 import { key, type Key, type Tables } from './tables.js';
-
-interface Place {
-  readonly log: LogId;
-  readonly seq: number;
-}
 
 /** A range of a log's commits that cite the same capability. */
 export interface CitedCapRange {
@@ -19,16 +15,16 @@ export interface CitedCapRange {
 
 const SEQ_DIGITS = 14;
 
-function citationKey({ log, seq }: Place): string {
+function citationKey({ log, seq }: LogPosition): string {
   return key.meta(`cap/${log}/${String(seq).padStart(SEQ_DIGITS, '0')}`);
 }
 
 /** Notes that the commit at `at` cites another capability than the previous one. */
-export function recordCitedCap(tables: Tables, at: Place, cap: CapId): void {
+export function recordCitedCap(tables: Tables, at: LogPosition, cap: CapId): void {
   tables.put(citationKey(at), fromHex(cap));
 }
 
-export function capCitedAt(tables: Tables, at: Place): CapId | null {
+export function capCitedAt(tables: Tables, at: LogPosition): CapId | null {
   const pair = tables.floor(key.meta(`cap/${at.log}/`), citationKey(at));
   return pair === undefined ? null : toHex(pair[1]);
 }

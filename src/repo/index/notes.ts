@@ -1,5 +1,5 @@
 /** Values that other layers keep in the index. They describe only this copy, and a rebuild drops them. */
-import { decodeSeq, encodeSeq } from './records.js';
+import { encodeSeq } from './records.js';
 import { key, type Key, type Tables } from './tables.js';
 
 export class IndexNote {
@@ -19,8 +19,7 @@ export class IndexNote {
   }
 
   number(): number | null {
-    const value = this.get();
-    return value && decodeSeq(value);
+    return this.tables.number(this.at);
   }
 
   /** Takes effect with the next `flush`. Null removes the note. */

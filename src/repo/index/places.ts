@@ -6,12 +6,11 @@ import type { OpGroup } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
 import { childrenNamed, childrenOf } from './children.js';
-import { PRESENCE_MARKER } from './records.js';
 import { key, type Tables } from './tables.js';
 
 export function notePlace(tables: Tables, node: NodeId, place: Omit<Placement, 'at'>): void {
   const at = key.placesNamed(place.parent, place.name) + node;
-  if (!tables.has(at)) tables.put(at, PRESENCE_MARKER);
+  if (!tables.has(at)) tables.setFlag(at);
 }
 
 /** Also notes moves that lose here, because they win at a frontier without their rivals. */

@@ -2,21 +2,15 @@
  * Record layouts of the index's tables. After a change here, increase INDEX_VERSION; the index is
  * then rebuilt.
  */
-import {
-  asBytes,
-  asUint,
-  asUint64,
-  decodeCanonical,
-  encodeCanonical,
-} from '../../core/encoding/canonical.js';
+import { asBytes, asUint } from '../../core/encoding/canonical.js';
 import { fromHex, toHex, uintAt, writeUint64 } from '../../core/bytes.js';
+import { HLC_CODEC } from '../../core/model/commit.js';
 import type { CommitId } from '../../core/model/ids.js';
 import type { RecordPosition } from '../log/segment.js';
 import {
   id,
   list,
   nullable,
-  identityCodec,
   record,
   text,
   uint,
@@ -91,7 +85,7 @@ const SEQ: Codec<number> = {
   decode: (value) => asUint(value, 'seq') - 1,
 };
 
-const LOG_RECORD = record('log record', {
+export const LOG_RECORD = record('log record', {
   number: uint('number'),
   dev: id('device'),
   epoch: id('epoch', 8),
@@ -102,7 +96,7 @@ const LOG_RECORD = record('log record', {
   stored: record('head', {
     seq: SEQ,
     id: { encode: fromHex, decode: (value) => toHex(asBytes(value, 'commit')) },
-    lastTime: identityCodec((value) => asUint64(value, 'time')),
+    lastTime: HLC_CODEC,
   }),
   /** The newest commit in the frontier. */
   folded: SEQ,
@@ -136,14 +130,6 @@ export function copyLogRecordWith(log: LogRecord, change: LogChange): LogRecord 
   };
 }
 
-export function encodeLogRecord(log: LogRecord): Uint8Array {
-  return encodeCanonical(LOG_RECORD.encode(log));
-}
-
-export function decodeLogRecord(encoded: Uint8Array): LogRecord {
-  return LOG_RECORD.decode(decodeCanonical(encoded));
-}
-
 /** Encodes a seq as a value. */
 export function encodeSeq(seq: number): Uint8Array {
   const bytes = Buffer.alloc(6);
@@ -166,7 +152,8 @@ const CLASH = record('clash', {
   lostBy: HEAD,
   reason: nullable(text('reason')),
 });
-const CLASHES: Codec<readonly OpenClash[]> = list('clashes', {
+/** A text's open conflicts. */
+export const CLASHES: Codec<readonly OpenClash[]> = list('clashes', {
   encode: ({ range: [start, end], reason = null, ...clash }) =>
     CLASH.encode({ start, end, reason, ...clash }),
   decode: (value) => {
@@ -174,12 +161,3 @@ const CLASHES: Codec<readonly OpenClash[]> = list('clashes', {
     return { range: [start, end], ...clash, ...(reason !== null && { reason }) };
   },
 });
-
-/** A text's open conflicts. */
-export function encodeClashes(clashes: readonly OpenClash[]): Uint8Array {
-  return encodeCanonical(CLASHES.encode(clashes));
-}
-
-export function decodeClashes(bytes: Uint8Array): readonly OpenClash[] {
-  return CLASHES.decode(decodeCanonical(bytes, bytes.byteLength));
-}

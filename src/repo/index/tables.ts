@@ -4,6 +4,7 @@
  * be rebuilt from the logs.
  */
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
+import { getOrInsert, pushTo } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import type { Codec } from '../../core/encoding/codec.js';
 import type { ClaimKey } from '../../core/model/claimMark.js';
@@ -12,7 +13,7 @@ import type { CapId, LogId, NodeId } from '../../core/model/ids.js';
 import type { LogPosition } from '../../core/model/op.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
-import type { LogNumber } from './records.js';
+import { decodeSeq, PRESENCE_MARKER, type LogNumber } from './records.js';
 
 export type Key = string;
 
@@ -273,10 +274,6 @@ export function parseFolderMoveKey(at: Key): { time: bigint; log: LogNumber } {
   return { time: BigInt(`0x${at.slice(2, 18)}`), log: parseInt(at.slice(18), 16) };
 }
 
-export function parseClaimMarkKey(at: Key): { log: LogNumber; seq: number } {
-  return { log: parseInt(at.slice(34, 42), 16), seq: seqOfKey(at) };
-}
-
 export function seqOfKey(at: Key): number {
   return parseInt(at.slice(-SEQ_BYTES * 2), 16);
 }
@@ -355,10 +352,21 @@ export class Tables {
     this.change(at, value);
   }
 
+  /** Sets or removes a row whose key says it all. */
+  setFlag(at: Key, isSet = true): void {
+    this.change(at, isSet ? PRESENCE_MARKER : null);
+  }
+
+  /** Like `get`, for a value of `encodeSeq`. Null if there is none. */
+  number(at: Key): number | null {
+    const bytes = this.get(at);
+    return bytes === undefined ? null : decodeSeq(bytes);
+  }
+
   /** Like `get`, for a value that `write` has stored. Null if there is none. */
   read<T>(at: Key, codec: Codec<T>): T | null {
     const bytes = this.get(at);
-    return bytes === undefined ? null : codec.decode(decodeCanonical(bytes));
+    return bytes === undefined ? null : codec.decode(decodeCanonical(bytes, bytes.byteLength));
   }
 
   write<T>(at: Key, codec: Codec<T>, value: T): void {
@@ -377,13 +385,8 @@ export class Tables {
 
   private sortIntoBuckets(): void {
     for (const at of this.unsorted) {
-      const table = at.slice(0, TABLE_DIGITS);
-      let ofTable = this.buckets.get(table);
-      if (ofTable === undefined) this.buckets.set(table, (ofTable = new Map<string, Key[]>()));
-      const bucketKey = at.slice(0, bucketDigits(at));
-      const bucket = ofTable.get(bucketKey);
-      if (bucket === undefined) ofTable.set(bucketKey, [at]);
-      else bucket.push(at);
+      const ofTable = getOrInsert(this.buckets, at.slice(0, TABLE_DIGITS), () => new Map());
+      pushTo(ofTable, at.slice(0, bucketDigits(at)), at);
     }
     this.unsorted = [];
   }
@@ -393,6 +396,15 @@ export class Tables {
     // No key is this long, and the store can't search for such a prefix.
     if (prefix.length > 2 * INDEX_KEY_BYTES_MAX) return [];
     return this.merged(fromHex(prefix), afterPrefix(prefix), prefix, options.reverse ?? false);
+  }
+
+  /** The rest of each key that starts with `prefix`, in order. */
+  suffixes(prefix: Key): string[] {
+    return Array.from(this.prefix(prefix), ([at]) => at.slice(prefix.length));
+  }
+
+  removeAll(prefix: Key): void {
+    for (const suffix of this.suffixes(prefix)) this.remove(prefix + suffix);
   }
 
   /** Whether any key starts with `prefix`. */
@@ -470,16 +482,12 @@ export class Tables {
   private changedWith(prefix: Key): Key[] {
     if (this.changed.size === 0) return [];
     this.sortIntoBuckets();
-    const found: Key[] = [];
     const ofTable = this.buckets.get(prefix.slice(0, TABLE_DIGITS));
-    if (ofTable === undefined) return found;
+    if (ofTable === undefined) return [];
     const digits = bucketDigits(prefix);
-    if (prefix.length >= digits) {
-      for (const at of ofTable.get(prefix.slice(0, digits)) ?? []) {
-        if (at.startsWith(prefix)) found.push(at);
-      }
-      return found;
-    }
+    if (prefix.length >= digits)
+      return (ofTable.get(prefix.slice(0, digits)) ?? []).filter((at) => at.startsWith(prefix));
+    const found: Key[] = [];
     for (const [bucketKey, bucket] of ofTable) {
       if (!bucketKey.startsWith(prefix) && !prefix.startsWith(bucketKey)) continue;
       for (const at of bucket) if (at.startsWith(prefix)) found.push(at);

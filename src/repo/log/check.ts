@@ -4,12 +4,12 @@
  * changes nothing. The caller checks signatures and authority in `inspect`.
  */
 import type { Commit } from '../../core/model/commit.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { decodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CommitId, WorkspaceId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX } from '../../core/limits.js';
 import type { Path } from '../../core/ports.js';
-import type { ScannedCommit, LogDamage, ScannedSegmentStart, TornTail } from './scan.js';
+import type { ScannedCommit, LogDamage, ScannedSegmentStart } from './scan.js';
 import { nextFramePosition, type LogKey, type LogOffset } from './segment.js';
 import type { LogStore } from './store.js';
 
@@ -35,8 +35,6 @@ export interface LogCheckResult {
   /** At most `LOG_PROBLEMS_MAX`. */
   readonly problems: readonly LogProblem[];
   readonly problemsTotal: number;
-  /** Torn tails aren't problems: the next writer cuts them. */
-  readonly torn: readonly TornTail[];
   /** The last commit of each log that was readable to its end. */
   readonly heads: readonly Head[];
 }
@@ -58,27 +56,22 @@ export async function checkLogs(store: LogStore, options: CheckOptions): Promise
   const check = new LogChecker(options);
   const logs = await store.logs();
   for (const log of logs) await check.log(store, log);
-  return { logs: logs.length, ...check.result() };
+  const { commits, problems, problemsTotal, heads } = check;
+  return { logs: logs.length, commits, problems, problemsTotal, heads };
 }
 
 const PROGRESS_STEP_BYTES = 64 * 1024;
 
 class LogChecker {
-  private commits = 0;
-  private problemsTotal = 0;
-  private readonly problems: LogProblem[] = [];
-  private readonly torn: TornTail[] = [];
-  private readonly heads: Head[] = [];
+  commits = 0;
+  problemsTotal = 0;
+  readonly problems: LogProblem[] = [];
+  readonly heads: Head[] = [];
   private file: Path = '';
   /** The place of the next commit. Null after damage that broke the chain. */
   private place: FramePosition | null = null;
 
   constructor(private readonly options: CheckOptions) {}
-
-  result(): Omit<LogCheckResult, 'logs'> {
-    const { commits, problems, problemsTotal, torn, heads } = this;
-    return { commits, problems, problemsTotal, torn, heads };
-  }
 
   async log(store: LogStore, log: LogKey): Promise<void> {
     this.place = null;
@@ -86,8 +79,8 @@ class LogChecker {
     for await (const item of store.scan(log, { acknowledged: this.options.acknowledged(log) })) {
       if (item.kind === 'segment') this.segment(item);
       else if (item.kind === 'commit') this.commit(item);
-      else if (item.kind === 'torn') this.torn.push(item);
-      else this.damage(item);
+      // A torn tail is no problem: the next writer cuts it.
+      else if (item.kind === 'damage') this.damage(item);
       if (item.kind !== 'commit') continue;
       bytes += item.payload.byteLength;
       if (bytes < PROGRESS_STEP_BYTES) continue;
@@ -127,9 +120,9 @@ class LogChecker {
     try {
       commit = decodePayload(payload, place);
     } catch (error) {
-      if (!(error instanceof WnError)) throw error;
+      const { message } = rethrowIfBug(error);
       this.place = null;
-      this.reportCommit(position.offset, `commit ${seq} can’t be decoded: ${error.message}`);
+      this.reportCommit(position.offset, `commit ${seq} can’t be decoded: ${message}`);
       return;
     }
     this.commits += 1;

@@ -3,6 +3,7 @@
  * read blocks up to a limit, and verifies each record's checksum on every read. Another process may
  * append to or cut a cached tail. So a record that looks damaged is read again from disk.
  */
+import { setBounded } from '../../core/collections.js';
 import { isBadSector, WnError, orNull } from '../../core/errors.js';
 import { readRecord } from '../../core/model/frame.js';
 import {
@@ -95,13 +96,20 @@ export class RecordReader {
   forget(log: LogKey, segment: number): boolean {
     const file = segmentPath(log, segment, 'sealed');
     let found = this.heads.delete(file);
-    for (const [name, block] of this.blocks) {
+    for (const name of this.blocks.keys()) {
       if (!name.startsWith(file)) continue;
-      this.blocks.delete(name);
-      this.blockBytes -= block.byteLength;
+      this.takeBlock(name);
       found = true;
     }
     return found;
+  }
+
+  /** Removes a block from the cache. */
+  private takeBlock(name: string): Uint8Array {
+    const block = this.blocks.get(name) ?? NONE;
+    this.blocks.delete(name);
+    this.blockBytes -= block.byteLength;
+    return block;
   }
 
   private read(log: LogKey, position: RecordPosition): Uint8Array {
@@ -141,24 +149,12 @@ export class RecordReader {
     wanted: number,
   ): Uint8Array {
     const name = `${sealedFile}/${index}`;
-    const kept = this.blocks.get(name);
-    if (kept !== undefined) {
-      this.blocks.delete(name);
-      if (kept.byteLength >= wanted) {
-        this.blocks.set(name, kept);
-        return kept;
-      }
-      this.blockBytes -= kept.byteLength;
-    }
-    const block = this.load(log, segment, sealedFile, index);
+    const kept = this.takeBlock(name);
+    const block = kept.byteLength >= wanted ? kept : this.load(log, segment, sealedFile, index);
     if (block.byteLength === 0) return block;
     this.blocks.set(name, block);
     this.blockBytes += block.byteLength;
-    for (const [oldest, bytes] of this.blocks) {
-      if (this.blockBytes <= BLOCK_CACHE_BYTES) break;
-      this.blocks.delete(oldest);
-      this.blockBytes -= bytes.byteLength;
-    }
+    while (this.blockBytes > BLOCK_CACHE_BYTES) this.takeBlock(this.blocks.keys().next().value!);
     return block;
   }
 
@@ -185,10 +181,7 @@ export class RecordReader {
     if (start === null) throw damage(file, 0, 'the segment is missing');
     const head = readSealedSegmentHeader(start);
     if (head === null) throw damage(file, 0, 'the head of the sealed segment is damaged');
-    if (this.heads.size >= SEALED_HEADS_CACHED_MAX) {
-      this.heads.delete(this.heads.keys().next().value ?? '');
-    }
-    this.heads.set(file, head);
+    setBounded(this.heads, file, head, SEALED_HEADS_CACHED_MAX);
     return head;
   }
 }

@@ -5,12 +5,37 @@
  *   new-segments = record(stream)…        a stream without commits removes its segment
  */
 import { concat } from '../../core/bytes.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { encodeRecord, readRecord, type FramePosition } from '../../core/model/frame.js';
 import type { Storage } from '../../core/ports.js';
+import { AppendBuffer } from './append.js';
 import { damage } from './records.js';
-import { readSegmentHeader, segmentPath, SEGMENT_STREAM_BYTES_MAX } from './segment.js';
+import {
+  readSegmentHeader,
+  SEGMENT_STREAM_BYTES_MAX,
+  segmentPath,
+  type RecordPosition,
+} from './segment.js';
 
 const STAGED = 'new-segments';
+
+/** A commit's payload, and the place that it was encoded for. */
+export interface PlacedPayload {
+  readonly place: FramePosition;
+  readonly payload: Uint8Array;
+}
+
+/** Lays out the commits of one segment. It becomes several if they make it too long. */
+export function layOutSegment(commits: readonly PlacedPayload[]): {
+  readonly streams: readonly Uint8Array[];
+  readonly positions: readonly RecordPosition[];
+} {
+  const start = commits[0]!.place;
+  const buffer = new AppendBuffer(start, { segment: start.seq, offset: 0 });
+  const positions = commits.map(({ payload, place }) => buffer.add(payload, place));
+  const streams: Uint8Array[] = [];
+  for (let part; (part = buffer.next()) !== null; buffer.written()) streams.push(part.bytes);
+  return { streams, positions };
+}
 
 /** Durable once resolved. The index must be rebuilt next, under the same lock. */
 export function stageSegments(storage: Storage, streams: readonly Uint8Array[]): Promise<void> {

@@ -3,11 +3,9 @@
  * starts from the current view, and folds a worknode again when somebody reads it and it has changed
  * since. So the past of a file costs as much as that file's ops, whatever else has happened.
  */
-import { stampedOps } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isTagOp, type Op } from '../../core/model/op.js';
-import { nodeAffectedByOp } from '../fold/ops.js';
 import { hasOpsBeyond, OverlayFold, PastFold, PastHistory } from './pastFold.js';
 import { strongIndexSeenAt } from '../fold/seen.js';
 import {
@@ -64,14 +62,7 @@ export function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<St
 
 /** Like `stateAtMoment`, but Ctrl-C has to wait for it. */
 export function stateAtMomentSync(replica: ReplicaState, moment: Moment): StateAtMoment {
-  const { frontier, verdicts } = moment;
-  const strongIndex = strongIndexAt(replica, moment);
-  if (verdicts === undefined) return stateAtFrontier(replica, frontier, strongIndex);
-  const history = historyAt(replica, frontier);
-  const rejudged = setVerdicts(replica, history, verdicts);
-  const fold = new PastFold(replica, history, strongIndex, rejudged);
-  const state = stateOf(replica, fold, (folder, name) => fold.rewindChildren(folder, name));
-  return { ...state, frontier, strongIndex, rejudged };
+  return stateAtFrontier(replica, moment.frontier, strongIndexAt(replica, moment), moment.verdicts);
 }
 
 /** Returns the worknodes that must be folded again. */
@@ -158,11 +149,7 @@ export function* nodeOpsInCommits(
   commits: Iterable<CommitRef>,
 ): Iterable<{ readonly node: NodeId; readonly op: Op }> {
   for (const ref of commits) {
-    const commit = history.commit(ref);
-    for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
-      const node = nodeAffectedByOp(commit, stamped);
-      if (node !== null && !isTagOp(stamped.op)) yield { node, op: stamped.op };
-    }
+    for (const each of fold.groups.nodeOps(history.commit(ref))) if (!isTagOp(each.op)) yield each;
   }
 }
 
@@ -171,10 +158,13 @@ export function stateAtFrontier(
   replica: ReplicaState,
   frontier: Frontier,
   strongIndex = replica.strong.index,
+  verdicts?: Moment['verdicts'],
 ): StateAtMoment {
-  const fold = new PastFold(replica, historyAt(replica, frontier), strongIndex);
+  const history = historyAt(replica, frontier);
+  const rejudged = verdicts && setVerdicts(replica, history, verdicts);
+  const fold = new PastFold(replica, history, strongIndex, rejudged);
   const state = stateOf(replica, fold, (folder, name) => fold.rewindChildren(folder, name));
-  return { ...state, frontier, strongIndex };
+  return { ...state, frontier, strongIndex, ...(rejudged && { rejudged }) };
 }
 
 /**

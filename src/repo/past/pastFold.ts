@@ -2,10 +2,10 @@
  * Folds worknodes again with a history that ends earlier. It works in an overlay of the index, which
  * is never written. `past.ts` makes views of it.
  */
-import { toHex } from '../../core/bytes.js';
-import { asArray, decodeCanonical } from '../../core/encoding/canonical.js';
+import { decodeCanonical } from '../../core/encoding/canonical.js';
 import type { Commit } from '../../core/model/commit.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
+import { FOLDER_MOVE } from '../fold/folders.js';
 import { includes, type Frontier } from '../history/frontier.js';
 import { History, type CommitRef } from '../history/history.js';
 import { nodesEverIn } from '../index/places.js';
@@ -149,8 +149,7 @@ export class PastFold extends OverlayFold {
     if (moves.length + deletes.length > 0 || strong?.deleted === true) return true;
     if (strong?.created != null) return strong.created.index > this.strongIndex;
     const first = oldestOpRefOfNode(this.replica.tables, id);
-    const ref = first && { log: this.past.logOfNumber(first.log), seq: first.seq };
-    return ref === undefined || this.past.record(ref)?.state !== 'live';
+    return first === undefined || this.past.locate(first)?.live !== true;
   }
 }
 
@@ -177,8 +176,7 @@ function forgetLaterMoves(history: PastHistory): ReadonlySet<NodeId> {
   const folders = new Set<NodeId>();
   for (const [at, bytes] of [...tables.prefix(key.table('folderMove'))]) {
     const { time, log } = parseFolderMoveKey(at);
-    const [node] = asArray(decodeCanonical(bytes), 'folder move', 4);
-    folders.add(toHex(node as Uint8Array));
+    folders.add(FOLDER_MOVE.decode(decodeCanonical(bytes)).node);
     if (time > history.lastTime(history.logOfNumber(log))) tables.remove(at);
   }
   return folders;

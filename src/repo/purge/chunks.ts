@@ -10,10 +10,9 @@ import { record } from '../../core/encoding/codec.js';
 import type { Commit } from '../../core/model/commit.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE } from '../../core/model/op.js';
-import { decodeBlobRef, type BlobRef } from '../blobs/blobs.js';
+import { type BlobRef } from '../blobs/blobs.js';
 import { CHUNK_HASHES, decodeChunkList, hashesInList } from '../blobs/chunkLists.js';
-import { blobRefsInOps, chunkHashesOfBlobs } from '../blobs/wanted.js';
+import { blobRefsInOps, blobWritesInStrongChange, chunkHashesOfBlobs } from '../blobs/wanted.js';
 import type { History } from '../history/history.js';
 import type { Chunk } from '../history/transfer.js';
 import type { PurgeState } from './state.js';
@@ -48,9 +47,10 @@ export async function notePurgedChunks(
 ): Promise<ReadonlySet<string>> {
   const { chunks, lists } = readNoted(replica);
   const before = chunks.size + lists.size;
-  for (const ref of refs) if ('list' in ref.chunks) lists.add(ref.chunks.list);
-  for (const ref of refs)
-    if (!('list' in ref.chunks)) for (const hash of ref.chunks) chunks.add(hash);
+  for (const ref of refs) {
+    if ('list' in ref.chunks) lists.add(ref.chunks.list);
+    else for (const hash of ref.chunks) chunks.add(hash);
+  }
   const given = new Map(found.map(({ hash, bytes }) => [hash, bytes]));
   // The loop also visits the parts that it adds.
   for (const hash of lists) {
@@ -107,12 +107,8 @@ export async function strongBlobRefs(
   isChosen: (node: NodeId) => boolean,
 ): Promise<readonly BlobRef[]> {
   const changes = genesis === null ? [] : (await ports.strong(0, genesis)).changes;
-  return changes.flatMap(({ effects }) =>
-    effects.flatMap((effect) => {
-      const isBody = effect.effect === 'set' && effect.path[0] === ATTRIBUTE.body;
-      return (isBody && isChosen(effect.node) && decodeBlobRef(effect.value ?? null)) || [];
-    }),
-  );
+  const writes = changes.flatMap((change) => [...blobWritesInStrongChange(change)]);
+  return writes.filter(({ node }) => isChosen(node)).map(({ ref }) => ref);
 }
 
 /** All commits on disk, including the pending ones. */

@@ -14,7 +14,6 @@ import {
 import type { BlobRef } from '../blobs/blobs.js';
 import { blobRefsInOps } from '../blobs/wanted.js';
 import type { CommitRun } from '../history/transfer.js';
-import { PRESENCE_MARKER } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { nextFramePosition } from '../log/segment.js';
 import type { PurgeOrders } from '../history/purgeOrders.js';
@@ -119,7 +118,7 @@ export function noteIfUnerased({ purges, tables, fold }: PurgeState, commit: Com
   const differs = fold.groups
     .of(commit)
     .some((shown, at) => shown !== null && !equalBytes(encodeGroup(shown), groups[at]!));
-  if (differs) tables.put(key.meta('unerased'), PRESENCE_MARKER);
+  if (differs) tables.setFlag(key.meta('unerased'));
 }
 
 export function hasUnerasedCommits({ tables }: { readonly tables: Tables }): boolean {

@@ -34,8 +34,8 @@ import { orNull } from '../../core/errors.js';
 import {
   decodeCap,
   isRunnerCap,
-  recoveryCap,
   rootCap,
+  rootCaps,
   type Cap,
   type ReceivedCap,
   type SignedCap,
@@ -53,7 +53,7 @@ import {
 } from '../../caps/verdict.js';
 import type { Fold } from '../fold/fold.js';
 import { recordSeenStrongIndex } from '../fold/seen.js';
-import type { CommitRef, History } from '../history/history.js';
+import { refOfCommit, type CommitRef, type History } from '../history/history.js';
 import { key, type Tables } from '../index/tables.js';
 import { Revocations } from './revocations.js';
 import { RosterIndex } from './rosterIndex.js';
@@ -162,20 +162,14 @@ export class Authority implements AuthorizationLookup {
 
   /** Null until the genesis commit is here. */
   genesis(): Genesis | null {
-    if (this.genesisCache !== null) return this.genesisCache;
-    const bytes = this.tables.get(key.meta('genesis'));
-    this.genesisCache = bytes === undefined ? null : GENESIS.decode(decodeCanonical(bytes));
-    return this.genesisCache;
+    return (this.genesisCache ??= this.tables.read(key.meta('genesis'), GENESIS));
   }
 
   get roots(): readonly SignedCap[] {
     if (this.rootsCache !== null) return this.rootsCache;
     const genesis = this.genesis();
     if (genesis === null) return [];
-    const { creator, recovery } = genesis;
-    const root = rootCap(this.ws, creator);
-    this.rootsCache = recovery === null ? [root] : [root, recoveryCap(this.ws, creator, recovery)];
-    return this.rootsCache;
+    return (this.rootsCache = rootCaps(this.ws, genesis.creator, genesis.recovery));
   }
 
   capOf(id: CapId): ReceivedCap | null {
@@ -191,7 +185,7 @@ export class Authority implements AuthorizationLookup {
   }
 
   /** The chain is safe to cache: a worknode's id is a hash that covers its whole creation chain. */
-  creationChainOf(node: NodeId): readonly NodeId[] | null {
+  readonly creationChainOf = (node: NodeId): readonly NodeId[] | null => {
     const known = this.creationChains.get(node);
     if (known !== undefined) return known;
     const creationChain = this.findCreationChain(node);
@@ -199,7 +193,7 @@ export class Authority implements AuthorizationLookup {
     if (this.creationChains.size >= CREATION_CHAINS_CACHED_MAX) this.creationChains.clear();
     this.creationChains.set(node, creationChain);
     return creationChain;
-  }
+  };
 
   private findCreationChain(node: NodeId): readonly NodeId[] | null {
     const root = rootNode(this.ws);
@@ -254,19 +248,14 @@ export class Authority implements AuthorizationLookup {
     for (const { op } of stampedOps(commit, groups)) {
       if (op.op === 'genesis' && commit.id === this.ws) {
         const genesis = { creator: commit.header.dev, recovery: op.recovery, name: op.name };
-        this.tables.put(key.meta('genesis'), encodeCanonical(GENESIS.encode(genesis)));
+        this.tables.write(key.meta('genesis'), GENESIS, genesis);
         this.holdCap(rootCap(this.ws, commit.header.dev));
       } else if (op.op === 'grant') {
         this.takeGrant(op.cap, op.sig);
       } else if (op.op === 'device') {
         this.putDevice(commit.header.dev, { ...this.deviceOf(commit.header.dev), name: op.name });
       } else if (op.op === 'seen') {
-        recordSeenStrongIndex(
-          this.tables,
-          this.history,
-          { log: commit.log, seq: commit.header.seq },
-          op.index,
-        );
+        recordSeenStrongIndex(this.tables, this.history, refOfCommit(commit), op.index);
       }
     }
     return this.takeDecisions(commit, groups, hasPast);
@@ -291,7 +280,7 @@ export class Authority implements AuthorizationLookup {
     // No revocation takes an upgrade back, because later commits may already need the new format.
     // The roster has no say: its entries may be folded before those commits, or after them.
     if (counts && isUpgrading && this.isValidWithoutRoster(commit.header.cap ?? ''))
-      this.history.causality.noteTeamFormat({ log: commit.log, seq: commit.header.seq });
+      this.history.causality.noteTeamFormat(refOfCommit(commit));
     return counts && isRevoking ? this.revocations.take(commit, groups) : [];
   }
 
@@ -322,22 +311,21 @@ export class Authority implements AuthorizationLookup {
   deviceOf(device: DeviceId): DeviceRecord {
     const known = this.devices.get(device);
     if (known !== undefined) return known;
-    const bytes = this.tables.get(key.device(device));
-    if (bytes === undefined) return { name: null, caps: [] };
-    const found = DEVICE.decode(decodeCanonical(bytes));
+    const found = this.tables.read(key.device(device), DEVICE);
+    if (found === null) return { name: null, caps: [] };
     this.devices.set(device, found);
     return found;
   }
 
   /** Every device and ticket that ever had a right or a name. */
   allDevices(): readonly DeviceId[] {
-    return [...this.tables.prefix(key.table('device'))].map(([at]) => at.slice(2));
+    return this.tables.suffixes(key.table('device'));
   }
 
   private putDevice(device: DeviceId, now: DeviceRecord): void {
     this.devices.set(device, now);
     this.given.delete(device);
-    this.tables.put(key.device(device), encodeCanonical(DEVICE.encode(now)));
+    this.tables.write(key.device(device), DEVICE, now);
   }
 
   /** Finds a capability by id, including the roots. Null if it isn't here or is of a newer kind. */

@@ -38,7 +38,7 @@ export class PendingCommitQuota {
 
   /** Adds a commit of this length. Throws `invalid` if the device has too many. */
   add(dev: DeviceId, bytes: number): void {
-    const pending = this.pending.get(dev) ?? this.lookUp(dev);
+    const pending = this.pendingOf(dev);
     pending.commits += 1;
     pending.bytes += bytes;
     if (this.hasRoom(dev, [])) return;
@@ -46,13 +46,15 @@ export class PendingCommitQuota {
   }
 
   hasRoom(dev: DeviceId, payloads: readonly Uint8Array[]): boolean {
-    const { commits, bytes } = this.pending.get(dev) ?? this.lookUp(dev);
+    const { commits, bytes } = this.pendingOf(dev);
     const allBytes = payloads.reduce((sum, { byteLength }) => sum + byteLength, bytes);
     const areFew = commits + payloads.length <= PENDING_COMMITS_MAX;
     return (areFew || this.awaitsEntry()) && allBytes <= PENDING_BYTES_MAX;
   }
 
-  private lookUp(dev: DeviceId): Pending {
+  private pendingOf(dev: DeviceId): Pending {
+    const known = this.pending.get(dev);
+    if (known !== undefined) return known;
     const pending = { commits: 0, bytes: 0 };
     // Commits that become pending after this go through `add`.
     for (const record of this.history.logsOfDevice(dev)) {

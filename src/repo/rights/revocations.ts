@@ -15,7 +15,7 @@ import {
   type Revocation,
 } from '../../caps/revocation.js';
 import { capOfEnrolment } from '../../caps/roster/roster.js';
-import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
+import { decodeCanonical } from '../../core/encoding/canonical.js';
 import type { Commit, OpGroup } from '../../core/model/commit.js';
 import type { CapId, LogId } from '../../core/model/ids.js';
 import { decodeOp, encodeOp, type LogPosition, type Op } from '../../core/model/op.js';
@@ -138,8 +138,8 @@ export class Revocations {
       if (op.op !== 'revoke' || !this.mayHaveEffect(by, op)) continue;
       const one = { at, by, cap: op.cap, cut: op.cut, spared: op.spared };
       if (isRevocationRedundant(one, known)) continue;
-      const value = KEPT.encode({ ...at, by: header.cap ?? '', op });
-      this.tables.put(key.revocation(number, header.seq, added.length), encodeCanonical(value));
+      const kept = { ...at, by: header.cap ?? '', op };
+      this.tables.write(key.revocation(number, header.seq, added.length), KEPT, kept);
       addRevocation(known, one);
       added.push(one);
     }

@@ -10,7 +10,6 @@ import {
 import { Roster } from '../../caps/roster/roster.js';
 import type { CapId } from '../../core/model/ids.js';
 import type { CommitRef, History } from '../history/history.js';
-import { PRESENCE_MARKER } from '../index/records.js';
 import { key, seqOfKey, type Key, type Tables } from '../index/tables.js';
 
 /** An ending whose cut is here. */
@@ -25,7 +24,6 @@ export interface RosterNews {
   readonly endings: readonly CutEnding[];
 }
 
-const CAP_DIGITS = 64;
 const LOG_DIGITS = 32;
 const ROWS_CACHED_MAX = 4_096;
 
@@ -67,14 +65,14 @@ export class RosterIndex {
         for (const ending of record.endings.slice(known?.endings.length ?? 0)) {
           const { cut } = ending;
           if (cut === null) continue;
-          tables.put(key.endedCap(record.id), PRESENCE_MARKER);
+          tables.setFlag(key.endedCap(record.id));
           if (this.isFolded(cut.at)) endings.push({ enrolment: record, ending, cut });
-          else tables.put(key.awaitedCut(cut.at) + record.id, PRESENCE_MARKER);
+          else tables.setFlag(key.awaitedCut(cut.at) + record.id);
         }
       }
       tables.put(key.roster(row), encodeRosterRecord(record));
     }
-    tables.put(key.meta('roster'), PRESENCE_MARKER);
+    tables.setFlag(key.meta('roster'));
     this.refresh();
     return { enrolled, endings };
   }
@@ -87,8 +85,7 @@ export class RosterIndex {
   /** Without the commit that gives its cut, an ending only stops sessions and requests. */
   *endings(): Iterable<CutEnding> {
     if (!this.roster.isStarted) return;
-    for (const [at] of this.tables.prefix(key.table('endedCap'))) {
-      const id = at.slice(-CAP_DIGITS);
+    for (const id of this.tables.suffixes(key.table('endedCap'))) {
       const isHere = ({ cut }: CutEnding): boolean => !this.tables.has(key.awaitedCut(cut.at) + id);
       yield* this.endingsOf(id).filter(isHere);
     }
@@ -102,33 +99,29 @@ export class RosterIndex {
   }
 
   isAwaitedCut(at: CommitRef): boolean {
-    if (!this.roster.isStarted) return false;
-    return this.tables.hasPrefix(key.awaitedCut(at));
+    return this.roster.isStarted && this.tables.hasPrefix(key.awaitedCut(at));
   }
 
   /** Returns the endings that have waited for this commit. */
   takeCut(at: CommitRef): readonly CutEnding[] {
-    return this.removeAll(key.awaitedCut(at))
-      .flatMap((row) => this.endingsOf(row.slice(-CAP_DIGITS)))
+    return this.takeRows(key.awaitedCut(at))
+      .flatMap((id) => this.endingsOf(id))
       .filter(({ cut }) => cut.at.log === at.log && cut.at.seq === at.seq);
   }
 
   /** Notes a void commit that must be judged again once a capability is enrolled. */
   noteAwaiting(cap: CapId, at: CommitRef): void {
-    this.tables.put(key.awaitingCommit(cap, at), PRESENCE_MARKER);
+    this.tables.setFlag(key.awaitingCommit(cap, at));
   }
 
   takeAwaiting(cap: CapId): readonly CommitRef[] {
-    const prefix = key.awaitingCommitsOf(cap);
-    return this.removeAll(prefix).map((row) => ({
-      log: row.slice(prefix.length, prefix.length + LOG_DIGITS),
-      seq: seqOfKey(row),
-    }));
+    const rows = this.takeRows(key.awaitingCommitsOf(cap));
+    return rows.map((row) => ({ log: row.slice(0, LOG_DIGITS), seq: seqOfKey(row) }));
   }
 
-  private removeAll(prefix: Key): readonly Key[] {
-    const rows = Array.from(this.tables.prefix(prefix), ([at]) => at);
-    for (const row of rows) this.tables.remove(row);
+  private takeRows(prefix: Key): readonly string[] {
+    const rows = this.tables.suffixes(prefix);
+    for (const row of rows) this.tables.remove(prefix + row);
     return rows;
   }
 

@@ -4,9 +4,9 @@ import { assert, WnError } from '../../core/errors.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import { NEWEST_FORMAT } from '../../core/model/op.js';
 import { raiseRepositoryFormat } from '../config/configFiles.js';
-import { encodeSeq, PRESENCE_MARKER } from '../index/records.js';
+import { encodeSeq } from '../index/records.js';
 import { INDEX_VERSION, key } from '../index/tables.js';
-import { forbidResuming, INDEX_VERSION_REBUILDING } from '../index/version.js';
+import { markAsRebuilding } from '../index/version.js';
 import { fitsLedger } from '../indexCopy.js';
 import type { FileAppend } from '../log/append.js';
 import { foldLedger } from '../rebuild.js';
@@ -38,8 +38,7 @@ export async function loadStartingPoint(replica: Replica, point: StartingPoint):
     const { tables, ports } = replica;
     assert(replica.genesis === null, 'only an empty copy can begin at a starting point');
     // After a kill, the next process rebuilds the index, and first removes the files.
-    forbidResuming(tables);
-    tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
+    markAsRebuilding(tables);
     await ports.storage.replace(LOADING_MARK, utf8('\n'));
     try {
       await raiseRepositoryFormat(ports.storage, format);
@@ -89,7 +88,7 @@ async function writeItems(replica: Replica, pieces: readonly Uint8Array[]): Prom
         continue;
       }
       tables.put(name, name === lastRow ? concat([tables.get(name)!, content]) : content);
-      if (name.startsWith(key.table('node'))) tables.put(key.dirty(name.slice(2)), PRESENCE_MARKER);
+      if (name.startsWith(key.table('node'))) tables.setFlag(key.dirty(name.slice(2)));
       lastRow = name;
     }
     await appendFiles(replica, files);

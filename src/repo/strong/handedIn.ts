@@ -16,8 +16,7 @@ export class HandedInCommits {
 
   /** The newest commit of a log that was handed in; -1 if there is none. */
   seqOf(log: LogId): number {
-    const seq = this.tables.get(logKey(log));
-    return seq === undefined ? -1 : decodeSeq(seq);
+    return this.tables.number(logKey(log)) ?? -1;
   }
 
   get frontier(): Frontier {
@@ -36,7 +35,7 @@ export class HandedInCommits {
    * ended its claim, or it used an earlier version of wn. It may have synced its work anyway.
    */
   wasAbandoned(node: NodeId): boolean {
-    return this.tables.get(abandonedKey(node)) !== undefined;
+    return this.tables.has(abandonedKey(node));
   }
 
   /** Call this before the changes are folded. `holderOf` returns the holder before them. */
@@ -49,8 +48,8 @@ export class HandedInCommits {
         if (effect.effect === 'claimed') holders.set(node, effect.owner);
         if (effect.effect !== 'ended') continue;
         const isHandedIn = basis.size > 0 && author === (holders.get(node) ?? holderOf(node));
-        if (!isHandedIn) this.tables.put(abandonedKey(node), Uint8Array.of(1));
-        else if (this.wasAbandoned(node)) this.tables.remove(abandonedKey(node));
+        if (!isHandedIn || this.wasAbandoned(node))
+          this.tables.setFlag(abandonedKey(node), !isHandedIn);
       }
     }
   }

@@ -12,7 +12,7 @@
  *
  * All other seats are tied to the place mark, which includes the machine.
  */
-import { toHex, utf8 } from '../../core/bytes.js';
+import { fromUtf8, toHex, utf8 } from '../../core/bytes.js';
 import type { Epoch } from '../../core/model/ids.js';
 import type { Rng, Storage } from '../../core/ports.js';
 import { readCopyIdentity, writeCopyIdentity, type CopyIdentity } from '../config/configFiles.js';
@@ -52,13 +52,16 @@ interface Ports extends CopyLocation {
   readonly storage: Storage;
 }
 
+/** The words of the file. */
+async function readSeatFile({ storage }: Pick<Ports, 'storage'>): Promise<readonly string[]> {
+  const bytes = await storage.read(SEAT);
+  return bytes === null ? [] : fromUtf8(bytes).trim().split(' ');
+}
+
 /** Null if this directory has no seat. */
 export async function readSeat(ports: Ports): Promise<Seat | null> {
-  const bytes = await ports.storage.read(SEAT);
-  if (bytes === null) return null;
-  const [seat, place, ...marks] = Buffer.from(bytes).toString('utf8').trim().split(' ');
+  const [seat, place, folder, ledger] = await readSeatFile(ports);
   if (seat === undefined || !/^[0-9a-f]{16}$/.test(seat)) return null;
-  const [folder, ledger] = marks;
   if (folder === undefined) return place === ports.placeMark ? seat : null;
   const here = ports.seatMarks?.();
   const isSame = folder === here?.folder && (ledger === NONE || ledger === here.ledger);
@@ -103,8 +106,7 @@ export function hasSeatFile({ storage }: Pick<Ports, 'storage'>): boolean {
 
 /** Unties an anchor's seat from a ledger whose loss is known, so that a new file may follow it. */
 export async function untieSeatFromLedger({ storage }: Pick<Ports, 'storage'>): Promise<void> {
-  const text = Buffer.from((await storage.read(SEAT)) ?? []).toString();
-  const marks = text.trim().split(' ');
+  const marks = await readSeatFile({ storage });
   if (marks.length <= 2 || marks[3] === NONE) return;
   await storage.replace(SEAT, utf8(`${[...marks.slice(0, 3), NONE].join(' ')}\n`));
 }
@@ -128,9 +130,7 @@ export async function keepSeatWhileReplacingLedger(
   work: () => Promise<void>,
 ): Promise<void> {
   const seat = await readSeat(ports);
-  const text = seat === null ? '' : Buffer.from((await ports.storage.read(SEAT)) ?? []).toString();
-  const marks = text.trim().split(' ');
-  if (seat === null || marks.length <= 2) return work();
+  if (seat === null || (await readSeatFile(ports)).length <= 2) return work();
   // Unties the seat from the old file first, so that a kill in between doesn't cost the vote.
   await untieSeatFromLedger(ports);
   await work();

@@ -3,23 +3,11 @@
  * `wn log` and the past of a file read only their own entries, and never open the ledger.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
-import { RecentCache } from '../../core/collections.js';
-import {
-  asUint64,
-  decodeCanonical,
-  encodeCanonical,
-  type Canonical,
-} from '../../core/encoding/canonical.js';
-import {
-  hex,
-  id,
-  identityCodec,
-  list,
-  record,
-  uint,
-  type Codec,
-} from '../../core/encoding/codec.js';
+import { getOrInsert, RecentCache } from '../../core/collections.js';
+import { type Canonical } from '../../core/encoding/canonical.js';
+import { hex, id, list, record, uint, type Codec } from '../../core/encoding/codec.js';
 import { assert } from '../../core/errors.js';
+import { HLC_CODEC } from '../../core/model/commit.js';
 import {
   hlcToHex,
   stamp,
@@ -38,7 +26,7 @@ import {
 import { applyStrongChanges, type StrongNode } from '../fold/strong.js';
 import type { CommitRef } from '../history/history.js';
 import { keyPrefixOfId, requireUnambiguousMatch } from '../history/idPrefix.js';
-import { decodeSeq, encodeSeq, PRESENCE_MARKER } from '../index/records.js';
+import { decodeSeq, encodeSeq } from '../index/records.js';
 import { key, seqOfKey, type Tables } from '../index/tables.js';
 
 export type WriteEffect = Extract<
@@ -65,7 +53,7 @@ const CHANGE: Codec<Omit<StrongChange, 'basis'>> = record('change', {
   index: uint('index'),
   request: hex('request'),
   author: id('author'),
-  hlc: identityCodec((value) => asUint64(value, 'time')),
+  hlc: HLC_CODEC,
   timeMs: uint('time'),
   effects: list('effects', EFFECT),
 });
@@ -94,8 +82,8 @@ export class StrongHistory {
   add(change: StrongChange): void {
     const { tables } = this;
     const { index, hlc, author, effects } = change;
-    tables.put(key.strongChange(index), encodeCanonical(CHANGE.encode(change)));
-    for (const { node } of effects) tables.put(key.strongTouch(node, index), PRESENCE_MARKER);
+    tables.write(key.strongChange(index), CHANGE, change);
+    for (const { node } of effects) tables.setFlag(key.strongTouch(node, index));
     if (hlcToHex(hlc) > toHex(tables.get(key.meta('strongTime')) ?? new Uint8Array())) {
       tables.put(key.meta('strongTime'), fromHex(hlcToHex(hlc)));
       tables.put(key.strongTime(hlc), encodeSeq(index));
@@ -136,17 +124,15 @@ export class StrongHistory {
   }
 
   authors(): readonly DeviceId[] {
-    return Array.from(this.tables.prefix(key.table('strongAuthor')), ([at]) => at.slice(2));
+    return this.tables.suffixes(key.table('strongAuthor'));
   }
 
   private change(index: number): StrongChange {
-    const known = this.cached.get(index);
-    if (known !== undefined) return known;
-    const bytes = this.tables.get(key.strongChange(index));
-    assert(bytes !== undefined, () => `entry ${index} is listed, but isn’t in the index`);
-    const change = CHANGE.decode(decodeCanonical(bytes, bytes.byteLength));
-    this.cached.set(index, change);
-    return change;
+    return getOrInsert(this.cached, index, () => {
+      const change = this.tables.read(key.strongChange(index), CHANGE);
+      assert(change !== null, () => `entry ${index} is listed, but isn’t in the index`);
+      return change;
+    });
   }
 
   /** Null for an entry that changed no worknode. */

@@ -2,7 +2,6 @@
 import { encodeRosterRecord, type RosterRecord } from '../../caps/roster/records.js';
 import { equalBytes } from '../../core/bytes.js';
 import { hashEncoded } from '../../core/model/crypto.js';
-import { asUint, decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { hex, id, list, record, text, uint, type Decoded } from '../../core/encoding/codec.js';
 import type { WnError } from '../../core/errors.js';
 import { rootNode, type NodeId } from '../../core/model/ids.js';
@@ -18,7 +17,7 @@ import { assignFencingTokens } from './fencingTokens.js';
 import type { Fold } from '../fold/fold.js';
 import { HandedInCommits } from './handedIn.js';
 import type { History } from '../history/history.js';
-import { decodeSeq, encodeSeq } from '../index/records.js';
+import { encodeSeq } from '../index/records.js';
 import { key, type Key, type Tables } from '../index/tables.js';
 import { StrongHistory } from './strongHistory.js';
 
@@ -77,6 +76,8 @@ export interface StrongForkStore {
 
 export const EMPTY_STRONG_LOG_UPDATE: StrongLogUpdate = { index: 0, changes: [], successions: [] };
 
+const SUCCESSIONS = { encode: encodeSuccessions, decode: decodeSuccessions };
+const TOKEN = uint('token');
 const UNREAD_ORDERS = list(
   'orders',
   record('order', { index: uint('index'), request: hex('request') }),
@@ -105,29 +106,22 @@ export class StrongLog {
 
   /** The last folded entry; 0 if there is none. */
   get index(): number {
-    if (this.folded === null) {
-      const index = this.tables.get(key.meta('strong'));
-      this.folded = index === undefined ? 0 : decodeSeq(index);
-    }
-    return this.folded;
+    return (this.folded ??= this.tables.number(key.meta('strong')) ?? 0);
   }
 
   /** Recoveries in the folded part. */
   get successions(): readonly Succession[] {
-    const bytes = this.tables.get(key.meta('strongSuccessions'));
-    return bytes === undefined ? [] : decodeSuccessions(decodeCanonical(bytes));
+    return this.tables.read(key.meta('strongSuccessions'), SUCCESSIONS) ?? [];
   }
 
   /** Null if voters decide. */
   get storage(): DecidingStorage | null {
-    const bytes = this.tables.get(key.meta('strongStorage'));
-    return bytes === undefined ? null : DECIDING_STORAGE.decode(decodeCanonical(bytes));
+    return this.tables.read(key.meta('strongStorage'), DECIDING_STORAGE);
   }
 
   /** The latest fencing token; 0 if there was none. */
   get lastToken(): number {
-    const last = this.tables.get(key.meta('fencingToken'));
-    return last === undefined ? 0 : asUint(decodeCanonical(last), 'token');
+    return this.tables.read(key.meta('fencingToken'), TOKEN) ?? 0;
   }
 
   /** Folds the entries after `index`. The decisions that a damaged ledger has lost stay folded. */
@@ -144,14 +138,12 @@ export class StrongLog {
     this.fold.applyStrong(changes, tokens);
     for (const change of changes) this.history.add(change);
     const latest = [...tokens.values()].at(-1);
-    if (latest !== undefined) this.tables.put(key.meta('fencingToken'), encodeCanonical(latest));
+    if (latest !== undefined) this.tables.write(key.meta('fencingToken'), TOKEN, latest);
     for (const change of changes) this.wanted.note(blobWritesInStrongChange(change), change.timeMs);
-    if (successions.length > 0) {
-      const bytes = encodeCanonical(encodeSuccessions(successions));
-      this.tables.put(key.meta('strongSuccessions'), bytes);
-    }
+    if (successions.length > 0)
+      this.tables.write(key.meta('strongSuccessions'), SUCCESSIONS, successions);
     if (storage !== undefined)
-      this.tables.put(key.meta('strongStorage'), encodeCanonical(DECIDING_STORAGE.encode(storage)));
+      this.tables.write(key.meta('strongStorage'), DECIDING_STORAGE, storage);
     else if (this.storage !== null) this.tables.remove(key.meta('strongStorage'));
     this.tables.put(key.meta('strong'), encodeSeq(index));
     this.folded = index;

@@ -2,6 +2,7 @@
 import { WnError } from '../../core/errors.js';
 import { encodePayload } from '../../core/model/frame.js';
 import { logId, type LogId } from '../../core/model/ids.js';
+import { commitsInRange } from '../history/change.js';
 import { stageSegments } from '../log/rewrite.js';
 import { encodeSegment } from '../log/segment.js';
 import type { Replica } from '../replica.js';
@@ -16,7 +17,7 @@ export function acceptLoss(replica: Replica, forgetFiles: () => Promise<void>): 
     if (knownDamage.state.segments.length > 0 || knownDamage.isHistoryCut)
       refuseWithoutGenesis(replica);
     // The rebuild cuts the logs at their damage.
-    if (knownDamage.state.segments.length > 0) await replica.renewAfterCut(() => Promise.resolve());
+    if (knownDamage.state.segments.length > 0) await replica.renewAfterCut();
     const logs = knownDamage.state.cutLogs.map(({ dev, epoch }) => logId(dev, epoch));
     const streams = (await Promise.all(logs.map((log) => cutAtSignature(replica, log)))).flat();
     if (streams.length > 0)
@@ -53,10 +54,9 @@ async function cutAtSignature(
   const from = history.record({ log, seq: end })!.position.segment;
   const segments = (await store.segments(record)).filter(({ first }) => first >= from);
   return segments.map(({ first }) => {
-    const payloads = Array.from({ length: Math.max(0, end - first) }, (_, index) => {
-      const at = { log, seq: first + index };
-      return encodePayload(history.commitOnce(at), history.place(at));
-    });
+    const payloads = commitsInRange({ log, first, last: end - 1 }).map((at) =>
+      encodePayload(history.commitOnce(at), history.place(at)),
+    );
     return encodeSegment(history.place({ log, seq: first }), payloads);
   });
 }

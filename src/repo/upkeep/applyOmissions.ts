@@ -2,7 +2,6 @@
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { folderListText } from '../config/folderList.js';
-import { PRESENCE_MARKER } from '../index/records.js';
 import { key } from '../index/tables.js';
 import { omitsFolders, OmittedFolders, WITHOUT } from '../omittedFolders.js';
 import type { Replica } from '../replica.js';
@@ -26,7 +25,7 @@ export async function applyOmissions(replica: Replica): Promise<void> {
   const newestMs = await recomputeWantedChunks(replica);
   await markSwitched(replica, omitted, [
     ...folders.flatMap(({ node }) => node ?? []),
-    ...Array.from(tables.prefix(key.table('omitted')), ([at]) => at.slice(2)),
+    ...tables.suffixes(key.table('omitted')),
   ]);
   await replica.configure(({ omittedFolders: _, ...rest }) => {
     const { [WITHOUT]: _before, ...settings } = rest.settings;
@@ -46,10 +45,8 @@ async function markSwitched(
 ): Promise<void> {
   const { tables, view } = replica;
   for (const node of [...omitted.switchedNodes(tables, candidates)]) {
-    tables.put(key.dirty(node), PRESENCE_MARKER);
-    if (view.typeOf(node) !== 'folder') continue;
-    if (omitted.hasNode(node)) tables.put(key.omitted(node), PRESENCE_MARKER);
-    else tables.remove(key.omitted(node));
+    tables.setFlag(key.dirty(node));
+    if (view.typeOf(node) === 'folder') tables.setFlag(key.omitted(node), omitted.hasNode(node));
   }
   await replica.flush(null);
 }
@@ -58,7 +55,7 @@ async function markSwitched(
 export async function recomputeWantedChunks(replica: Replica): Promise<number> {
   const { tables, wanted } = replica;
   const isWholeAgain = new OmittedFolders(replica).paths.length === 0;
-  for (const [at] of [...tables.prefix(key.table('blob'))]) tables.remove(at);
+  tables.removeAll(key.table('blob'));
   let newestMs = 0;
   for await (const write of allBlobWrites(replica)) {
     wanted.note([write], write.timeMs);

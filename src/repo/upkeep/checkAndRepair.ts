@@ -1,6 +1,6 @@
 /** Maintenance of a repository: checking and packing. Neither changes the workspace's content. */
 import { verifyCommit, type Commit } from '../../core/model/commit.js';
-import { WnError, orNull } from '../../core/errors.js';
+import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { logId, showId, type CommitId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX, OVERWRITTEN_FILES_BYTES_MAX } from '../../core/limits.js';
 import { checkLogs, REPAIR_REMEDY, type LogProblem } from '../log/check.js';
@@ -131,8 +131,7 @@ function whyCommitInvalid(replica: Replica, commit: Commit): string | null {
   try {
     replica.check(commit);
   } catch (error) {
-    if (error instanceof WnError) return error.message;
-    throw error;
+    return rethrowIfBug(error).message;
   }
   if (commit.sig !== null && !verifyCommit(commit)) return 'its signature does not verify';
   const forged = whyForged(replica.purges, commit);

@@ -4,19 +4,18 @@
  * command goes on. `tree/commit/purgedFiles.ts` does the same for the working directory.
  */
 import { WnError } from '../../core/errors.js';
-import { SEGMENT_BYTES_MAX } from '../../core/limits.js';
-import {
-  decodePayload,
-  encodePayload,
-  RECORD_HEAD_BYTES,
-  type FramePosition,
-} from '../../core/model/frame.js';
+import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { Path } from '../../core/ports.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
 import { damage } from '../log/records.js';
-import { installStagedSegments, stageSegments } from '../log/rewrite.js';
-import { encodeSegment, nextFramePosition } from '../log/segment.js';
+import {
+  installStagedSegments,
+  layOutSegment,
+  stageSegments,
+  type PlacedPayload,
+} from '../log/rewrite.js';
+import { nextFramePosition } from '../log/segment.js';
 import type { Replica } from '../replica.js';
 import {
   notePurgedChunks,
@@ -108,9 +107,9 @@ async function eraseLogs(replica: Replica): Promise<void> {
   }
 }
 
-/** One segment with its stand-ins. It becomes several if they make it too long. */
+/** One segment with its stand-ins. */
 class SegmentRewrite {
-  private readonly parts: { start: FramePosition; payloads: Uint8Array[]; bytes: number }[] = [];
+  private readonly commits: PlacedPayload[] = [];
   private isChanged = false;
 
   constructor(
@@ -119,14 +118,13 @@ class SegmentRewrite {
   ) {}
 
   add(stored: Uint8Array): void {
-    const { place, parts } = this;
+    const { place } = this;
     const commit = decodePayload(stored, place);
     const erased = withStandIns(this.replica.purges, commit);
-    const payload = erased === commit ? stored : encodePayload(erased, place);
-    if ((parts.at(-1)?.bytes ?? Infinity) >= SEGMENT_BYTES_MAX)
-      parts.push({ start: place, payloads: [], bytes: encodeSegment(place, []).byteLength });
-    parts.at(-1)!.payloads.push(payload);
-    parts.at(-1)!.bytes += RECORD_HEAD_BYTES + payload.byteLength;
+    this.commits.push({
+      place,
+      payload: erased === commit ? stored : encodePayload(erased, place),
+    });
     this.isChanged ||= erased !== commit;
     this.place = nextFramePosition(commit, place);
   }
@@ -134,8 +132,7 @@ class SegmentRewrite {
   async install(): Promise<void> {
     if (!this.isChanged) return;
     const { storage } = this.replica.ports;
-    const streams = this.parts.map(({ start, payloads }) => encodeSegment(start, payloads));
-    await stageSegments(storage, streams);
+    await stageSegments(storage, layOutSegment(this.commits).streams);
     await installStagedSegments(storage);
   }
 }

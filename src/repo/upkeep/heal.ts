@@ -94,13 +94,9 @@ async function continueCutLogs(
     const log = logId(dev, epoch);
     return (history.log(log)?.stored.seq ?? -1) >= Math.max(lastSeq, ends.get(log) ?? -1);
   };
-  if (open.length > 0 || !cutLogs.every(isBack)) return;
-  if (
-    cutLogs.some(
-      ({ dev, epoch }) => dev === replica.device && lacksPastOf(history, logId(dev, epoch)),
-    )
-  )
-    return;
+  const lacksPast = ({ dev, epoch }: CutLog): boolean =>
+    dev === replica.device && lacksPastOf(history, logId(dev, epoch));
+  if (open.length > 0 || !cutLogs.every(isBack) || cutLogs.some(lacksPast)) return;
   const commits = cutLogs.reduce((sum, { firstSeq, lastSeq }) => sum + lastSeq + 1 - firstSeq, 0);
   await knownDamage.update({ cutLogs: [] }, { commits });
 }

@@ -8,16 +8,16 @@ import { verifyCommit, type Commit } from '../../core/model/commit.js';
 import { decodePayload, encodePayload } from '../../core/model/frame.js';
 import { logId, type LogId, type NodeId } from '../../core/model/ids.js';
 import type { Path } from '../../core/ports.js';
+import { commitsInRange } from '../history/change.js';
 import { commitKey, type CommitRef, type History } from '../history/history.js';
 import { whyIncomplete } from '../history/incomplete.js';
 import type { AdvertisedLogHead, CommitRun } from '../history/transfer.js';
 import { encodeSeq } from '../index/records.js';
 import { INDEX_VERSION, key } from '../index/tables.js';
-import { forbidResuming, INDEX_VERSION_REBUILDING } from '../index/version.js';
+import { markAsRebuilding } from '../index/version.js';
 import { removeIndexCopies } from '../indexCopy.js';
 import { opRefsOfNode } from '../index/touches.js';
-import { AppendBuffer } from '../log/append.js';
-import { installStagedSegments, stageSegments } from '../log/rewrite.js';
+import { installStagedSegments, layOutSegment, stageSegments } from '../log/rewrite.js';
 import { parseSegmentPath } from '../log/segment.js';
 import { whyForged, withStandIns } from '../purge/standIns.js';
 import type { Replica } from '../replica.js';
@@ -81,11 +81,9 @@ function nodesChangedBy(
   missing: DamagedSegment['missing'],
 ): readonly NodeId[] {
   const number = history.log(log)?.number;
-  return Array.from(tables.prefix(key.table('node')), ([at]) => at.slice(2)).filter(
-    (node) =>
-      node !== root &&
-      opRefsOfNode(tables, node).some((op) => op.log === number && isAmong(missing, op.seq)),
-  );
+  const isChanged = (node: NodeId): boolean =>
+    opRefsOfNode(tables, node).some((op) => op.log === number && isAmong(missing, op.seq));
+  return tables.suffixes(key.table('node')).filter((node) => node !== root && isChanged(node));
 }
 
 /** Ends each damaged log before its first missing commit. */
@@ -142,7 +140,7 @@ async function rewriteCompleteSegments(replica: Replica): Promise<void> {
   for (const segment of knownDamage.state.segments) {
     const { log, first, missing } = segment;
     const needed = missing.flatMap(([from, to]) =>
-      Array.from({ length: to + 1 - from }, (_, at) => commitKey({ log, seq: from + at })),
+      commitsInRange({ log, first: from, last: to }).map(commitKey),
     );
     const range = segmentAt(history, log, first);
     if (range === null || !needed.every((name) => replacements.has(name))) continue;
@@ -162,31 +160,22 @@ async function rewriteSegment(
   { log, first, last }: IndexedSegment,
 ): Promise<void> {
   const { history, knownDamage, store, tables, ports } = replica;
-  const start = history.place({ log, seq: first });
-  const buffer = new AppendBuffer(start, { segment: first, offset: 0 });
-  const placed = Array.from({ length: last + 1 - first }, (_, index) => {
-    const at = { log, seq: first + index };
+  const commits = commitsInRange({ log, first, last }).map((at) => {
     const commit = knownDamage.replacements.get(commitKey(at)) ?? history.commitOnce(at);
     const place = history.place(at);
-    return { commit, position: buffer.add(encodePayload(commit, place), place) };
+    return { commit, place, payload: encodePayload(commit, place) };
   });
-  const streams: Uint8Array[] = [];
-  for (let part = buffer.next(); part !== null; part = buffer.next()) {
-    streams.push(part.bytes);
-    buffer.written();
-  }
-  // With this mark, the next process rebuilds the index if this one is killed.
-  forbidResuming(tables);
-  tables.mark(key.meta('version'), encodeSeq(INDEX_VERSION_REBUILDING));
+  const { streams, positions } = layOutSegment(commits);
+  markAsRebuilding(tables);
   await removeIndexCopies(ports.storage);
   await stageSegments(ports.storage, streams);
   await installStagedSegments(ports.storage);
   store.forgetRead();
-  history.rewritten(placed);
+  history.rewritten(commits.map(({ commit }, at) => ({ commit, position: positions[at]! })));
   tables.put(key.meta('renewed'), ports.rng.bytes(8));
   tables.put(key.meta('version'), encodeSeq(INDEX_VERSION));
   tables.remove(key.meta('resumable'));
   await replica.flush(null);
   replica.indexCopy.noteOutdated();
-  await store.seal(start);
+  await store.seal(commits[0]!.place);
 }

@@ -43,7 +43,7 @@ interface BodyChange {
 
 /** Reads only the history of these files. */
 export async function largeFiles(replica: ReplicaState): Promise<readonly LargeFile[]> {
-  const nodes = [...replica.tables.prefix(key.table('largeFile'))].map(([at]) => at.slice(2));
+  const nodes = replica.tables.suffixes(key.table('largeFile'));
   if (nodes.length === 0) return [];
   const strong = groupBy(strongBodyChanges(await strongChangesOf(replica)), ({ node }) => node);
   const omitted = new OmittedFolders(replica);

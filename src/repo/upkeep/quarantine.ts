@@ -8,7 +8,7 @@ import type { Revocation } from '../../caps/revocation.js';
 import { authorizeCommit, whyOpDenied } from '../../caps/verdict.js';
 import { changesWorknodes } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
-import type { CommitId, LogId, NodeId } from '../../core/model/ids.js';
+import type { CommitId, LogId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { commitsInRange } from '../history/change.js';
 import type { CommitRef } from '../history/history.js';
@@ -69,11 +69,7 @@ function isRevoked({ history, fold, authority }: ReplicaState, ref: CommitRef): 
 
 /** The reason why this device isn't allowed to make a change itself. Null if it is. */
 export function whyDeviceMayNotApply({ author, authority }: Replica, op: Op): string | null {
-  const view = {
-    ws: authority.ws,
-    creationChainOf: (node: NodeId) => authority.creationChainOf(node),
-  };
-  const reasons = author.held.map(({ cap }) => whyOpDenied(cap, op, view));
+  const reasons = author.held.map(({ cap }) => whyOpDenied(cap, op, authority));
   return reasons.includes(null) ? null : (reasons[0] ?? 'this device has no rights here');
 }
 

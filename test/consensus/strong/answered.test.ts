@@ -43,7 +43,10 @@ describe('answers remembered', () => {
               .filter((one) => one.timeMs >= since)
               .slice(-most);
             dropped += index + 1 - model.length;
-            assert.deepEqual([...memory.answered], model);
+            const kept = [];
+            for (let rest = memory.answered; rest.oldest !== undefined; rest = rest.withoutOldest())
+              kept.push(rest.oldest);
+            assert.deepEqual(kept, model);
             assert.equal(memory.answered.size, model.length);
             for (const one of model) assert.equal(memory.answered.get(one.key)?.index, one.index);
           });

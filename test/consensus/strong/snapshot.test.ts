@@ -34,8 +34,8 @@ describe('snapshots of the strong state', () => {
       taken.append(kept.entries.at(-1)!.entry.data);
       assert.deepEqual([...taken.state.nodes.entries()], [...kept.state.nodes.entries()]);
       assert.deepEqual([...taken.state.nodes.claims()], [...kept.state.nodes.claims()]);
-      assert.deepEqual([...taken.state.answered], [...kept.state.answered]);
-      for (const { key } of kept.state.answered) assert.ok(taken.state.answered.get(key));
+      for (let rest = kept.state.answered; rest.oldest !== undefined; rest = rest.withoutOldest())
+        assert.deepEqual(taken.state.answered.get(rest.oldest.key), rest.oldest);
       const bytes = encodeState(taken.state);
       assert.equal(toHex(bytes), toHex(encodeState(kept.state)));
       taken.state = decodeState(bytes, GROUP);

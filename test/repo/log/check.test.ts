@@ -33,7 +33,7 @@ describe('log check', () => {
       inspect: (commit) => (seen.push(commit.id), null),
     });
     assert.deepEqual([check.logs, check.commits], [2, 12]);
-    assert.deepEqual([check.problems, check.problemsTotal, check.torn], [[], 0, []]);
+    assert.deepEqual([check.problems, check.problemsTotal], [[], 0]);
     const ids = chains.flatMap((chain) => chain.commits.map((commit) => commit.id));
     assert.deepEqual(seen.sort(), ids.sort());
     for (const chain of chains) {
@@ -110,12 +110,8 @@ describe('log check', () => {
     const chain = await threeSegments(storage);
     const file = segmentPath(chain.key, 4, 'tail');
     storage.files.set(file, storage.bytes(file).subarray(0, -1));
-    const { problems, torn, commits } = await checkLogs(open(storage), OPTIONS);
+    const { problems, commits } = await checkLogs(open(storage), OPTIONS);
     assert.deepEqual([problems.length, commits], [0, 5]);
-    assert.deepEqual(
-      torn.map((item) => item.file),
-      [file],
-    );
   });
 
   it('lists problems up to the bound and counts the rest', async () => {

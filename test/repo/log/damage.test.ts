@@ -82,7 +82,8 @@ async function look(log: Log, bytes: Uint8Array, acknowledged: LogOffset | null)
     assert.equal(problem.file, log.file);
     assert.match(problem.remedy, /wn fsck --repair/);
   }
-  return { scanned, readable, problems: check.problems.length, torn: check.torn.length };
+  const torn = scanned.filter(({ kind }) => kind === 'torn').length;
+  return { scanned, readable, problems: check.problems.length, torn };
 }
 
 function assertWritten(log: Log, seq: number, payload: Uint8Array): void {

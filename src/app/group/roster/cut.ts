@@ -86,7 +86,7 @@ export function leavesRightInForce(
 }
 
 function firstVoidCommits(
-  { authority, history, index }: Replica,
+  { authority, history }: Replica,
   ended: readonly SignedCap[],
   since: Frontier,
 ): readonly LogPosition[] {
@@ -98,7 +98,7 @@ function firstVoidCommits(
     const log = history.logIdOf(record);
     const seq = (since.get(log) ?? -1) + 1;
     const isConcerned =
-      seq <= record.folded && index.citedCapRanges(log).some(({ cap }) => isEnded(cap));
+      seq <= record.folded && history.citedCaps(log).some(({ cap }) => isEnded(cap));
     return isConcerned ? [{ log, seq }] : [];
   });
   if (firsts.length <= VOIDED_LOGS_MAX) return firsts;
