@@ -22,15 +22,10 @@ export type AnyFieldType = FieldType<unknown, unknown>;
 export const FIELD_TYPES: readonly AnyFieldType[] = [register, set, counter];
 
 const BY_NUMBER = new Map(FIELD_TYPES.map((type) => [type.number, type]));
-const BY_NAME = new Map(FIELD_TYPES.map((type) => [type.name, type]));
 
 /** Undefined for a type of a newer version, whose ops are held. */
 export function fieldTypeByNumber(number: number): AnyFieldType | undefined {
   return BY_NUMBER.get(number);
-}
-
-export function fieldTypeNamed(name: string): AnyFieldType | undefined {
-  return BY_NAME.get(name);
 }
 
 /** Canonical JSON of a path. */

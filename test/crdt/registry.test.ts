@@ -14,7 +14,6 @@ import {
   FIELD_TYPES,
   fieldState,
   fieldTypeByNumber,
-  fieldTypeNamed,
   pathKey,
   shownFields,
   type AnyFieldType,
@@ -66,13 +65,11 @@ describe('registry', () => {
     ]);
     for (const type of FIELD_TYPES) {
       assert.equal(fieldTypeByNumber(type.number), type);
-      assert.equal(fieldTypeNamed(type.name), type);
     }
   });
 
   it('holds an op of a type that it does not know', () => {
     assert.equal(fieldTypeByNumber(99), undefined);
-    assert.equal(fieldTypeNamed('constructor'), undefined);
     assert.equal(applyFieldOp(emptyFields(), STATUS, 99, 'anything', log(0), at(1)), null);
   });
 

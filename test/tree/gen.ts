@@ -10,8 +10,8 @@ export function fieldsOf(
   text: string,
   known: ReadonlyMap<string, FieldOrUnset> = new Map(),
 ): ReadonlyMap<string, Field> {
-  const nothing = { text: '', segments: [], fields: known };
-  return parseSavedFile('a.md', nothing, '', text, NO_SCHEMA).fields.set;
+  const nothing = { docText: '', text: '', segments: [], fields: known };
+  return parseSavedFile('a.md', nothing, text, NO_SCHEMA).fields.set;
 }
 
 const KEYS = ['status', 'title', 'due', 'labels', 'votes', 'a b', '1', 'meta', 'x-y', 'null'];

@@ -99,7 +99,7 @@ describe('tree, with new files', () => {
       const short = newTextOps(replica, node, path, text, schema);
       if (short === null) continue;
       const empty = renderDocumentAtPath('', path, new Map());
-      const { docText, fields, shown } = parseSavedFile(path, empty, '', text, schema);
+      const { docText, fields, shown } = parseSavedFile(path, empty, text, schema);
       const typed = textOps(replica, node, [], diffToTextRuns('', docText));
       const general = [...typed, ...fieldOps(replica, node, new Map(), fields)];
       assert.equal(bytesOf(short.ops), bytesOf(general), text);

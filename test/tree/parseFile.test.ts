@@ -18,7 +18,7 @@ function save(
   const projection = renderFieldsIntoText(doc, new Map(Object.entries(fields)));
   const file = edit(projection.text);
   const schema = { crdtOf: (_path: string, key: string) => declared[key] ?? null };
-  return { ...parseSavedFile('a.md', projection, doc, file, schema), file };
+  return { ...parseSavedFile('a.md', projection, file, schema), file };
 }
 
 const replace =
@@ -43,7 +43,7 @@ describe('tree/readback: laws', () => {
     fc.assert(
       fc.property(documents, fieldMaps, (doc, fields) => {
         const projection = renderFieldsIntoText(doc, fields);
-        const read = parseSavedFile('a.md', projection, doc, projection.text, NO_SCHEMA);
+        const read = parseSavedFile('a.md', projection, projection.text, NO_SCHEMA);
         assert.equal(read.docText, doc);
         assert.deepEqual(read.fields, { set: new Map(), unset: new Set() });
       }),
@@ -62,7 +62,7 @@ describe('tree/readback: laws', () => {
           const projection = renderFieldsIntoText(doc, fields);
           const file = edits.reduce((text, edit) => edit(text), projection.text);
           fc.pre(parseFrontMatter(file).ok);
-          const { docText, shown } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
+          const { docText, shown } = parseSavedFile('a.md', projection, file, NO_SCHEMA);
           assert.equal(renderFieldsIntoText(docText, shown).text, file);
           saves++;
         },
@@ -78,7 +78,7 @@ describe('tree/readback: laws', () => {
         const projection = renderFieldsIntoText(doc, fields);
         const file = edit(projection.text);
         fc.pre(!parseFrontMatter(file).ok && file !== projection.text);
-        const { docText, fields: edits } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
+        const { docText, fields: edits } = parseSavedFile('a.md', projection, file, NO_SCHEMA);
         assert.equal(docText, file);
         // Only a key that the user has removed is unset.
         const matter = parseFrontMatter(file);
@@ -102,7 +102,7 @@ describe('tree/readback: laws', () => {
         }
         const projection = renderFieldsIntoText(doc, fields);
         const { text: file } = renderFieldsIntoText(doc, changed);
-        const { docText } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
+        const { docText } = parseSavedFile('a.md', projection, file, NO_SCHEMA);
         assert.equal(docText, doc);
       }),
       { numRuns: 500 },
@@ -116,7 +116,7 @@ describe('tree/readback: laws', () => {
         fc.pre(matter.ok && matter.block !== null && doc[matter.block.bodyStart - 1] === '\n');
         const projection = renderFieldsIntoText(doc, fields);
         const file = projection.text + tail;
-        const read = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
+        const read = parseSavedFile('a.md', projection, file, NO_SCHEMA);
         assert.equal(read.docText, doc + tail);
       }),
       { numRuns: 300 },
@@ -128,7 +128,7 @@ describe('tree/readback: laws', () => {
       fc.property(documents, fieldMaps, textEdits, (doc, fields, edit) => {
         const projection = renderFieldsIntoText(doc, fields);
         const file = edit(projection.text);
-        const { fields: edits, shown } = parseSavedFile('a.md', projection, doc, file, NO_SCHEMA);
+        const { fields: edits, shown } = parseSavedFile('a.md', projection, file, NO_SCHEMA);
         const made = new Map<string, FieldOrUnset>([...fields, ...edits.set]);
         for (const key of edits.unset) made.set(key, 'unset');
         assert.deepEqual(shown, made);
@@ -274,8 +274,8 @@ describe('tree/readback: one save', () => {
   });
 
   it('a file that has no front matter by its name is all text', () => {
-    const projection = { text: 'a: 1\n', segments: [], fields: new Map() };
-    const read = parseSavedFile('a.yaml', projection, 'a: 1\n', 'a: 2\n', NO_SCHEMA);
+    const projection = { docText: 'a: 1\n', text: 'a: 1\n', segments: [], fields: new Map() };
+    const read = parseSavedFile('a.yaml', projection, 'a: 2\n', NO_SCHEMA);
     assert.equal(read.docText, 'a: 2\n');
     assert.equal(read.fields.set.size, 0);
   });
@@ -329,7 +329,6 @@ describe('tree/readback: typing on while front matter does not parse', () => {
     const mended = parseSavedFile(
       'a.md',
       renderFieldsIntoText(read.docText, read.shown),
-      read.docText,
       broken.replace('[a', '[a]'),
       NO_SCHEMA,
     );

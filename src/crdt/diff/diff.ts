@@ -3,6 +3,7 @@
  * whole graphemes. The time is limited: beyond the limit a hunk is replaced as a whole. Also
  * creates the hunks of unified diffs, and measures how similar two texts are.
  */
+import { Counts } from '../../core/counts.js';
 import { countCodePoints, toCodePoints } from './codepoints.js';
 import { widenToClusters } from './graphemes.js';
 import { diffByLine, linesOf, withFinalNewline, type LineDiff } from './lines.js';
@@ -111,11 +112,9 @@ function marked(
 }
 
 /** The total bytes of each distinct line. */
-export function bytesPerDistinctLine(text: string): ReadonlyMap<string, number> {
-  const bytes = new Map<string, number>();
-  for (const line of linesOf(text)) {
-    bytes.set(line, (bytes.get(line) ?? 0) + Buffer.byteLength(line));
-  }
+export function bytesPerDistinctLine(text: string): Counts {
+  const bytes = new Counts();
+  for (const line of linesOf(text)) bytes.add(line, Buffer.byteLength(line));
   return bytes;
 }
 
@@ -135,11 +134,7 @@ export function fractionOfLinesKept(before: string, after: string): number {
 }
 
 function sharedBytes(a: string, b: string): number {
-  const other = bytesPerDistinctLine(b);
-  let shared = 0;
-  for (const [line, bytes] of bytesPerDistinctLine(a))
-    shared += Math.min(bytes, other.get(line) ?? 0);
-  return shared;
+  return bytesPerDistinctLine(a).sharedWith(bytesPerDistinctLine(b));
 }
 
 /** Edits as ranges of code units. */

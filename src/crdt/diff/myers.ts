@@ -33,9 +33,9 @@ export interface EditScript {
 
 /** Gives up if more than `DIFF_EDITS_MAX` elements differ or the effort is used up. */
 export function editScript(a: Sequence, b: Sequence, effort = newDiffBudget()): EditScript {
-  const middle = trimEnds(a, b);
-  if (middle === undefined) return { edits: [], isShortest: true };
+  const middle = withoutCommonEnds(a, b);
   const { aStart, aEnd, bStart, bEnd } = middle;
+  if (aStart === aEnd && bStart === bEnd) return { edits: [], isShortest: true };
   if (aStart === aEnd || bStart === bEnd) return { edits: [middle], isShortest: true };
   const edits = shortestEdits(a.subarray(aStart, aEnd), b.subarray(bStart, bEnd), effort);
   if (edits === undefined) return { edits: [middle], isShortest: false };
@@ -101,17 +101,13 @@ function trace(rounds: readonly Int32Array[], aLength: number, bLength: number):
   return edits.reverse();
 }
 
-/**
- * One edit for everything between the common prefix and suffix. Undefined if the sequences are
- * equal.
- */
-function trimEnds(a: Sequence, b: Sequence): DiffEdit | undefined {
+/** One edit for everything between the common prefix and suffix. It is empty if both are equal. */
+export function withoutCommonEnds<Item>(a: ArrayLike<Item>, b: ArrayLike<Item>): DiffEdit {
   const max = Math.min(a.length, b.length);
   let start = 0;
   while (start < max && a[start] === b[start]) start += 1;
   let end = 0;
   while (end < max - start && a[a.length - 1 - end] === b[b.length - 1 - end]) end += 1;
-  if (start === a.length && start === b.length) return undefined;
   return { aStart: start, aEnd: a.length - end, bStart: start, bEnd: b.length - end };
 }
 

@@ -129,3 +129,10 @@ function* backwards(
 function isNewer(a: CommitRefWithRecord, b: CommitRefWithRecord): boolean {
   return a.record.hlc > b.record.hlc || (a.record.hlc === b.record.hlc && a.log > b.log);
 }
+
+/** The commits that all of the frontiers include. */
+export function commonFrontier(frontiers: readonly Frontier[]): Frontier {
+  const lastOf = (log: LogId): number =>
+    frontiers.reduce((seq, each) => Math.min(seq, each.get(log) ?? -1), Infinity);
+  return new Map([...(frontiers[0]?.keys() ?? [])].map((log) => [log, lastOf(log)]));
+}

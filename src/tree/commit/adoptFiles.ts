@@ -17,9 +17,10 @@ import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { keepingPrivate } from '../private/review.js';
 import { describeLikelySecret } from '../scan/secrets.js';
-import { savedCopyPath, type MaterialiseInput } from '../write/materialise.js';
+import { savedCopyPath } from '../write/materialise.js';
 import { whyUnsafePath, baseName, joinPath, parentPath } from '../paths/names.js';
-import { catchPathFault, statOf } from '../write/onDisk.js';
+import { statOf, unlessPathFault } from '../write/onDisk.js';
+import type { WritePlanInput } from '../write/plan.js';
 import { unsyncedInWorkspace } from '../write/withheld.js';
 import { renderNode, type RenderedFile } from '../text/renderFile.js';
 import { mergeCopiesWithoutBase } from './uniteCopies.js';
@@ -57,9 +58,11 @@ interface AdoptionMarker extends ReconciledFiles {
   readonly name: string;
 }
 
+const BLANK: AdoptionMarker = { name: '', equal: 0, merged: [], apart: [], newThere: 0 };
+
 /** Starts comparing everything that arrives with the files in the folder. */
 export async function beginReconcilingFiles(storage: Storage, name: string): Promise<void> {
-  await note(storage, { name, equal: 0, merged: [], apart: [], newThere: 0 });
+  await note(storage, { ...BLANK, name });
 }
 
 export function isReconcilingFiles(storage: Storage): boolean {
@@ -83,35 +86,28 @@ function readMarker(storage: Storage): AdoptionMarker | null {
   const bytes = storage.readSync(NOTED);
   if (bytes === null) return null;
   // A damaged marker still counts, and only its counts and the device's name are lost.
-  const blank = { name: '', equal: 0, merged: [], apart: [], newThere: 0 };
-  return (parseJson(bytes) as AdoptionMarker | undefined) ?? blank;
+  return (parseJson(bytes) as AdoptionMarker | undefined) ?? BLANK;
 }
 
 /**
  * Compares the workspace's files with the local files at the same paths. Call it under the writer
  * lock. If the process is killed, the next call continues where this one stopped.
  */
-export async function reconcileExistingFiles(input: MaterialiseInput): Promise<void> {
+export async function reconcileExistingFiles(input: WritePlanInput): Promise<void> {
   const noted = readMarker(input.replica.ports.storage);
   if (noted !== null) await keepingPrivate(input, () => reconcile(input, noted));
 }
 
-async function reconcile(input: MaterialiseInput, noted: AdoptionMarker): Promise<void> {
+async function reconcile(input: WritePlanInput, noted: AdoptionMarker): Promise<void> {
   const { replica, state } = input;
   const { storage } = replica.ports;
-  const seen = {
-    equal: noted.equal,
-    newThere: 0,
-    merged: [...noted.merged],
-    apart: [...noted.apart],
-  };
-  const faults = new Map<string, string>();
+  const seen = { ...noted, merged: [...noted.merged], apart: [...noted.apart] };
   const isUnsynced = unsyncedInWorkspace(input);
   const omitted = new OmittedFolders(replica);
   let put: TreeEntry[] = [];
   const record = async (): Promise<void> => {
-    await replica.flush(null, [state.record({ put, removed: [] }, null)]);
-    await note(storage, { ...noted, ...seen, newThere: noted.newThere + seen.newThere });
+    await state.store(replica, put);
+    await note(storage, seen);
     put = [];
   };
   for (const entry of replica.view.walk()) {
@@ -119,7 +115,7 @@ async function reconcile(input: MaterialiseInput, noted: AdoptionMarker): Promis
     if (omitted.has(entry)) continue;
     if (state.entries.has(path) || whyUnsafePath(path) !== null || isUnsynced(entry)) continue;
     // A file that can't be read or written waits, like anything else that is in the way.
-    const met = catchPathFault(faults, path, () => compareWithLocal(input, entry, noted.name));
+    const met = unlessPathFault(() => compareWithLocal(input, entry, noted.name));
     if (met === null || met === 'left') continue;
     if (met === 'free') seen.newThere += entry.type === 'folder' ? 0 : 1;
     else if ('kept' in met) seen.apart.push(met);
@@ -136,7 +132,7 @@ async function reconcile(input: MaterialiseInput, noted: AdoptionMarker): Promis
 type Comparison =
   'free' | 'left' | RenamedLocalFile | { readonly entry: TreeEntry; readonly isMerged: boolean };
 
-function compareWithLocal(input: MaterialiseInput, entry: ViewEntry, name: string): Comparison {
+function compareWithLocal(input: WritePlanInput, entry: ViewEntry, name: string): Comparison {
   const { replica, dir, nowMs } = input;
   const { path, node, type } = entry;
   const stat = statOf(dir, path) ?? respelled(input, path);
@@ -177,7 +173,7 @@ function compareWithLocal(input: MaterialiseInput, entry: ViewEntry, name: strin
  * A file copied from a Mac can have the same name with its accents as separate characters. Gives it
  * the workspace's spelling. Null if there is none.
  */
-function respelled({ replica, dir }: MaterialiseInput, path: string): FileStat | null {
+function respelled({ replica, dir }: WritePlanInput, path: string): FileStat | null {
   const spelled = (['NFC', 'NFD'] as const)
     .map((form) => joinPath(parentPath(path), baseName(path).normalize(form)))
     .find((other) => other !== path && replica.view.entry(other) === null && dir.stat(other));
@@ -189,7 +185,7 @@ function respelled({ replica, dir }: MaterialiseInput, path: string): FileStat |
  * only the local file had count as an uncommitted edit.
  */
 function put(
-  { replica, dir, schema, nowMs }: MaterialiseInput,
+  { replica, dir, schema, nowMs }: WritePlanInput,
   { path, node }: ViewEntry,
   { hash, base, executable, isPrivate }: RenderedFile,
   local: FileBytes,
@@ -212,7 +208,7 @@ function put(
  * under the new name. So it goes into a new folder of that name, which both `wn` and Git ignore.
  */
 function keepApart(
-  { replica, dir }: MaterialiseInput,
+  { replica, dir }: WritePlanInput,
   path: string,
   name: string,
   isPrivate: boolean,

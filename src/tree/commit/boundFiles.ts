@@ -59,7 +59,7 @@ export function changesNeedingStrong(
   { entries }: TreeState,
   changes: readonly UncommittedChange[],
 ): readonly SkippedPath[] {
-  const { replica } = work;
+  const { replica, dir } = work;
   const schema = work.schemaOrNone();
   const reserving = schema.types.filter(({ fields }) =>
     [...fields.values()].some(({ strong }) => strong),
@@ -80,7 +80,7 @@ export function changesNeedingStrong(
     }
     if (strong === null && !reserving.some((type) => type === schema.typeOf(path))) return null;
     // The file may have become unreadable since the scan.
-    const written = orNull(() => editedFields(work, schema, entry, change)) ?? [];
+    const written = orNull(() => editedFields({ replica, dir, schema }, entry, change)) ?? [];
     return whyEditNeedsStrong(strong, path, written, schema);
   };
   return changes.flatMap((change) => {

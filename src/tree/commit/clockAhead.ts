@@ -21,15 +21,11 @@ import { restampedLogs } from '../../repo/fold/api.js';
 import { renderNode } from '../text/renderFile.js';
 import type { WorkCopy } from './workCopy.js';
 
-interface FutureCommits {
-  /** The first commit from the future in this copy's own log. */
-  readonly own: CommitRef | null;
-  /** The first such commit in each log of other copies, if it is folded here. */
-  readonly others: readonly CommitRef[];
-}
-
-/** Finds commits from the future. Null if there are none, or if this machine's clock is behind. */
-function findFutureCommits(replica: Replica, isTrusted: boolean): FutureCommits | null {
+/**
+ * Finds commits from the future; `own` is the first in this copy's log. Null if there are none, or
+ * if this machine's clock is behind.
+ */
+function findFutureCommits(replica: Replica, isTrusted: boolean): { own: CommitRef | null } | null {
   const { history, author } = replica;
   const all = firstAhead(replica);
   const isOwn = ({ log }: CommitRef): boolean => log === author.log;
@@ -41,7 +37,7 @@ function findFutureCommits(replica: Replica, isTrusted: boolean): FutureCommits 
   // If another device's clock agrees with the commits' times, this clock is the wrong one: it was
   // set back, or its battery is empty.
   const isBehind = own !== null && !isTrusted && others.some((ref) => confirms(replica, ref, own));
-  return isAll || isBehind ? null : { own, others };
+  return isAll || isBehind ? null : { own };
 }
 
 /** Whether another device's commits suggest that this copy's own ones have the right time. */
@@ -139,10 +135,10 @@ async function keepAsEdits(work: WorkCopy, nodes: ReadonlySet<NodeId>): Promise<
   const { replica } = work;
   const state = await work.treeState();
   const put = [...nodes].flatMap((node) => {
-    const entry = state.entries.get(state.pathOf(node) ?? '');
+    const entry = state.entryOf(node);
     const shown = entry === undefined ? null : renderNode(replica, node, entry.path);
     if (entry === undefined || shown?.type !== 'file') return [];
     return [{ ...entry, hash: shown.hash, base: shown.base, stamp: null }];
   });
-  await replica.flush(null, [state.record({ put, removed: [] }, null)]);
+  await state.store(replica, put);
 }

@@ -215,13 +215,7 @@ function opsForNewExtension(
   const { text: docText } = content;
   const { fields } = currentBase(replica, node);
   const { text } = renderDocumentAtPath(docText, from, fields);
-  const read = parseSavedFile(
-    to,
-    renderDocumentAtPath(docText, to, fields),
-    docText,
-    text,
-    work.schema(),
-  );
+  const read = parseSavedFile(to, renderDocumentAtPath(docText, to, fields), text, work.schema());
   const changes = fieldOps(replica, node, fields, read.fields);
   return [...replaceTextOps(work, draft, node, read.docText), ...changes];
 }

@@ -38,7 +38,7 @@ export function editBody<Done>(
     const projection = renderDocumentAtPath(docText, path, base.fields);
     const { text } = projection;
     const front = isWholeFile ? '' : text.slice(0, text.length - bodyText(path, text).length);
-    const read = parseSavedFile(path, projection, docText, front + body, work.schema());
+    const read = parseSavedFile(path, projection, front + body, work.schema());
     const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
     const changed = fieldOps(replica, node, base.fields, read.fields);
     const ops = [...markedIfLog(work.schema(), path, retyped), ...changed];

@@ -6,7 +6,7 @@ import type { ScannedItem } from '../scan/scan.js';
 import type { BaseVersion } from '../snapshot/entry.js';
 import { renderFieldsIntoText } from '../text/renderFields.js';
 import { fileHash } from '../text/renderFile.js';
-import type { FieldOfNode } from './strongDraft.js';
+import type { CommitOptions } from './commitTypes.js';
 
 export type ScannedText = Extract<ScannedContent, { kind: 'text' }>;
 
@@ -15,7 +15,7 @@ export type ScannedText = Extract<ScannedContent, { kind: 'text' }>;
  * file on disk differs from that, so it keeps their edits as uncommitted changes.
  */
 export function withoutFieldEdits(
-  fields: readonly FieldOfNode[],
+  { fieldsLeftOut: fields = [] }: CommitOptions,
   node: NodeId,
   base: BaseVersion,
   item: ScannedItem,

@@ -44,7 +44,7 @@ export function findChanges(
   const paired = { found: all, moves: movesIn(places, all) };
   const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, all, paired.moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
-  const { found, moves } = force ? paired : withoutNewColons(all, paired.moves, allowed);
+  const { found, moves } = force ? paired : withoutNewColons(paired, allowed);
   const taken = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
   const findings = withoutLeftOutDeletes(places, taken, (rest) => movesIn(places, rest));
   const { refused, renamed } = markReportedRenames(findings.found.refused, record.renamed, under);

@@ -10,6 +10,7 @@ import { followedTagName } from '../../repo/config/api.js';
 import { denied } from '../../repo/rights/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { dropHint } from '../follow/followedTag.js';
+import { type Findings, deletedEntries } from '../scan/leftOut.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { DetectedMoves } from '../scan/moves.js';
 import { baseName, parentPath, type SkippedPath } from '../paths/names.js';
@@ -24,21 +25,13 @@ type RightsInput = Pick<WritePlanInput, 'replica' | 'state'>;
  */
 export function withoutForbiddenChanges(
   places: RightsInput,
-  found: ScanResult,
-  moves: DetectedMoves,
+  findings: Findings,
   leavesAll = false,
 ): ScanResult {
-  const refused = new Map(forbiddenChanges(places, found, moves).map((each) => [each.path, each]));
-  const { author } = places.replica;
-  const tag = followedTagName(places.replica.config);
-  if (refused.size > 0 && tag !== null && !leavesAll) {
-    throw new WnError('denied', commitsNothing(tag), {
-      hint: 'nothing was committed; make the change in another copy, or stop following: wn config receive.tag --unset',
-      details: { refused: [...refused.values()] },
-    });
-  }
-  if (refused.size > 0 && !author.mayChange && !leavesAll)
-    throw nothingAllowedError(places.replica, refused);
+  const { replica } = places;
+  const { found } = findings;
+  const refused = new Map(forbiddenChanges(places, findings).map((each) => [each.path, each]));
+  if (refused.size > 0 && !leavesAll) requireAnyRight(replica, [...refused.values()]);
   const isWithin = ({ path }: { readonly path: string }): boolean => !refused.has(path);
   return {
     ...found,
@@ -49,24 +42,26 @@ export function withoutForbiddenChanges(
   };
 }
 
-function nothingAllowedError(
-  replica: RightsInput['replica'],
-  refused: ReadonlyMap<string, SkippedPath>,
-): WnError {
+function requireAnyRight(replica: Replica, refused: readonly SkippedPath[]): void {
+  const tag = followedTagName(replica.config);
+  if (tag !== null) {
+    throw new WnError('denied', commitsNothing(tag), {
+      hint: 'nothing was committed; make the change in another copy, or stop following: wn config receive.tag --unset',
+      details: { refused },
+    });
+  }
+  if (replica.author.mayChange) return;
   const { code, message, hint } = denied(whyNone(replica.author), replica);
-  return new WnError(code, message, {
+  throw new WnError(code, message, {
     hint: `${hint}; to drop a change: wn restore PATH --at @`,
-    details: { refused: [...refused.values()] },
+    details: { refused },
   });
 }
 
 /** Changes that no right of this device allows, each with a way to resolve it. */
-export function forbiddenChanges(
-  places: RightsInput,
-  found: ScanResult,
-  { moved }: DetectedMoves,
-): readonly SkippedPath[] {
+export function forbiddenChanges(places: RightsInput, findings: Findings): readonly SkippedPath[] {
   const { replica, state } = places;
+  const [{ found }, { moved }] = [findings, findings.moves];
   const changes = found.added.length + found.modified.length + found.vanished.length;
   const tag = followedTagName(replica.config);
   if (tag !== null) {
@@ -76,16 +71,13 @@ export function forbiddenChanges(
     }));
   }
   if (changes === 0 || replica.author.may(FILE_CHANGE_RIGHTS, [replica.root])) return [];
-  const hasMoved = new Set(moved.values());
   const judged = [
     ...found.added.map((item) => [item.path, whyNotHere(places, item, moved)] as const),
     ...found.modified.map(({ path }) => {
       const entry = state.entries.get(path);
       return [path, entry === undefined ? null : whyNotChanged(places, entry)] as const;
     }),
-    ...found.vanished
-      .filter((entry) => !hasMoved.has(entry))
-      .map((entry) => [entry.path, whyNotDeleted(places, entry)] as const),
+    ...deletedEntries(findings).map((entry) => [entry.path, whyNotDeleted(places, entry)] as const),
   ];
   return judged.flatMap(([path, why]) => (why === null ? [] : [{ path, why }]));
 }

@@ -2,10 +2,11 @@
 import { orNull, WnError } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import type { WorkDir } from '../../core/ports.js';
-import { isBelowAnyFolder, type SkippedPath } from '../paths/names.js';
+import { type SkippedPath, isAtOrBelow } from '../paths/names.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
-import type { MaterialiseInput, MaterialiseResult } from '../write/materialise.js';
+import type { MaterialiseResult } from '../write/materialise.js';
+import type { WritePlanInput } from '../write/plan.js';
 
 export interface WorkCopyHooks {
   /** True if commits must pass a check. */
@@ -52,7 +53,7 @@ export async function checkScan(
   if (hooks?.checks !== true) return;
   const leftOut = new Set(refused.map(({ path }) => path));
   const isTaken = ({ path, type }: { path: string; type: string }): boolean =>
-    type !== 'folder' && !leftOut.has(path) && !isBelowAnyFolder(path, leftOut);
+    type !== 'folder' && !isAtOrBelow(path, leftOut);
   const read = [...added, ...modified].filter(isTaken);
   const paths = [...read, ...vanished.filter(isTaken)].map(({ path }) => path);
   await hooks.checkFolder([...new Set(paths)].sort());
@@ -68,7 +69,7 @@ export async function checkScan(
 export function arrivalListener(
   hooks: WorkCopyHooks | null,
   beforeOwnChange?: MaterialiseResult,
-): MaterialiseInput['beforeChange'] {
+): WritePlanInput['beforeChange'] {
   if (hooks?.notesArrivals !== true) return undefined;
   if (beforeOwnChange === undefined || hooks.isGuest) return (paths) => hooks.noteArrival(paths);
   const waiting = new Set(beforeOwnChange.waiting);

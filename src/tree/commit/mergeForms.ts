@@ -15,6 +15,7 @@ import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { decodeText } from '../../core/text/textForm.js';
 import type { Value } from '../../crdt/value.js';
 import type { CommitRef, Frontier } from '../../repo/history/api.js';
+import { commonFrontier } from '../../repo/history/frontier.js';
 import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
@@ -73,7 +74,7 @@ function formMergeOf(input: WritePlanInput, node: NodeId): KeepingEdit | null {
   const { replica, state } = input;
   const { view } = replica;
   if (state.pathOf(node) === null || view.record(node).touches.size < 2) return null;
-  const [known, path] = [state.entries.get(state.pathOf(node) ?? ''), view.pathOf(node)];
+  const [known, path] = [state.entryOf(node), view.pathOf(node)];
   if (known?.type !== 'file' || path === null) return null;
   const heads = replica.history.newestOf(view.record(node).touches);
   if (heads.length < 2 || !replica.author.may(['write'], [node])) return null;
@@ -95,14 +96,8 @@ function versionsAt(
   heads: readonly CommitRef[],
 ): ConcurrentVersions {
   const pasts = heads.map((head) => replica.history.frontierOf(head));
-  const common: Frontier = new Map(
-    [...pasts[0]!.keys()].map((log) => [
-      log,
-      Math.min(...pasts.map((past) => past.get(log) ?? -1)),
-    ]),
-  );
   const at = (frontier: Frontier): FoldedState => nodeAtFrontier(replica, node, frontier);
-  return { node, path, base: at(common), sides: pasts.map(at) };
+  return { node, path, base: at(commonFrontier(pasts)), sides: pasts.map(at) };
 }
 
 function hasRivalTexts({ view }: Replica, node: NodeId): boolean {
@@ -174,7 +169,7 @@ function mergeOfEncodings(
     if (!decoded.ok) {
       return resolveContentOps(replica, node, (await wholeContentValue(replica, bytes)) as Value);
     }
-    const read = parseSavedFile(path, shown, docText, decoded.text, schema);
+    const read = parseSavedFile(path, shown, decoded.text, schema);
     const changed = (['eol', 'bom'] as const).filter((part) => decoded[part] !== form[part]);
     return [
       ...resolveContentOps(replica, node, read.docText),

@@ -27,16 +27,15 @@ export async function findOvertakenEdits(input: WritePlanInput): Promise<void> {
 }
 
 function overtakenEditOf(input: WritePlanInput, node: NodeId): OvertakenEdit | null {
-  const { replica, dir, state, schema } = input;
-  const path = state.pathOf(node);
-  const strong = path === null ? null : replica.view.record(node).strong;
-  const known = strong === null ? undefined : state.entries.get(path ?? '');
+  const { replica, dir, state } = input;
+  const strong = state.pathOf(node) === null ? null : replica.view.record(node).strong;
+  const known = strong === null ? undefined : state.entryOf(node);
   if (strong === null || known?.type !== 'file') return null;
   const seen = compareWithDisk(dir, known);
   if (seen.is !== 'edited') return null;
   const shown = renderNode(replica, node, known.path);
   if (shown?.type !== 'file' || shown.hash !== seen.file.hash) return null;
-  const write = editedFields(input, schema, known, { path: known.path, change: 'modified' })
+  const write = editedFields(input, known)
     .map((field) => strong.fields.get(pathKey(field)))
     .find((field) => field?.released === null && field.author !== replica.device);
   return write ? { node, path: known.path, index: write.index, timeMs: input.nowMs() } : null;

@@ -3,7 +3,6 @@ import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Path } from '../../core/ports.js';
 import type { AcceptedOrder } from '../../repo/history/api.js';
 import { baseName, parentPath } from '../paths/names.js';
-import { keepingPrivate } from '../private/review.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { forgetStrongSentFiles } from '../text/strongSentFiles.js';
@@ -30,17 +29,10 @@ export function ownOrderPath(salt: string): Path {
 }
 
 /**
- * Removes or releases the purged files. Call it under the lock, before the view is written. `tell`
- * runs before anything changes, so that a kill can't lose the message.
+ * Removes or releases the purged files. Call it within `keepingPrivate`, before the view is
+ * written. `tell` runs before anything changes, so that a kill can't lose the message.
  */
-export function releasePurgedFiles(
-  input: WritePlanInput,
-  tell: (files: PurgedFiles) => Promise<void>,
-): Promise<void> {
-  return keepingPrivate(input, () => releaseFiles(input, tell));
-}
-
-async function releaseFiles(
+export async function releasePurgedFiles(
   input: WritePlanInput,
   tell: (files: PurgedFiles) => Promise<void>,
 ): Promise<void> {
@@ -75,7 +67,7 @@ async function releaseFiles(
     if (!isKept && statOf(dir, path)?.kind === 'folder') dir.removeFolder(path);
   }
   const removed = [...files, ...folders].map(({ path }) => path);
-  if (removed.length > 0) await replica.flush(null, [state.record({ put: [], removed }, null)]);
+  if (removed.length > 0) await state.store(replica, [], removed);
   await forgetReplacedVersions(ports.storage, purges.scope.nodes);
   await removeStaleSaveNotes(ports.storage, ({ node }) => purges.scope.nodes.has(node));
   await forgetStrongSentFiles(ports.storage, purges.scope.nodes);

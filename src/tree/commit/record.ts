@@ -5,7 +5,6 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
-import type { WorkDir } from '../../core/ports.js';
 import { forEachInSteps } from '../../core/progress.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
@@ -24,6 +23,8 @@ import {
 import { editsOwnedField } from '../text/editedFields.js';
 import { editedVersion, textOfEntry } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
+import type { WritePlanInput } from '../write/plan.js';
+import type { CommitOptions } from './commitTypes.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
 import {
   changedMeanwhileError,
@@ -32,31 +33,28 @@ import {
   lostToNewestError,
 } from './lostRace.js';
 import { PrivacyRecorder } from './recordPrivacy.js';
-import type { SaveKind } from './saveRecord.js';
-import type { FieldOfNode } from './strongDraft.js';
 import { refusesDamagedText, refusesFormerText } from './unusableBases.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import { newTextOps } from '../text/newText.js';
 import { fileHashOfBodyValue } from '../write/upToDate.js';
 import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
-import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
+import { readReplacedVersions } from '../text/staleSave.js';
 import { isDatabaseFile } from '../text/fileBytes.js';
 import { writeDatabaseVersion } from './databaseVersions.js';
-import { unchangedItem } from '../scan/leftOut.js';
+import { unchangedItem, type Findings, deletedEntries } from '../scan/leftOut.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
-import type { DetectedMoves } from '../scan/moves.js';
-import { baseName, parentPath, type SkippedPath } from '../paths/names.js';
+import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
 import { COMMIT_STRONGLY, whyDeleteIgnored, whyEditNeedsStrong } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import {
   currentBase,
   EMPTY_BASE,
-  fieldsShown,
   matchesEntryHash,
   renderDocumentAtPath,
   renderNode,
   withCurrentFieldTypes,
+  textWithFields,
 } from '../text/renderFile.js';
 import { textOfBytes } from '../text/mergeBytes.js';
 import { parseSavedFile } from '../text/parseFile.js';
@@ -68,28 +66,9 @@ import {
   type ScannedContent,
 } from '../scan/readContent.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
-import type { Schema } from '../fields/schema.js';
-import type { TreeStateChanges, TreeState } from '../snapshot/state.js';
+import type { TreeStateChanges } from '../snapshot/state.js';
 import { markedIfLog, textOps, textOpsVia } from '../text/textOps.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
-import type { NewFileConsent } from '../scan/accidents.js';
-
-export interface ScanToDraftInput {
-  readonly replica: Replica;
-  readonly dir: WorkDir;
-  readonly state: TreeState;
-  readonly schema: Schema;
-  readonly draft: OpSink;
-  readonly nowMs: number;
-  /** Whether to take files literally: text that they lack was deleted on purpose. */
-  readonly literal: boolean;
-  /** After a `save`, the user may still want a strong commit of the same changes. */
-  readonly consent: NewFileConsent & { readonly save?: SaveKind };
-  /** Whether an editor saved the files a moment ago. */
-  readonly isJustSaved?: boolean;
-  /** Fields whose edits stay uncommitted. */
-  readonly fieldsLeftOut: readonly FieldOfNode[];
-}
 
 /**
  * Changes to the tree state, to store once the draft is committed. The bases of edited texts are
@@ -121,14 +100,24 @@ function isOneFreshEdit({ added, modified }: ScanResult, nowMs: number): boolean
   return added.length === 0 && modified.length === 1 && isFresh;
 }
 
-function begin(input: ScanToDraftInput, replaced: ReplacedVersionsByNode, found: ScanResult) {
+function begin(input: WritePlanInput, draft: OpSink, options: CommitOptions, found: ScanResult) {
+  const { replica, commitsEachSave } = input;
+  const { storage } = replica.ports;
+  const nowMs = input.nowMs();
+  const literal = options.force === true || options.restored !== undefined;
+  const mayBeLate = !literal && !draft.whole && found.modified.length > 0;
   return {
     ...input,
-    replaced,
-    isSave: input.consent.save !== undefined,
-    namesTimes: input.replica.author.mayNameTimes && !isOneFreshEdit(found, input.nowMs),
+    draft,
+    options,
+    nowMs,
+    /** Whether to take files literally: text that they lack was deleted on purpose. */
+    literal,
+    replaced: mayBeLate ? readReplacedVersions(storage, nowMs, commitsEachSave) : new Map(),
+    isSave: options.save !== undefined,
+    namesTimes: replica.author.mayNameTimes && !isOneFreshEdit(found, nowMs),
     refused: [...found.refused],
-    modes: new PrivacyRecorder(input.replica, input.draft),
+    modes: new PrivacyRecorder(replica, draft),
     /** Folders by path, as they are after this draft. */
     folders: new Map<string, NodeId>(),
     put: [] as TreeEntry[],
@@ -141,29 +130,22 @@ function begin(input: ScanToDraftInput, replaced: ReplacedVersionsByNode, found:
 
 /** Adds the operations of a scan to a draft, and stores new blobs. */
 export async function addScanToDraft(
-  input: ScanToDraftInput,
-  found: ScanResult,
-  moves: DetectedMoves,
+  input: WritePlanInput,
+  draft: OpSink,
+  options: CommitOptions,
+  findings: Findings,
 ): Promise<ScanToDraftResult> {
-  const { storage } = input.replica.ports;
-  const mayBeLate = !input.literal && !input.draft.whole && found.modified.length > 0;
-  const replaced = mayBeLate
-    ? readReplacedVersions(storage, input.nowMs, input.isJustSaved)
-    : new Map();
-  const recording = begin(input, replaced, found);
-  const staying = addConflictingDeletesAndMoves(input, input.draft, found, moves);
-  const byDepth = [...found.added].sort((a, b) => (a.path < b.path ? -1 : 1));
+  const { found, moves } = findings;
+  const recording = begin(input, draft, options, found);
+  const staying = addConflictingDeletesAndMoves(input, draft, findings);
   const { progress } = input.replica;
-  input.draft.expectFiles?.(found.added.length - moves.moved.size);
-  await forEachInSteps(progress, 'reading', byDepth, (item) => {
+  draft.expectFiles?.(found.added.length - moves.moved.size);
+  await forEachInSteps(progress, 'reading', found.added.toSorted(byPath), (item) => {
     const from = moves.moved.get(item.path);
     return from === undefined ? recordNew(recording, item) : recordMove(recording, item, from);
   });
   await forEachInSteps(progress, 'reading', found.modified, (item) => recordEdit(recording, item));
-  const moved = new Set([...moves.moved.values()].map((entry) => entry.path));
-  for (const entry of found.vanished) {
-    if (!moved.has(entry.path)) recordDelete(recording, entry, staying.has(entry));
-  }
+  for (const entry of deletedEntries(findings)) recordDelete(recording, entry, staying.has(entry));
   const { put, removed, refused, late, texts, onDisk, state } = recording;
   const kept = new Set(put.map((entry) => entry.path));
   const nodeOf = (folder: string): NodeId | null => folderAt(recording, folder);
@@ -199,7 +181,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     recording.onDisk.add(node);
     return keep(recording, item, node, null);
   }
-  const mayLose = draft.whole || recording.isJustSaved === true;
+  const mayLose = draft.whole || recording.commitsEachSave === true;
   const taken = mayLose ? decidedFileAt(recording.replica, item) : null;
   if (taken !== null) return recordOverDecided(recording, item, taken);
   const create = (read: ScannedItem, content: ScannedContent | null): void => {
@@ -208,7 +190,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   };
   if (item.isLeftToCommit !== true)
     return readScannedContent(recording, item, null).then((content) => create(item, content));
-  const file = readNewFile(recording, item, recording.consent);
+  const file = readNewFile(recording, item, recording.options);
   if (file === null) return;
   const content = contentOf(recording, path, file.bytes, null);
   if (content instanceof Promise) return content.then((whole) => create(file.item, whole));
@@ -465,10 +447,10 @@ function writeText(
     text: docText,
     rules,
   } = editedVersion(recording, found.path, node, from, saved.text);
-  const { item, content } = withoutFieldEdits(recording.fieldsLeftOut, node, base, found, saved);
+  const { item, content } = withoutFieldEdits(recording.options, node, base, found, saved);
   const projection = renderDocumentAtPath(docText, item.path, base.fields);
   const types = withCurrentFieldTypes(replica, node, schema);
-  const read = parseSavedFile(item.path, projection, docText, content.text, types);
+  const read = parseSavedFile(item.path, projection, content.text, types);
   const changes = fieldOps(replica, node, base.fields, read.fields);
   const edited = read.docText !== docText;
   const paths = changes.flatMap((op) => (op.op === 'field' ? [op.path] : []));
@@ -485,13 +467,11 @@ function writeText(
     draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, read.docText, docText));
   } else if (edited && !isValue) {
     const whole = wasWhole ? textOfWhole(replica, from, content.text) : null;
+    const typed = () =>
+      textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText), rules);
     const ops =
       whole === null
-        ? markedIfLog(
-            schema,
-            item.path,
-            textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText), rules),
-          )
+        ? markedIfLog(schema, item.path, typed())
         : textOpsVia(replica, node, base.heads, [docText, whole, read.docText]);
     for (const op of ops) draft.add(op);
     recording.texts.add(node);
@@ -526,12 +506,7 @@ function hasUnseenText(
 ): boolean {
   const isText = from?.base != null && replica.view.content(node).kind === 'text';
   if (!isText || literal || replica.view.record(node).strong !== null) return false;
-  const { text } = renderDocumentAtPath(
-    replica.view.text(node),
-    from.path,
-    fieldsShown(replica, node),
-  );
-  return textOfEntry(replica, from) !== text;
+  return textOfEntry(replica, from) !== textWithFields(replica, node, from.path);
 }
 
 /** Leaves out a file if only a strong commit may record its edits, and reports it. */

@@ -19,7 +19,7 @@ import type { TreeState } from '../snapshot/state.js';
 import { readFileBytes } from '../text/fileBytes.js';
 import { nearestBase } from '../text/nearestBase.js';
 import { renderNode } from '../text/renderFile.js';
-import { catchPathFault, statOf } from '../write/onDisk.js';
+import { statOf, unlessPathFault } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { isReconcilingFiles } from './adoptFiles.js';
@@ -73,26 +73,21 @@ export async function repairTreeState(input: RepairInput): Promise<void> {
   const entries = new Map<string, TreeEntry>();
   const find = entryFinder(input, true);
   const placed = new Set<NodeId>();
-  await forEachInSteps(
-    replica.progress,
-    'comparing',
-    [...replica.view.walk()],
-    ({ node, path }) => {
-      const entry = find(node, path);
-      if (entry === null) return;
-      entries.set(path, entry);
-      placed.add(node);
-    },
-  );
+  const shown = [...replica.view.walk()];
+  await forEachInSteps(replica.progress, 'comparing', shown, ({ node, path }) => {
+    const entry = find(node, path);
+    if (entry === null) return;
+    entries.set(path, entry);
+    placed.add(node);
+  });
   // The other entries are of files that wait for a move or a delete, or that the user has removed.
   for (const entry of state.entries.values()) {
     const { node, path } = entry;
     if (placed.has(node) || entries.has(path) || state.pathOf(node) !== path) continue;
     const isCurrent = replica.view.pathOf(node) === path && isUpToDate(replica, entry);
-    if (isCurrent || catchPathFault(new Map(), path, () => statOf(dir, path)) !== null)
-      entries.set(path, entry);
+    if (isCurrent || unlessPathFault(() => statOf(dir, path)) !== null) entries.set(path, entry);
   }
-  for (const { node } of [...replica.view.walk(), ...entries.values()]) replica.markOutdated(node);
+  for (const { node } of [...shown, ...entries.values()]) replica.markOutdated(node);
   await replica.flush(null);
   await state.replaceAll([...entries.values()]);
   noteLastRecord(replica, state);
@@ -112,7 +107,7 @@ export async function checkAfterNewIndex(input: RepairInput): Promise<void> {
       if (entry !== null && !isRecorded(state, entry)) put.push(entry);
     });
   }
-  if (put.length > 0) await replica.flush(null, [state.record({ put, removed: [] }, null)]);
+  if (put.length > 0) await state.store(replica, put);
   checkedNote(replica).write(1);
 }
 
@@ -150,7 +145,7 @@ function entryFinder(
     const found = entryByContent(input, { node, path, stat, known, there }, isOutdated);
     return found ?? (there?.node === node ? there : null);
   };
-  return (node, path) => catchPathFault(new Map(), path, () => find(node, path));
+  return (node, path) => unlessPathFault(() => find(node, path));
 }
 
 interface FileOnDisk {

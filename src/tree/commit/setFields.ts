@@ -16,7 +16,7 @@ import { fieldShown, textHeadsOf, textAt } from '../text/renderFile.js';
 import { withQuotedDates } from '../text/quotedDate.js';
 import { isTextWrittenWhole } from '../scan/readContent.js';
 import { textOps } from '../text/textOps.js';
-import { frontMatterValuesInText } from '../text/readFields.js';
+import { frontMatterValuesIn } from '../text/readFields.js';
 import {
   refuseUnsupportedValues,
   keysWithUnsupportedValues,
@@ -131,7 +131,8 @@ export function assignedFields(
     if (shown === undefined) unclaimed.push(key);
     else fields.set(key, seen === undefined ? shown : (seen.get(key) ?? 'unset'));
   }
-  for (const [key, value] of frontMatterValuesInText(replica, node, unclaimed)) {
+  if (unclaimed.length === 0) return fields;
+  for (const [key, value] of frontMatterValuesIn(replica.view.text(node), unclaimed)) {
     fields.set(key, { crdt: 'register', value });
   }
   return fields;

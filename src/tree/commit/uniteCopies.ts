@@ -6,6 +6,7 @@
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
 import { lineSimilarity } from '../../crdt/diff/diff.js';
+import { hasWords } from '../../crdt/merge/outline/syntax.js';
 import { register } from '../../crdt/register.js';
 import { applyRuns } from '../../crdt/text/buffer.js';
 import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
@@ -174,5 +175,5 @@ function unionText(one: string, other: string): string | null {
 }
 
 function linesWithWords(text: string): readonly string[] {
-  return text.split('\n').filter((line) => /[\p{L}\p{N}]/u.test(line));
+  return text.split('\n').filter(hasWords);
 }

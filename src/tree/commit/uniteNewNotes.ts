@@ -11,8 +11,8 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { parentPath } from '../paths/names.js';
 import { isProse } from '../text/content.js';
-import { fieldsShown, isPrivateNode, renderDocumentAtPath } from '../text/renderFile.js';
-import { catchPathFault, compareWithDisk } from '../write/onDisk.js';
+import { isPrivateNode, textWithFields } from '../text/renderFile.js';
+import { compareWithDisk, unlessPathFault } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { commitKeeping, type KeepingEdit } from './keepEdited.js';
 import { forEachInSteps } from '../../core/progress.js';
@@ -70,8 +70,7 @@ function arrivedNamesakes({ replica, state }: WritePlanInput, node: NodeId): Not
   if (written.length === 0 || written.length === entries.length) return [];
   return entries.flatMap((entry) => {
     if (!entry.united.every((each) => isNewText(replica, each))) return [];
-    const fields = fieldsShown(replica, entry.node);
-    const { text } = renderDocumentAtPath(view.text(entry.node), entry.path, fields);
+    const text = textWithFields(replica, entry.node, entry.path);
     const lines = text.split('\n').map((line) => line.trimEnd());
     return [{ ...entry, lines: lines.filter((line) => line !== '') }];
   });
@@ -93,9 +92,9 @@ function longestFirst(a: Note, b: Note): number {
 function mayDelete({ replica, state, dir }: WritePlanInput, { united }: Note): boolean {
   return united.every((node) => {
     if (!replica.author.may(['delete'], [node])) return false;
-    const known = state.entries.get(state.pathOf(node) ?? '');
+    const known = state.entryOf(node);
     if (known?.node !== node) return true;
-    return catchPathFault(new Map(), known.path, () => compareWithDisk(dir, known))?.is === 'same';
+    return unlessPathFault(() => compareWithDisk(dir, known))?.is === 'same';
   });
 }
 

@@ -12,6 +12,8 @@ import type { Draft, OpSink } from '../../repo/draft.js';
 import { applyOmissions, finishPurges } from '../../repo/upkeep/api.js';
 import { catchIndexDamage } from '../../repo/openIndex.js';
 import type { Replica } from '../../repo/replica.js';
+import { keepingPrivate } from '../private/review.js';
+import type { WritePlanInput } from '../write/plan.js';
 import { claimedInDraft } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
 import type { CommitOptions, CommitOutcome } from './commitTypes.js';
@@ -50,7 +52,6 @@ import {
   materialise,
   NOTHING_MATERIALISED,
   withoutEarlierFailures,
-  type MaterialiseInput,
   type MaterialiseResult,
 } from '../write/materialise.js';
 import type { DetectedMoves } from '../scan/moves.js';
@@ -171,10 +172,6 @@ export class WorkCopy {
     return bytes === null ? '' : decodeSettingsFile(bytes);
   }
 
-  private now(): number {
-    return this.replica.ports.clock.wallMs();
-  }
-
   /** Takes the lock, completes interrupted or outstanding writes to the files, then runs `work`. */
   async transact<T>(
     work: (state: TreeState, finished: MaterialiseResult) => Promise<T>,
@@ -209,22 +206,22 @@ export class WorkCopy {
     if (replica.purges.isEmpty && replica.strong.unreadOrders.length === 0) return false;
     await finishPurges(replica);
     if (!replica.purges.isDue('files')) return false;
-    await releasePurgedFiles(this.materialiseInput(state), this.onPurge);
+    const input = this.materialiseInput(state);
+    await keepingPrivate(input, () => releasePurgedFiles(input, this.onPurge));
     return true;
   }
 
   /** After a change of the schema, checks again which files have fields that it doesn't allow. */
   private async revalidateFields(state: TreeState): Promise<void> {
     const schema = this.schemaOrNone();
-    const judged = filesToValidate(state, schema).map((entry) => {
+    const put = filesToValidate(state, schema).flatMap((entry) => {
       const invalid = filesWithInvalidFields(this.dir, [entry.path], schema).length > 0;
-      return invalid === entry.invalid ? entry : { ...entry, invalid };
+      return invalid === entry.invalid ? [] : { ...entry, invalid };
     });
-    const put = judged.filter((entry) => state.entries.get(entry.path) !== entry);
-    await this.replica.flush(null, [state.record({ put, removed: [] }, null)]);
+    await state.store(this.replica, put);
   }
 
-  private materialiseInput(state: TreeState, beforeOwn?: MaterialiseResult): MaterialiseInput {
+  private materialiseInput(state: TreeState, beforeOwn?: MaterialiseResult): WritePlanInput {
     const { replica, dir } = this;
     return {
       replica,
@@ -233,7 +230,7 @@ export class WorkCopy {
       schema: this.schemaOrNone(),
       commitsEachSave: this.commitsEachSave,
       beforeChange: arrivalListener(this.hooks, beforeOwn),
-      nowMs: () => this.now(),
+      nowMs: () => replica.ports.clock.wallMs(),
     };
   }
 
@@ -257,7 +254,7 @@ export class WorkCopy {
     return this.aroundUpdate(state, () => this.writeView(input));
   }
 
-  private async writeView(input: MaterialiseInput): Promise<MaterialiseResult> {
+  private async writeView(input: WritePlanInput): Promise<MaterialiseResult> {
     await unmarkUnchangedFiles(input);
     if (putsEditsAside(this.replica)) await putAside(input, findEditsInTheWay(input), this.onAside);
     await keepEditedFiles(this.replica, this.signer);
@@ -301,9 +298,9 @@ export class WorkCopy {
       : [];
     const keptBack = keptBackIn(privateRecord, under);
     return {
-      changes: uncommittedChangesOf({ ...limited, vanished }, moves),
+      changes: uncommittedChangesOf({ found: { ...limited, vanished }, moves }),
       refused: limited.refused,
-      denied: forbiddenChanges({ replica: shown, state }, limited, moves),
+      denied: forbiddenChanges({ replica: shown, state }, { found: limited, moves }),
       ambiguous: moves.ambiguous,
       invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
       skippedPatterns: found.skippedPatterns,
@@ -429,12 +426,8 @@ export class WorkCopy {
     const meant = force ? found : await this.guard(state, found, moves);
     // A restore must not fail because of files that it didn't write.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
-    const allowed = withoutForbiddenChanges(
-      { replica: this.shown, state },
-      meant,
-      moves,
-      leavesAll,
-    );
+    const places = { replica: this.shown, state };
+    const allowed = withoutForbiddenChanges(places, { found: meant, moves }, leavesAll);
     const isLeft = ({ path }: TreeEntry): boolean => undeleted.has(path);
     const isAsLeft = (entry: TreeEntry): boolean =>
       hadSeenCurrentVersion({ replica, state }, entry) && !isElsewhere(replica, entry);
@@ -442,16 +435,7 @@ export class WorkCopy {
     const vanished = allowed.vanished.filter((entry) => isCrossed || !isLeft(entry));
     const findings = { found: { ...allowed, vanished }, moves };
     const taken = await withoutMassChange(replica.ports.storage, state.entries, findings, options);
-    const literal = force || restored !== undefined;
-    const schema = this.schemaOrNone();
-    const { fieldsLeftOut = [] } = options;
-    const input = { replica, dir, state, schema, draft, nowMs: this.now(), literal, fieldsLeftOut };
-    const isJustSaved = this.commitsEachSave;
-    const recorded = await addScanToDraft(
-      { ...input, consent: options, isJustSaved },
-      taken.found,
-      taken.moves,
-    );
+    const recorded = await addScanToDraft(this.materialiseInput(state), draft, options, taken);
     if (draft.size > 0 && !options.skipsCheck) await checkScan(this, taken.found, recorded.refused);
     return { ...recorded, heldBack: taken.heldBack };
   }

@@ -7,11 +7,11 @@
  */
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
-import { showId, type NodeId } from '../../core/model/ids.js';
+import { showId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { suffixedName } from '../../crdt/names.js';
-import { fieldTypeNamed, type AnyFieldType } from '../../crdt/registry.js';
+import { type AnyFieldType, FIELD_TYPES } from '../../crdt/registry.js';
 import { makesCycle } from '../../crdt/tree.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
@@ -296,9 +296,7 @@ function fieldOps(
     return resolveFieldOps(work.replica, node, field.path, type, value);
   }
   const { type, value } = chooseSide(work.replica, node, [field, ...field.losers], choice.take);
-  if (isContent) {
-    return resolveContentOps(work.replica, node, value);
-  }
+  if (isContent) return resolveContentOps(work.replica, node, value);
   return resolveFieldOps(work.replica, node, field.path, type, value);
 }
 
@@ -315,7 +313,7 @@ function typedValue(
   const crdt = kind === null ? (field.type.name as CrdtName) : crdtOfKind(kind);
   const typed = asField(parseValue(text, kind), crdt);
   schema.check(path, null, name, typed.value, fieldsShown(work.replica, node).get(name));
-  return [fieldTypeNamed(typed.crdt) ?? field.type, typed.value];
+  return [FIELD_TYPES.find((type) => type.name === typed.crdt)!, typed.value];
 }
 
 type NameConflict = Extract<Conflict, { kind: 'name' }>;
@@ -387,9 +385,7 @@ function moveOps(
   const [lost] = moves;
   const target = takesOtherSide(choice) ? (lost ?? null) : view.record(node).placed;
   if (target === null) return [];
-  const placementOf = (id: NodeId): ReturnType<typeof view.record>['placed'] =>
-    view.record(id).placed;
-  if (makesCycle(node, target.parent, placementOf)) {
+  if (makesCycle(node, target.parent, (id) => view.record(id).placed)) {
     throw new WnError('invalid', `${path} would be inside itself`, {
       hint: `nothing was changed; move ${baseName(view.pathOf(target.parent) ?? 'that folder')} out of it first: wn mv`,
     });

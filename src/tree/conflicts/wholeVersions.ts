@@ -12,6 +12,7 @@ import { applyTextReplacements } from '../../crdt/merge/common/merged.js';
 import { rangesOverlap } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp } from '../../repo/history/api.js';
+import { commonFrontier } from '../../repo/history/frontier.js';
 import { nodeAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isFileWithoutStrongState } from '../text/contentSides.js';
@@ -117,13 +118,7 @@ function baseOf(
   const commits = writes.map((at) => commitOfStamp(history, at));
   const pasts = commits.flatMap((commit) => (commit === null ? [] : [history.frontierOf(commit)]));
   if (pasts.length < writes.length) return null;
-  const common = new Map(
-    [...(pasts[0]?.keys() ?? [])].map((log) => [
-      log,
-      pasts.reduce((seq, past) => Math.min(seq, past.get(log) ?? -1), Infinity),
-    ]),
-  );
-  const then = nodeAtFrontier(replica, node, common);
+  const then = nodeAtFrontier(replica, node, commonFrontier(pasts));
   const shown = then.view.record(node).created === null ? null : renderNode(then, node, path);
   return shown?.type === 'file' ? shown.pieces : null;
 }

@@ -97,9 +97,8 @@ function assigned(run: Run, now: Field | null, kind: FieldKind | null): Field | 
     case '=':
       return text === '' ? null : asField(parseValue(text, kind), crdt ?? 'register');
     case '++':
-      return counted(key, now, kind, 1);
     case '--':
-      return counted(key, now, kind, -1);
+      return counted(key, now, kind, operator === '++' ? 1 : -1);
     case '+=':
     case '-=': {
       const valueOf = (each: Assignment): FieldValue =>

@@ -35,11 +35,15 @@ export function crdtOfShown(shown: FieldOrUnset | undefined): CrdtName | null {
 
 const KEY_BYTES_MAX = 255;
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
-const NOT_IN_KEY = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]|[\ud800-\udfff]/u;
+const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]|[\ud800-\udfff]/u;
+
+export function isPrintable(text: string): boolean {
+  return !UNPRINTABLE.test(text);
+}
 
 /** Whether a field can have this name: one line of text, at most 255 bytes. */
 export function isValidFieldKey(key: string): boolean {
-  return key !== '' && !NOT_IN_KEY.test(key) && Buffer.byteLength(key) <= KEY_BYTES_MAX;
+  return key !== '' && isPrintable(key) && Buffer.byteLength(key) <= KEY_BYTES_MAX;
 }
 
 export function isScalar(value: FieldValue): value is Scalar {

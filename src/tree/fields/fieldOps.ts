@@ -101,16 +101,10 @@ export function fieldChangeOps(
   switch (crdt) {
     case 'register':
       return [registerWriteOp(replica, node, path, to, from)];
-    case 'counter':
-      return [
-        makeFieldOp(
-          replica,
-          node,
-          path,
-          counter,
-          counterIncrementArg(Number(to ?? 0) - Number(from ?? 0)),
-        ),
-      ];
+    case 'counter': {
+      const step = counterIncrementArg(Number(to ?? 0) - Number(from ?? 0));
+      return [makeFieldOp(replica, node, path, counter, step)];
+    }
     case 'set': {
       const [had, has] = [from ?? [], to ?? []] as [readonly Value[], readonly Value[]];
       const [hadKeys, hasKeys] = [new Set(had.map(valueKey)), new Set(has.map(valueKey))];

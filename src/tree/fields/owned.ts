@@ -60,11 +60,8 @@ export function firstStrongOnlyField(
   path: string,
   names: readonly (string | number | undefined)[],
 ): string | null {
-  for (const name of names) {
-    if (typeof name !== 'string') continue;
-    if (schema.fieldOf(path, null, name)?.strong === true) return name;
-  }
-  return null;
+  const keys = names.filter((name) => typeof name === 'string');
+  return keys.find((key) => schema.fieldOf(path, null, key)?.strong === true) ?? null;
 }
 
 /** Why a delete would have no effect; null if it would have one. */

@@ -129,10 +129,7 @@ function readField(what: string, key: string, node: Node): FieldSpec {
   if (!isValidFieldKey(key)) throw schemaError(node, 'a field can’t have this name');
   const known = ['type', 'values', 'transitions', 'default', 'strong', 'latest'];
   const parts = entriesOf(node, what, known);
-  const [kind, values, transitions] = ['type', 'values', 'transitions'].map((k) => parts.get(k));
-  const strong = parts.get('strong');
-  const latest = parts.get('latest');
-  const preset = parts.get('default');
+  const [kind, values, transitions, preset, strong, latest] = known.map((key) => parts.get(key));
   const listed = values === undefined ? null : listOf(values, `values of ${what}`);
   const spec: FieldSpec = {
     kind: kind === undefined ? 'register' : oneOf(kind, `type of ${what}`, FIELD_KINDS),

@@ -117,13 +117,8 @@ export function yamlNodeValue(node: unknown, depth = 0): FieldValue | undefined 
   }
   if (depth === VALUE_DEPTH_MAX) return undefined;
   if (isSeq(node)) {
-    const list: FieldValue[] = [];
-    for (const item of node.items) {
-      const value = yamlNodeValue(item, depth + 1);
-      if (value === undefined) return undefined;
-      list.push(value);
-    }
-    return list;
+    const list = node.items.map((item) => yamlNodeValue(item, depth + 1));
+    return list.every((value) => value !== undefined) ? list : undefined;
   }
   if (!isMap(node)) return undefined;
   const map = new Map<string, FieldValue>();

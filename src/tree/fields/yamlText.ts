@@ -5,7 +5,15 @@
  * values have equal spellings.
  */
 import { parseDate } from './dates.js';
-import { isList, isMap, sortedEntries, type FieldValue, type Scalar } from './field.js';
+import {
+  isList,
+  isMap,
+  sortedEntries,
+  type FieldValue,
+  type Scalar,
+  isScalar,
+  isPrintable,
+} from './field.js';
 import { parsePlainScalar } from './yaml.js';
 
 export type QuoteStyle = 'plain' | 'single' | 'double';
@@ -15,7 +23,7 @@ const IMPLICIT_KEY_CHARS_MAX = 1_000;
 
 /** Writes flow style, in one line. `quote`: the style for strings, if it is possible. */
 export function flowText(value: FieldValue, quote: QuoteStyle = 'plain'): string {
-  return isList(value) || isMap(value) ? collectionText(value) : scalarText(value, false, quote);
+  return isScalar(value) ? scalarText(value, false, quote) : flowItemText(value);
 }
 
 /** For messages: quotes a word only if `wn` itself would read it as something else. */
@@ -25,20 +33,16 @@ export function valueForMessage(value: FieldValue): string {
   return isWord ? value : flowText(value);
 }
 
-function collectionText(value: FieldValue): string {
+/** As an item between brackets, where commas and colons need quotes. */
+export function flowItemText(value: FieldValue, quote: QuoteStyle = 'plain'): string {
   if (isList(value)) return `[${value.map((part) => flowItemText(part)).join(', ')}]`;
-  if (!isMap(value)) return scalarText(value, true, 'plain');
+  if (!isMap(value)) return scalarText(value, true, quote);
   const pairs = sortedEntries(value).map(([key, part]) => {
     const spelled = scalarText(key, true, 'plain');
     const mark = spelled.length > IMPLICIT_KEY_CHARS_MAX ? '? ' : '';
     return `${mark}${spelled}: ${flowItemText(part)}`;
   });
   return `{${pairs.join(', ')}}`;
-}
-
-/** As an item between brackets, where commas and colons need quotes. */
-export function flowItemText(value: FieldValue, quote: QuoteStyle = 'plain'): string {
-  return isList(value) || isMap(value) ? collectionText(value) : scalarText(value, true, quote);
 }
 
 /** A block list with an `- element` on each line; null for the empty list, which has no block. */
@@ -97,13 +101,6 @@ function doubleQuoted(text: string): string {
     ESCAPED,
     (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
-}
-
-// eslint-disable-next-line no-control-regex -- control characters are what it looks for
-const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]|[\ud800-\udfff]/u;
-
-function isPrintable(text: string): boolean {
-  return !UNPRINTABLE.test(text);
 }
 
 const NOT_FIRST = /^[-?:,[\]{}#&*!|>'"%@`\s]|^\.\.\.|^[=<]$/;

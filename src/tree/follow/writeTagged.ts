@@ -8,12 +8,8 @@ import {
   putsEditsAside,
   type AsideListener,
 } from '../write/editsInTheWay.js';
-import {
-  materialise,
-  NOTHING_MATERIALISED,
-  type MaterialiseInput,
-  type MaterialiseResult,
-} from '../write/materialise.js';
+import { materialise, NOTHING_MATERIALISED, type MaterialiseResult } from '../write/materialise.js';
+import type { WritePlanInput } from '../write/plan.js';
 import { writeTargetsOf } from '../write/targets.js';
 import { saveUnwrittenRecord } from '../write/unwrittenRecord.js';
 import { dropHint, replicaShowing, type FollowedTag } from './followedTag.js';
@@ -22,7 +18,7 @@ const PUT_ASIDE_HINT = 'to have wn put such changes aside: wn config receive.loc
 
 /** Call it under the writer lock. */
 export async function writeTagged(
-  present: MaterialiseInput,
+  present: WritePlanInput,
   followed: FollowedTag,
   onAside: AsideListener,
 ): Promise<MaterialiseResult> {
@@ -57,7 +53,7 @@ export async function writeTagged(
 }
 
 /** A copy may have left old versions of large files at its remotes. The next exchange asks for them. */
-function wantMissingContents({ replica, state }: MaterialiseInput): readonly SkippedPath[] {
+function wantMissingContents({ replica, state }: WritePlanInput): readonly SkippedPath[] {
   const { view, wanted } = replica;
   return [...writeTargetsOf(replica, state, replica.dirtyNodes()).values()].flatMap((entry) => {
     const ref = entry && view.blobOf(entry.node);

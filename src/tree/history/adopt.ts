@@ -4,9 +4,9 @@
  * original would have. Values that others wrote in its place stay, and are reported.
  */
 import { groupBy } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
-import { showId, type LogId, type NodeId } from '../../core/model/ids.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { FieldPath, Op } from '../../core/model/op.js';
 import { counter, counterIncrementArg } from '../../crdt/counter.js';
 import { register } from '../../crdt/register.js';
@@ -79,11 +79,8 @@ export async function adoptRevokedChanges(
   return work.transact(async () => {
     const { replica } = work;
     const quarantine = quarantineOf(replica);
-    const { adopted, left, notAdopted, ...plan } = planAdoption(
-      replica,
-      quarantine,
-      choose(quarantine),
-    );
+    const chosen = choose(quarantine);
+    const { adopted, left, notAdopted, ...plan } = planAdoption(replica, quarantine, chosen);
     const [first] = left;
     if (adopted.length === 0 && first !== undefined) throw first.error;
     const committed = await work.change(plan.message, plan.fill);
@@ -161,30 +158,27 @@ function whyNotAdoptable(
   adopted: ReadonlySet<string>,
 ): WnError | null {
   const { history, view, fold } = replica;
+  const name = shortCommitId(change.id);
   const groups = commitsInRange(change).flatMap((ref) => fold.groups.of(history.commit(ref)));
   if (![...blobRefsInOps(groups)].every((ref) => view.holdsBlob(ref))) {
-    return new WnError('not_found', `not all content of ${shortCommitId(change.id)} is here`, {
+    return new WnError('not_found', `not all content of ${name} is here`, {
       hint: 'nothing was changed; first run wn pull --old-versions, or ask for a bundle from the device that made it',
     });
   }
   for (const { node, op } of nodeOpsInCommits(replica, commitsInRange(change))) {
     const path = lastKnownPath(view, node);
     const why = whyDeviceMayNotApply(replica, op.op === 'create' ? { op: 'revive', node } : op);
-    if (why !== null) return denied(`${shortCommitId(change.id)} changes ${path}: ${why}`);
+    if (why !== null) return denied(`${name} changes ${path}: ${why}`);
     // If a void commit made the worknode and nobody has touched it since, there is nothing to
     // change. An adoption that was undone doesn't count as touching it.
     const { created } = view.record(node);
     const isTouched = before.view.record(node).touches.size > 0;
     const maker = created === null || isTouched ? null : commitOfStamp(history, created.at);
     if (op.op === 'delete' || maker === null || adopted.has(commitKey(maker))) continue;
-    const made = showId(history.record(maker)?.id ?? '').slice(0, 10);
-    return new WnError(
-      'invalid',
-      `${shortCommitId(change.id)} changes ${path}, which ${made} made`,
-      {
-        hint: `nothing was changed; adopt both: wn quarantine adopt ${made} ${shortCommitId(change.id)}`,
-      },
-    );
+    const made = shortCommitId(history.record(maker)?.id ?? '');
+    return new WnError('invalid', `${name} changes ${path}, which ${made} made`, {
+      hint: `nothing was changed; adopt both: wn quarantine adopt ${made} ${name}`,
+    });
   }
   return null;
 }
@@ -307,22 +301,17 @@ function adoptFieldOps(
   if (shown === undefined) return [];
   const ops = fieldTypesEndingWith(shown.type).flatMap((type) => {
     const written = changes.findLast((change) => change.type === type.number);
-    return written === undefined ? [] : attempt(adopting, written, type);
+    try {
+      return written === undefined ? [] : stepOf(adopting, written, type);
+    } catch (error) {
+      // Reports a malformed write, which no honest program makes, and goes on with the others.
+      adopting.notUndone.report(node, rethrowIfBug(error).message, path);
+      return [];
+    }
   });
   const last = ops.at(-1);
   if (last?.op !== 'field' || last.type === shown.type.number) return ops;
   return [...ops, selectFieldTypeOp(adopting.replica, node, path, shown.type)];
-}
-
-/** Reports a malformed write, which no honest program makes, and goes on with the other changes. */
-function attempt(adopting: AdoptionContext, written: FieldOp, type: AnyFieldType): readonly Op[] {
-  try {
-    return stepOf(adopting, written, type);
-  } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-    adopting.notUndone.report(written.node, error.message, written.path);
-    return [];
-  }
 }
 
 function stepOf(adopting: AdoptionContext, written: FieldOp, type: AnyFieldType): readonly Op[] {

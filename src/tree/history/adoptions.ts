@@ -29,14 +29,13 @@ export function quarantineOf(replica: Replica): Quarantine {
   const { history } = replica;
   const changes = revokedChanges(replica);
   const oldest = changes.at(-1)?.hlc;
+  if (oldest === undefined) return { waiting: [], adopted: [], standIns: [] };
   const undone = new Set<string>();
   const adopted = new Set<RevokedChange>();
   const standIns: CommitRef[] = [];
-  for (const commit of oldest === undefined
-    ? []
-    : commitsNewestFirst(history, frontierNow(history))) {
+  for (const commit of commitsNewestFirst(history, frontierNow(history))) {
     // A commit that adopts a change is later than that change.
-    if (commit.record.hlc < (oldest ?? 0n)) break;
+    if (commit.record.hlc < oldest) break;
     if (commit.record.part || commit.record.state !== 'live') continue;
     const isVoid = undone.has(shortCommitId(commit.record.id));
     const undoes = undoTargetPrefix(replica, commit);

@@ -13,7 +13,7 @@ const RUN_PAUSE_MS = 5 * 60_000;
 type Source = Pick<ReplicaState, 'history' | 'fold' | 'index'>;
 
 /** The commits of a log from the seq `first` to the seq `last`. */
-export interface AutosaveRun {
+export interface CommitRange {
   readonly log: LogId;
   readonly first: number;
   readonly last: number;
@@ -38,7 +38,7 @@ export function autosaveRunOf(
   source: Source,
   { log, seq }: CommitRef,
   visit?: (save: Autosave) => void,
-): AutosaveRun | null {
+): CommitRange | null {
   const read = autosaveReader(source, log);
   const start = read(seq);
   if (start === null) return null;
@@ -68,6 +68,6 @@ export function autosaveReader(source: Source, log: LogId): (seq: number) => Aut
   };
 }
 
-export function isInRun({ log, first, last }: AutosaveRun, ref: CommitRef): boolean {
+export function isInRun({ log, first, last }: CommitRange, ref: CommitRef): boolean {
   return ref.log === log && ref.seq >= first && ref.seq <= last;
 }

@@ -15,7 +15,7 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { isPrivacyChanged } from '../snapshot/privacy.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import type { Schema } from '../fields/schema.js';
-import { matchesPathFilter } from '../paths/names.js';
+import { matchesPathFilter, byPath } from '../paths/names.js';
 import { fileBytesOf, interruptiblyIfLarge, readFileBytes } from '../text/fileBytes.js';
 import { forEachInSteps } from '../../core/progress.js';
 
@@ -33,7 +33,7 @@ export function compareViews(
     const diff = compareSides(comparedFileIn(before, node), comparedFileIn(after, node), under);
     if (diff !== null) diffs.push(diff);
   }
-  return sorted(diffs);
+  return diffs.sort(byPath);
 }
 
 /**
@@ -63,20 +63,16 @@ export async function compareViewWithDisk(
   await forEachInSteps(progress, 'comparing', fresh, async (path) => {
     diffs.push(compareSides(null, await read(path, null), under));
   });
-  await forEachInSteps(
-    progress,
-    'comparing',
-    [...new Set([...touched, ...onDisk.keys()])],
-    async (node) => {
-      const was = comparedFileIn(before, node);
-      const path = onDisk.has(node) ? onDisk.get(node) : state.pathOf(node);
-      const known = state.entries.get(state.pathOf(node) ?? '');
-      const now = path == null ? null : await read(path, was, known);
-      const is = path === null && !onDisk.has(node) ? comparedFileIn(work.replica, node) : now;
-      diffs.push(compareSides(was, is, under));
-    },
-  );
-  return sorted(diffs.filter((diff) => diff !== null));
+  const nodes = [...new Set([...touched, ...onDisk.keys()])];
+  await forEachInSteps(progress, 'comparing', nodes, async (node) => {
+    const was = comparedFileIn(before, node);
+    const path = onDisk.has(node) ? onDisk.get(node) : state.pathOf(node);
+    const known = state.entryOf(node);
+    const now = path == null ? null : await read(path, was, known);
+    const is = path === null && !onDisk.has(node) ? comparedFileIn(work.replica, node) : now;
+    diffs.push(compareSides(was, is, under));
+  });
+  return diffs.filter((diff) => diff !== null).sort(byPath);
 }
 
 /** Reports a folder only if it moved or its private bit changed; its files show all other changes. */
@@ -92,10 +88,6 @@ function compareSides(
   const isFolder = (side: ComparedFile | null): boolean => side === null || side.type === 'folder';
   if (isFolder(before) && isFolder(after) && (before === null || after === null)) return null;
   return compareFiles(before, after);
-}
-
-function sorted(diffs: readonly FileDiff[]): readonly FileDiff[] {
-  return [...diffs].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** A worknode as a view shows it. Null if it is hidden, or if another worknode represents it. */
@@ -146,5 +138,5 @@ function fieldsIn(
   if (file?.text == null) return new Map();
   const document = was?.file?.document ?? { text: '', fields: new Map<string, FieldOrUnset>() };
   const projection = renderDocumentAtPath(document.text, was?.path ?? path, document.fields);
-  return parseSavedFile(path, projection, document.text, file.text, schema).shown;
+  return parseSavedFile(path, projection, file.text, schema).shown;
 }

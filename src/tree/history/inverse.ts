@@ -22,7 +22,7 @@ import { belongToSameChange, commitOfStamp, type CommitRef } from '../../repo/hi
 import type { Replica } from '../../repo/replica.js';
 import { whyOpIgnored, whyWriteIgnored } from '../fields/owned.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { frontMatterValueIn } from '../text/readFields.js';
+import { frontMatterValuesIn } from '../text/readFields.js';
 import { renderNode } from '../text/renderFile.js';
 import { inverseField } from './inverseField.js';
 import { formerPlacement, inPossibleOrder } from './inverseMoves.js';
@@ -57,8 +57,7 @@ export interface InverseOfChange {
 }
 
 /** An operation of the change, and the worknode that it affects. */
-export interface OpOfChange<O extends Op = Op> extends NodeOp {
-  readonly op: O;
+export interface OpOfChange extends NodeOp {
   readonly node: NodeId;
 }
 
@@ -230,7 +229,7 @@ function invertEdits(taking: InverseState, node: NodeId, edits: readonly OpOfCha
     const valueInText = () => {
       if (typeof name !== 'string' || path.length > 1) return undefined;
       formerText ??= texts[0] ? textBefore(replica, node, texts[0]) : replica.view.text(node);
-      return frontMatterValueIn(formerText, name);
+      return frontMatterValuesIn(formerText, [name]).get(name);
     };
     const field = { ...taking, node, path, history: byPath.get(key) ?? [], valueInText };
     const { ops, missed } = inverseField(field);

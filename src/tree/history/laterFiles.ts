@@ -7,7 +7,7 @@ import type { FoldedState } from '../../repo/past/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { WorkCopy } from '../commit/workCopy.js';
-import { isBelowAnyFolder, joinPath, type SkippedPath } from '../paths/names.js';
+import { joinPath, type SkippedPath, isAtOrBelow } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
 
@@ -51,7 +51,7 @@ export function undeletedLaterFiles(
   const why = 'its deletion isn’t committed, so other copies keep it; see wn status';
   return laterEntries(replica, past, top)
     .filter((entry) => entry.type !== 'folder' && !omitted.has(entry))
-    .filter(({ path }) => !paths.has(path) && !isBelowAnyFolder(path, paths))
+    .filter(({ path }) => !isAtOrBelow(path, paths))
     .map(({ path }) => ({ path, why }));
 }
 

@@ -12,6 +12,7 @@ import { withHint, WnError } from '../../core/errors.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { OpSink } from '../../repo/draft.js';
 import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -108,7 +109,10 @@ export async function restoreAt(
   }
   const wanted = all.filter((entry) => !spared.has(entry));
   // The strong log can't revive worknodes, so an ordinary commit does that first.
-  const revived = strong ? await reviveFirst(work, wanted, message) : null;
+  const revive = (draft: OpSink): void => {
+    for (const { node } of revivableEntries(replica, wanted)) draft.add({ op: 'revive', node });
+  };
+  const revived = strong ? await work.change(message, revive) : null;
   const missing: SkippedPath[] = [];
   const stayed: SkippedPath[] = [];
   await transactKeepingPrivate(work, async (state) => {
@@ -244,17 +248,6 @@ function transactKeepingPrivate<T>(
 ): Promise<T> {
   const { replica, dir } = work;
   return work.transact((state) => keepingPrivate({ replica, dir, state }, () => write(state)));
-}
-
-function reviveFirst(
-  work: WorkCopy,
-  wanted: readonly ViewEntry[],
-  message: string | null,
-): Promise<CommitOutcome> | CommitOutcome {
-  return work.change(message, (draft) => {
-    for (const { node } of revivableEntries(work.replica, wanted))
-      draft.add({ op: 'revive', node });
-  });
 }
 
 /** Restores the newest uncommitted version that a pull replaced. Throws `not_found`, `exists`. */

@@ -7,7 +7,7 @@
 import { changesWorknodes, stampedOps } from '../../core/model/commit.js';
 import { WnError } from '../../core/errors.js';
 import { type CommitId } from '../../core/model/ids.js';
-import { autosaveRunOf, isInRun } from './autosaveRuns.js';
+import { autosaveRunOf, isInRun, type CommitRange } from './autosaveRuns.js';
 import {
   commitKey,
   commitsInRange,
@@ -22,13 +22,7 @@ import { moveInCommit } from '../../repo/tags/api.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
 import { isKeepingCommit } from '../commit/keepEdited.js';
 import { inverseOf, type NotUndonePart } from './inverse.js';
-import {
-  commitsUndoneBy,
-  isUndo,
-  shortCommitId,
-  undoMessage,
-  type CommitRange,
-} from './undoMessage.js';
+import { commitsUndoneBy, isUndo, shortCommitId, undoMessage } from './undoMessage.js';
 import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 
 export interface UndoOutcome extends CommitOutcome {
@@ -104,17 +98,12 @@ function targetOf(replica: Replica, wished: CommitRef | null, kind: 'change' | '
     if (hlc !== null && commit.record.hlc <= hlc) break;
   }
   if (wished !== null) return { ref: checkedTarget(replica, wished) };
-  const what = kind === 'change' ? 'undo' : 'redo';
-  throw new WnError(
-    'not_found',
-    `nothing to ${what}: this device has no ${kind === 'change' ? 'change' : 'undo'} to take back`,
-    {
-      hint:
-        kind === 'change'
-          ? 'to take back another commit, name it: wn undo COMMIT; see wn log'
-          : 'a redo takes back the newest undo; see wn log',
-    },
-  );
+  const [what, hint] =
+    kind === 'change'
+      ? ['undo', 'to take back another commit, name it: wn undo COMMIT; see wn log']
+      : ['redo', 'a redo takes back the newest undo; see wn log'];
+  const message = `nothing to ${what}: this device has no ${kind} to take back`;
+  throw new WnError('not_found', message, { hint });
 }
 
 function runTargetOf(replica: Replica, within: CommitRef): Target {

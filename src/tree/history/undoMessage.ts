@@ -10,10 +10,7 @@ import { groupBy } from '../../core/collections.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import { commitByPrefix, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { isAutosave, type AutosaveRun } from './autosaveRuns.js';
-
-/** Adjacent commits of one log. */
-export type CommitRange = AutosaveRun;
+import { isAutosave, type CommitRange } from './autosaveRuns.js';
 
 const NAME_CHARS = 10;
 const MESSAGE = /^undo ([0-9a-hjkmnp-tv-z]{10})(?:: |$)/;

@@ -14,8 +14,8 @@ import {
 } from '../../repo/history/api.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { isInRun } from './autosaveRuns.js';
-import { commitsUndoneBy, type CommitRange } from './undoMessage.js';
+import { isInRun, type CommitRange } from './autosaveRuns.js';
+import { commitsUndoneBy } from './undoMessage.js';
 
 export interface UndoneCommits {
   /** Whether a commit counts as never made: it is a target, or it is cancelled. */

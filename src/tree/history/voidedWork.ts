@@ -58,7 +58,7 @@ export class VoidedWork {
     const isDone = own in due && (await this.commitAgain(own, due[own]!));
     if (isDone) delete due[own];
     const versionOf = (node: string): string => {
-      const entry = state.entries.get(state.pathOf(node) ?? '');
+      const entry = state.entryOf(node);
       return entry === undefined || entry.type === 'folder' ? '' : `${entry.path} ${entry.hash}`;
     };
     const touched = voided.flatMap((change) =>

@@ -120,7 +120,15 @@ export function parentPath(path: string): string {
 /** Whether `path` lies below one of the folders. */
 export function isBelowAnyFolder(path: string, folders: ReadonlySet<string>): boolean {
   const parent = parentPath(path);
-  return parent !== '' && (folders.has(parent) || isBelowAnyFolder(parent, folders));
+  return parent !== '' && isAtOrBelow(parent, folders);
+}
+
+export function isAtOrBelow(path: string, places: ReadonlySet<string>): boolean {
+  return places.has(path) || isBelowAnyFolder(path, places);
+}
+
+export function byPath(a: { readonly path: string }, b: { readonly path: string }): number {
+  return a.path < b.path ? -1 : 1;
 }
 
 /** Whether a symlink at `path` with this target stays inside the tree. The target needn't exist. */
@@ -170,6 +178,11 @@ export function whyBadPath(path: string, whyName = whyBadName): string | null {
 export function matchesPathFilter(path: string, under: readonly string[] | undefined): boolean {
   if (under === undefined) return true;
   return under.some((top) => top === '' || path === top || path.startsWith(`${top}/`));
+}
+
+/** Like `matchesPathFilter`, but also true for a folder above one of the paths. */
+export function overlapsPathFilter(path: string, under: readonly string[] | undefined): boolean {
+  return matchesPathFilter(path, under) || under!.some((each) => matchesPathFilter(each, [path]));
 }
 
 export type NewFileGuard = 'secret' | 'size' | 'colon';

@@ -1,7 +1,7 @@
 /** Tells the user what stays on this device although no rule ignores it any more. */
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Storage } from '../../core/ports.js';
-import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
+import { type SkippedPath, overlapsPathFilter, byPath } from '../paths/names.js';
 import { forceCommand } from '../scan/forceCommand.js';
 import { readPrivateRecord, type PrivateRecord } from './record.js';
 
@@ -14,17 +14,14 @@ export function keptBackIn(
 ): readonly SkippedPath[] {
   return kept
     .filter(({ inode, pin }) => inode !== undefined && pin === undefined)
-    .filter(
-      ({ path }) =>
-        matchesPathFilter(path, under) || under?.some((each) => matchesPathFilter(each, [path])),
-    )
+    .filter(({ path }) => overlapsPathFilter(path, under))
     .map(({ path, node }) => {
       const [what, it] =
         node === undefined ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
       const ways = `to sync ${it}: ${forceCommand(path)}; or name it in .wnignore`;
       return { path, why: `its ignore rule is gone, but ${what} on this device; ${ways}` };
     })
-    .sort((a, b) => (a.path < b.path ? -1 : 1));
+    .sort(byPath);
 }
 
 /** Returns each path once, and again whenever the user has `named` it. */
@@ -40,10 +37,7 @@ export async function takeUntoldKeptBack(
     TOLD,
     all.map(({ path }) => path),
   );
-  for (const { path } of keptBackIn(
-    record,
-    named.filter((path) => path !== ''),
-  ))
-    told.delete(path);
+  const asked = named.filter((path) => path !== '');
+  for (const { path } of keptBackIn(record, asked)) told.delete(path);
   return all.filter(({ path }) => !told.has(path));
 }

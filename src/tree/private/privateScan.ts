@@ -1,7 +1,7 @@
 /** The scan of a commit or a status: it leaves out all that stays on this device without a rule. */
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { baseName, matchesPathFilter, parentPath, type SkippedPath } from '../paths/names.js';
+import { baseName, parentPath, type SkippedPath, overlapsPathFilter } from '../paths/names.js';
 import { forceCommand } from '../scan/forceCommand.js';
 import { IGNORE_FILES, readRuleFile, WN_IGNORE } from '../scan/ruleFiles.js';
 import { scan, type ScanOptions, type ScanResult } from '../scan/scan.js';
@@ -24,12 +24,13 @@ export function scanWithoutPrivate(
   exposed: readonly KeptPath[],
 ): PrivateScan {
   const { replica, dir, state } = input;
-  const released = selection.named === true && selection.force === true ? selection.under : [];
+  const released =
+    selection.named === true && selection.force === true ? (selection.under ?? []) : [];
   const scanWith = ({ kept }: PrivateRecord): ScanResult =>
     scan(dir, state, {
       ...options,
       forced: new Set(released),
-      isKept: keptUnlessReleased(kept, released ?? []),
+      isKept: keptUnlessReleased(kept, released),
     });
   const stored = readPrivateRecord(replica.ports.storage);
   const known: PrivateRecord = { ...stored, kept: [...stored.kept, ...exposed] };
@@ -38,12 +39,12 @@ export function scanWithoutPrivate(
     record = review(input, known);
     if (record.kept.length + known.kept.length > 0) found = scanWith(record);
   }
-  const kept = record.kept.filter(({ path }) => released?.includes(path) !== true);
+  const kept = record.kept.filter(({ path }) => !released.includes(path));
   const nodes = keptNodes(kept);
   const modified = found.modified.filter(
     ({ path }) => nodes.size === 0 || !nodes.has(state.entries.get(path)?.node ?? ''),
   );
-  found = withoutUnknownRules({ ...found, modified }, released ?? []);
+  found = withoutUnknownRules({ ...found, modified }, released);
   return { found, record: { ...record, kept } };
 }
 
@@ -54,9 +55,7 @@ function keptUnlessReleased(
 ): (path: string) => boolean {
   const isKept = keptNewPathTest(kept);
   const freed = released.filter(isKept);
-  return (path) =>
-    isKept(path) &&
-    !freed.some((each) => matchesPathFilter(path, [each]) || matchesPathFilter(each, [path]));
+  return (path) => isKept(path) && !overlapsPathFilter(path, freed);
 }
 
 function haveRulesChanged(
@@ -70,11 +69,9 @@ function haveRulesChanged(
   if (known.caseInsensitive !== dir.rulesIgnoreCase()) return true;
   const old = new Map(known.texts);
   if ([...texts].some(([path, text]) => old.get(path) !== text)) return true;
-  const applies = (folder: string): boolean =>
-    matchesPathFilter(folder, under) ||
-    under?.some((path) => matchesPathFilter(path, [folder])) === true;
   return known.texts.some(([path, text]) => {
-    if (texts.has(path) || unreadable.has(path) || !applies(parentPath(path))) return false;
+    const applies = overlapsPathFilter(parentPath(path), under);
+    if (texts.has(path) || unreadable.has(path) || !applies) return false;
     const isIncluded = !IGNORE_FILES.includes(baseName(path));
     return !isIncluded && (orNull(() => readRuleFile(dir, path)) ?? { text }).text !== text;
   });
@@ -99,15 +96,13 @@ function withoutUnknownRules(found: ScanResult, released: readonly string[]): Sc
   );
   if (unknown.length === 0) return found;
   const refused = new Map<string, SkippedPath>();
+  const named = released.filter((path) => path !== '');
   const isTaken = (path: string, isNew: boolean): boolean => {
-    const isReleased = released.some(
-      (each) => each !== '' && (matchesPathFilter(path, [each]) || matchesPathFilter(each, [path])),
-    );
     const cause = unknown.find(
       ([file]) =>
         (isNew || baseName(file) === WN_IGNORE) && path.startsWith(file.replace(/[^/]*$/, '')),
     );
-    if (cause === undefined || isReleased || path === cause[0]) return true;
+    if (cause === undefined || overlapsPathFilter(path, named) || path === cause[0]) return true;
     const why = `${cause.join(' ')}, so wn can’t tell what it ignores; repair that file, or run: ${forceCommand(path)}`;
     refused.set(path, { path, why });
     return false;

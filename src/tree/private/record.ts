@@ -6,7 +6,7 @@ import { bufferOf, utf8 } from '../../core/bytes.js';
 import { orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { OuterIgnoreFile, Storage } from '../../core/ports.js';
-import { isBelowAnyFolder } from '../paths/names.js';
+import { isAtOrBelow } from '../paths/names.js';
 
 export interface KeptPath {
   readonly path: string;
@@ -73,7 +73,7 @@ export async function writePrivateRecord(storage: Storage, record: PrivateRecord
 export function keptNewPathTest(kept: readonly KeptPath[]): (path: string) => boolean {
   if (kept.length === 0) return () => false;
   const paths = new Set(kept.map(({ path }) => path));
-  return (path) => paths.has(path) || isBelowAnyFolder(path, paths);
+  return (path) => isAtOrBelow(path, paths);
 }
 
 /** The committed files whose edits stay on this device. */

@@ -2,10 +2,8 @@
  * Leaves out new names with a colon, which Windows can't write. With `--force` they are committed,
  * and a device that can't write such a file lists it.
  */
-import { baseName, isBelowAnyFolder, type SkippedPath } from '../paths/names.js';
+import { baseName, isBelowAnyFolder, type SkippedPath, isAtOrBelow } from '../paths/names.js';
 import type { Findings } from './leftOut.js';
-import type { DetectedMoves } from './moves.js';
-import type { ScanResult } from './scan.js';
 import { forceCommand } from './forceCommand.js';
 
 /** A commit sees a rename only if it is given both paths. */
@@ -18,8 +16,7 @@ function refusal(path: string, from: string | undefined): SkippedPath {
 }
 
 export function withoutNewColons(
-  found: ScanResult,
-  moves: DetectedMoves,
+  { found, moves }: Findings,
   meant?: ReadonlySet<string>,
 ): Findings {
   const isNewName = (path: string): boolean =>
@@ -30,7 +27,7 @@ export function withoutNewColons(
       .filter((path) => baseName(path).includes(':') && isNewName(path)),
   );
   if (named.size === 0) return { found, moves };
-  const isLeftOut = (path: string): boolean => named.has(path) || isBelowAnyFolder(path, named);
+  const isLeftOut = (path: string): boolean => isAtOrBelow(path, named);
   const refused = [...named]
     .filter((path) => !isBelowAnyFolder(path, named))
     .map((path) => refusal(path, moves.moved.get(path)?.path));

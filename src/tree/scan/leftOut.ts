@@ -9,12 +9,12 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   baseName,
-  isBelowAnyFolder,
   joinPath,
   linkDestination,
   matchesPathFilter,
   parentPath,
   type SkippedPath,
+  isAtOrBelow,
 } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { hashOfFile } from '../text/fileBytes.js';
@@ -24,6 +24,12 @@ import type { ScannedItem, ScanResult } from './scan.js';
 export interface Findings {
   readonly found: ScanResult;
   readonly moves: DetectedMoves;
+}
+
+/** The vanished entries that haven't moved. */
+export function deletedEntries({ found, moves }: Findings): readonly TreeEntry[] {
+  const sources = new Set([...moves.moved.values()].map(({ path }) => path));
+  return found.vanished.filter(({ path }) => !sources.has(path));
 }
 
 /** Vanished entries, each with the path where it is now. */
@@ -37,9 +43,8 @@ export function withoutLeftOutDeletes(
   { found, moves }: Findings,
   findMoves: (found: ScanResult) => DetectedMoves,
 ): Findings {
-  const sources = new Set([...moves.moved.values()].map(({ path }) => path));
-  const gone = found.vanished.filter(
-    ({ path, node }) => !sources.has(path) && replica.view.record(node).shown,
+  const gone = deletedEntries({ found, moves }).filter(
+    ({ node }) => replica.view.record(node).shown,
   );
   if (gone.length === 0) return { found, moves };
   const pathAfterMoves = pathsAfter(moves);
@@ -58,7 +63,7 @@ export function withoutLeftOutDeletes(
     ...leftOut,
     ...[...renamed.keys()].map(({ path }) => pathAfterMoves(path)),
   ]);
-  const staying = gone.filter(({ path }) => isWithin(pathAfterMoves(path), places));
+  const staying = gone.filter(({ path }) => isAtOrBelow(pathAfterMoves(path), places));
   if (staying.length === 0) return { found, moves };
   const refused = withRenamesExplained(found.refused, renamed, pathAfterMoves);
   return withoutDeletes({ found: { ...found, refused }, moves }, gone, staying);
@@ -85,10 +90,6 @@ export function pathsAfter({ moved }: DetectedMoves): (path: string) => string {
   return pathAfterMoves;
 }
 
-function isWithin(path: string, places: ReadonlySet<string>): boolean {
-  return places.has(path) || isBelowAnyFolder(path, places);
-}
-
 /** An entry whose folder has moved goes along unchanged. The others stay as they are. */
 function keepEntries(
   { found, moves }: Findings,
@@ -96,11 +97,11 @@ function keepEntries(
   pathAfterMoves: (path: string) => string,
 ): Findings {
   const taken = new Set(entries.map(({ path }) => pathAfterMoves(path)));
-  const added = found.added.filter(({ path }) => !isWithin(path, taken));
+  const added = found.added.filter(({ path }) => !isAtOrBelow(path, taken));
   const vanished = new Set(found.vanished);
   const moved = new Map<string, TreeEntry>();
   for (const [path, entry] of moves.moved) {
-    if (isWithin(path, taken)) vanished.delete(entry);
+    if (isAtOrBelow(path, taken)) vanished.delete(entry);
     else moved.set(path, entry);
   }
   for (const entry of entries) {
@@ -229,7 +230,7 @@ function withRenamesExplained(
   const explained = new Set(refused.map(({ path }) => path));
   const more = [...renamed].flatMap(([entry, now]): SkippedPath[] => {
     const path = pathAfterMoves(entry.path);
-    if (path === now || isWithin(now, explained)) return [];
+    if (path === now || isAtOrBelow(now, explained)) return [];
     const next = `rename it, or delete it there with: wn rm ${pathAsShellArgument(path)}`;
     const why = `is now ${now}, which wn ignores, so other devices keep it; ${next}`;
     return [{ path, why, renamedTo: now }];

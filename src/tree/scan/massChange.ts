@@ -10,7 +10,7 @@ import { parentPath } from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { namedPathTest, type ChangeSelection } from './selection.js';
-import { pathsAfter, withoutDeletes, type Findings } from './leftOut.js';
+import { pathsAfter, withoutDeletes, type Findings, deletedEntries } from './leftOut.js';
 
 export const CONFIRM_MASS_CHANGE = 'wn commit --allow-mass-change';
 
@@ -60,8 +60,7 @@ export async function withoutMassChange(
 ): Promise<Findings & { readonly heldBack?: HeldChange }> {
   const { found, moves } = findings;
   const isWhole = options.under === undefined;
-  const sources = new Set([...moves.moved.values()].map(({ path }) => path));
-  const gone = found.vanished.filter(({ path }) => !sources.has(path));
+  const gone = deletedEntries(findings);
   const earlier = new Map(isWhole ? readJsonList<HeldNode>(storage, HELD_NODES) : []);
   const held =
     options.unattended === true && options.force !== true

@@ -2,6 +2,7 @@
  * Finds the files that `.gitattributes` tells Git not to merge. Their owners know that a merge by
  * lines breaks them, so `wn` keeps them whole, too. This works without Git and its repository.
  */
+import { memoize } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -26,15 +27,10 @@ export function unmergedByGitTest(dir: Pick<WorkDir, 'read'>): (path: string) =>
     const bytes = orNull(() => dir.read(path));
     return bytes === null ? '' : decodeSettingsFile(bytes);
   };
-  const known = new Map<string, readonly MergeRule[]>();
-  const rulesIn = (folder: string): readonly MergeRule[] => {
-    const rules = known.get(folder) ?? [
-      ...(folder === '' ? [] : rulesIn(parentPath(folder))),
-      ...parseRules(folder, read(joinPath(folder, '.gitattributes'))),
-    ];
-    known.set(folder, rules);
-    return rules;
-  };
+  const rulesIn = memoize(Infinity, (folder: string): readonly MergeRule[] => [
+    ...(folder === '' ? [] : rulesIn(parentPath(folder))),
+    ...parseRules(folder, read(joinPath(folder, '.gitattributes'))),
+  ]);
   // `wn` reads neither fields nor types from a whole file, so `* binary` would switch tasks off.
   const isReadByWn = (path: string): boolean =>
     path === SCHEMA_PATH || (supportsFields(path) && /^\ufeff?---\r?\n/.test(read(path)));

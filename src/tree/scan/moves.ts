@@ -4,12 +4,14 @@
  * a create, and is reported. Neither is a match of content that other files have, too
  * (`distinctiveLinesReader`), nor a move into a trash folder.
  */
-import { groupBy } from '../../core/collections.js';
+import { groupBy, getOrInsert } from '../../core/collections.js';
+import { Counts } from '../../core/counts.js';
 import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
 import { fractionOfLinesKept, lineSimilarity } from '../../crdt/diff/diff.js';
+import { hasWords } from '../../crdt/merge/outline/syntax.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
-import { baseName, joinPath, parentPath } from '../paths/names.js';
+import { baseName, joinPath, parentPath, byPath } from '../paths/names.js';
 import { isProse } from '../text/content.js';
 import { bodyText } from '../text/readFile.js';
 import type { ScannedItem, ScanResult } from './scan.js';
@@ -39,23 +41,18 @@ export function isInTrash(path: string): boolean {
   return /(?:^|\/)\.trash(?:\/|$)/i.test(path) || isInRecycleBin(path);
 }
 
-export function findMoves({ added, vanished }: ScanResult, texts: MoveTextReader): DetectedMoves {
-  const moved = new Map<string, TreeEntry>();
-  const left = new Set(vanished);
-  const take = (found: ScannedItem, entry: TreeEntry): void => {
-    moved.set(found.path, entry);
-    left.delete(entry);
-  };
-  const open = (): ScannedItem[] => added.filter((found) => !moved.has(found.path));
+export function findMoves(result: ScanResult, texts: MoveTextReader): DetectedMoves {
+  const pairs = new MovePairs(result);
+  const { moved, take } = pairs;
   const isRecognised = recogniser(texts);
-  pairBy(open(), left, inodeKey, take);
-  const ambiguous = pairBy(open(), left, contentKey, (found, entry) => {
+  pairBy(pairs, inodeKey, take);
+  const ambiguous = pairBy(pairs, contentKey, (found, entry) => {
     if (isRecognised(found, entry)) take(found, entry);
   });
-  pairFolders(open(), left, moved, take);
-  pairInFolders(open(), left, moved, take);
-  pairSimilar(open(), left, texts, isRecognised, take);
-  pairFolders(open(), left, moved, take);
+  pairFolders(pairs);
+  pairInFolders(pairs);
+  pairSimilar(pairs, texts, isRecognised);
+  pairFolders(pairs);
   // As a move, it would take others' concurrent edits into the trash. As a delete, it loses to them.
   for (const [path, entry] of moved) {
     if (isInTrash(path) && !isInTrash(entry.path)) moved.delete(path);
@@ -64,6 +61,25 @@ export function findMoves({ added, vanished }: ScanResult, texts: MoveTextReader
 }
 
 type Take = (found: ScannedItem, entry: TreeEntry) => void;
+
+/** The moves that are found so far. `added` and `vanished` have no partner yet. */
+class MovePairs {
+  readonly moved = new Map<string, TreeEntry>();
+  readonly vanished: Set<TreeEntry>;
+
+  constructor(private readonly result: ScanResult) {
+    this.vanished = new Set(result.vanished);
+  }
+
+  get added(): ScannedItem[] {
+    return this.result.added.filter(({ path }) => !this.moved.has(path));
+  }
+
+  readonly take: Take = (found, entry) => {
+    this.moved.set(found.path, entry);
+    this.vanished.delete(entry);
+  };
+}
 
 /** Whether a new file with the same or similar content is the vanished file, and no other. */
 type Recognise = (found: ScannedItem, entry: TreeEntry) => boolean;
@@ -90,12 +106,7 @@ type KeyOf = (
  * Pairs items whose key occurs once on each side. Returns the new paths whose keys occur more
  * often.
  */
-function pairBy(
-  added: readonly ScannedItem[],
-  vanished: ReadonlySet<TreeEntry>,
-  keyOf: KeyOf,
-  take: Take,
-): string[] {
+function pairBy({ added, vanished }: MovePairs, keyOf: KeyOf, take: Take): string[] {
   const entriesByKey = groupBy(vanished, (entry) => keyOf(entry, entry.stamp));
   const ambiguous: string[] = [];
   for (const [key, founds] of groupBy(added, (found) => keyOf(found, found.stat))) {
@@ -118,14 +129,11 @@ function sameNames(
   founds: readonly ScannedItem[],
   entries: readonly TreeEntry[],
 ): (readonly [ScannedItem, TreeEntry])[] {
-  return founds.flatMap((found) => {
-    const name = baseName(found.path);
-    const same = entries.filter((entry) => baseName(entry.path) === name);
-    const rivals = founds.filter((other) => baseName(other.path) === name);
-    const [entry] = same;
-    return entry !== undefined && same.length === 1 && rivals.length === 1
-      ? [[found, entry] as const]
-      : [];
+  const nameOf = ({ path }: { readonly path: string }): string => baseName(path);
+  const named = groupBy(entries, nameOf);
+  return [...groupBy(founds, nameOf)].flatMap(([name, rivals]) => {
+    const same = named.get(name);
+    return same?.length === 1 && rivals.length === 1 ? [[rivals[0]!, same[0]!] as const] : [];
   });
 }
 
@@ -136,17 +144,12 @@ const contentKey: KeyOf = ({ type, hash }, stat) =>
   type === 'folder' || stat?.size === 0 ? null : `${type} ${hash}`;
 
 /** Pairs items that kept their name in a folder that moved, whatever their content is now. */
-function pairInFolders(
-  added: readonly ScannedItem[],
-  vanished: ReadonlySet<TreeEntry>,
-  moved: ReadonlyMap<string, TreeEntry>,
-  take: Take,
-): void {
-  const byPath = new Map([...vanished].map((entry) => [entry.path, entry]));
+function pairInFolders({ added, vanished, moved, take }: MovePairs): void {
+  const entries = new Map([...vanished].map((entry) => [entry.path, entry]));
   // In the order of paths, so that a folder comes before what is in it.
-  for (const found of [...added].sort((a, b) => (a.path < b.path ? -1 : 1))) {
+  for (const found of added.sort(byPath)) {
     const folder = moved.get(parentPath(found.path));
-    const entry = folder && byPath.get(joinPath(folder.path, baseName(found.path)));
+    const entry = folder && entries.get(joinPath(folder.path, baseName(found.path)));
     if (entry?.type === found.type && vanished.has(entry)) take(found, entry);
   }
 }
@@ -155,11 +158,9 @@ function pairInFolders(
  * Pairs files that were moved and edited: those with the same name first, then the most similar.
  */
 function pairSimilar(
-  added: readonly ScannedItem[],
-  vanished: ReadonlySet<TreeEntry>,
+  { added, vanished, take }: MovePairs,
   texts: MoveTextReader,
   isRecognised: Recognise,
-  take: Take,
 ): void {
   const files = added.filter((found) => found.type === 'file');
   const gone = [...vanished].filter((entry) => entry.type === 'file' && entry.base !== null);
@@ -191,19 +192,12 @@ function pairSimilar(
 }
 
 /** Pairs a vanished folder with the new folder that got most of the items moved out of it. */
-function pairFolders(
-  added: readonly ScannedItem[],
-  vanished: ReadonlySet<TreeEntry>,
-  moved: ReadonlyMap<string, TreeEntry>,
-  take: Take,
-): void {
-  const votes = new Map<string, Map<string, number>>();
+function pairFolders({ added, vanished, moved, take }: MovePairs): void {
+  const votes = new Map<string, Counts>();
   for (const [path, entry] of moved) {
     let [from, to] = [parentPath(entry.path), parentPath(path)];
     while (from !== '' && to !== '') {
-      const targets = votes.get(from) ?? new Map<string, number>();
-      targets.set(to, (targets.get(to) ?? 0) + 1);
-      votes.set(from, targets);
+      getOrInsert(votes, from, () => new Counts()).add(to);
       if (baseName(from) !== baseName(to)) break;
       [from, to] = [parentPath(from), parentPath(to)];
     }
@@ -232,7 +226,6 @@ const COMPARED_BYTES_MAX = 64 * 1024;
 const TEMPLATE_PATH = /template/i;
 /** What templates consist of: headings, labels and questions. */
 const PROMPT = /^#{1,6}\s|[:?][*_]{0,2}\s*$/;
-const WORD = /[\p{L}\p{N}]/u;
 const DATE = /(?<!\d)(\d{4})[-_.]?(\d\d|W\d\d)(?:[-_.]?(\d\d))?(?!\d)/;
 
 /** Notes that are named after different days, weeks or months are different notes. */
@@ -275,8 +268,7 @@ function distinctiveLinesReader(
     const folder = parentPath(entry.path);
     folders ??= groupBy(tracked.keys(), parentPath);
     inTemplates ??= linesOf([...tracked.keys()].filter((path) => TEMPLATE_PATH.test(path)));
-    const inFolder = inFolders.get(folder) ?? linesOf(folders.get(folder) ?? []);
-    inFolders.set(folder, inFolder);
+    const inFolder = getOrInsert(inFolders, folder, () => linesOf(folders?.get(folder) ?? []));
     const compared = [inFolder, inTemplates];
     const isShared = (line: string): boolean =>
       compared.some((lines) => lines.get(line)?.some(({ path }) => path !== entry.path));
@@ -289,6 +281,6 @@ function distinctiveLinesReader(
 /** Leaves out a note's prompts, and its front matter unless the note has nothing else. */
 function contentLines(path: string, text: string): readonly string[] {
   const body = bodyText(path, text);
-  const lines = (body.trim() === '' ? text : body).split('\n').filter((line) => WORD.test(line));
+  const lines = (body.trim() === '' ? text : body).split('\n').filter(hasWords);
   return isProse(path) ? lines.filter((line) => !PROMPT.test(line)) : lines;
 }

@@ -1,8 +1,8 @@
 /** Uncommitted changes as `wn status` lists them. A move is one change. */
 import type { FileWithInvalidFields } from '../text/invalid.js';
-import type { DetectedMoves } from './moves.js';
-import type { ScanResult, SkippedIgnorePatterns } from './scan.js';
-import type { SkippedPath } from '../paths/names.js';
+import { type Findings, deletedEntries } from './leftOut.js';
+import type { SkippedIgnorePatterns } from './scan.js';
+import { type SkippedPath, byPath } from '../paths/names.js';
 
 export interface UncommittedChange {
   readonly path: string;
@@ -32,20 +32,14 @@ export interface WorkDirStatus {
   readonly bytes: number;
 }
 
-export function uncommittedChangesOf(
-  found: ScanResult,
-  { moved }: DetectedMoves,
-): readonly UncommittedChange[] {
+export function uncommittedChangesOf({ found, moves }: Findings): readonly UncommittedChange[] {
   const changes: UncommittedChange[] = [];
-  const sources = new Set([...moved.values()].map((entry) => entry.path));
-  for (const item of found.added) {
-    const from = moved.get(item.path);
-    if (from === undefined) changes.push({ path: item.path, change: 'added' });
-    else changes.push({ path: item.path, change: 'moved', from: from.path });
+  for (const { path } of found.added) {
+    const from = moves.moved.get(path)?.path;
+    changes.push(from === undefined ? { path, change: 'added' } : { path, change: 'moved', from });
   }
   for (const { path } of found.modified) changes.push({ path, change: 'modified' });
-  for (const { path } of found.vanished) {
-    if (!sources.has(path)) changes.push({ path, change: 'deleted' });
-  }
-  return changes.sort((a, b) => (a.path < b.path ? -1 : 1));
+  for (const { path } of deletedEntries({ found, moves }))
+    changes.push({ path, change: 'deleted' });
+  return changes.sort(byPath);
 }

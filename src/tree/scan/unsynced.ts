@@ -3,9 +3,10 @@
  * changes are neither committed nor written. When the line is removed, both go on, and the changes
  * merge. Git's ignore files don't do this, because people rely on Git keeping tracked files.
  */
+import { memoize } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { baseName, isBelowAnyFolder, joinPath, parentPath } from '../paths/names.js';
+import { baseName, joinPath, parentPath, isAtOrBelow } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import { IgnoreRules } from './ignore.js';
 import { readRuleFile, WN_IGNORE } from './ruleFiles.js';
@@ -19,7 +20,7 @@ export function unsyncedTest(
   read = (path: string): string | undefined => readRuleFile(dir, path).text,
 ): UnsyncedTest {
   /** The rules inside each folder; null if the folder is ignored. */
-  const known = new Map<string, IgnoreRules | null>();
+  const rulesIn = memoize(Infinity, (folder: string): IgnoreRules | null => enter(folder));
   const isIgnored = (path: string, isFolder: boolean): boolean =>
     rulesIn(parentPath(path))?.ignores(path, isFolder, true) ?? true;
   const enter = (folder: string): IgnoreRules | null => {
@@ -35,10 +36,6 @@ export function unsyncedTest(
         : rulesIn(parentPath(folder));
     const text = orNull(() => read(joinPath(folder, WN_IGNORE))) ?? undefined;
     return above?.enter(folder, undefined, text) ?? null;
-  };
-  const rulesIn = (folder: string): IgnoreRules | null => {
-    if (!known.has(folder)) known.set(folder, enter(folder));
-    return known.get(folder) ?? null;
   };
   // A committed `.wnignore` goes on syncing under a rule like `.*`, so that the rule reaches others.
   return ({ path, type }) =>
@@ -66,15 +63,13 @@ export function withoutUnsynced(
   const ignored = new Set(
     [
       ...found.modified.filter(isUnsynced),
-      ...found.vanished.filter(
-        ({ path }) => !deleted.has(path) && !isBelowAnyFolder(path, deleted),
-      ),
+      ...found.vanished.filter(({ path }) => !isAtOrBelow(path, deleted)),
     ].map(({ path }) => path),
   );
   return {
     ...found,
     // Something of another kind may have taken the place of such a file.
-    added: found.added.filter(({ path }) => !ignored.has(path) && !isBelowAnyFolder(path, ignored)),
+    added: found.added.filter(({ path }) => !isAtOrBelow(path, ignored)),
     modified: found.modified.filter(({ path }) => !ignored.has(path)),
     vanished: found.vanished.filter(({ path }) => !ignored.has(path)),
     refused: found.refused.filter(({ path }) => {

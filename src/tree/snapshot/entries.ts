@@ -10,7 +10,7 @@ import type { NodeType } from '../../core/model/op.js';
 import type { FileStat, PackedFileStats } from '../../core/ports.js';
 import { isUntouched, packEntry, type TreeEntry } from './entry.js';
 import { joinPath, parentPath } from '../paths/names.js';
-import { compareInTreeOrder, mergePacked, PackedEntries, type SkipFiles } from './packedEntries.js';
+import { compareInTreeOrder, PackedEntries, type SkipFiles } from './packedEntries.js';
 
 export class TreeEntries {
   private snapshot = PackedEntries.none();
@@ -198,6 +198,7 @@ export class TreeEntries {
       if (this.replaced[number] === 0) kept.push(this.snapshot.packed(number));
     }
     const put = this.later.flatMap((entry) => (entry === null ? [] : [packEntry(entry)]));
-    return mergePacked(kept, put.concat(added).sort(compareInTreeOrder));
+    // Takes about linear time, because `kept` is in order already.
+    return kept.concat(put, added).sort(compareInTreeOrder);
   }
 }

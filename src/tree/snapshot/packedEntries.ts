@@ -241,23 +241,6 @@ export class PackedEntries {
   }
 }
 
-/** Merges two lists of packed entries, each in tree order. */
-export function mergePacked(a: readonly Buffer[], b: readonly Buffer[]): readonly Buffer[] {
-  const merged: Buffer[] = [];
-  let at = 0;
-  for (const packed of a) {
-    for (
-      let next = b[at];
-      next !== undefined && compareInTreeOrder(next, packed) < 0;
-      next = b[++at]
-    ) {
-      merged.push(next);
-    }
-    merged.push(packed);
-  }
-  return [...merged, ...b.slice(at)];
-}
-
 /** For sorting packed entries. */
 export function compareInTreeOrder(a: Buffer, b: Buffer): number {
   return compare(a, 0, b, 0);

@@ -29,6 +29,7 @@ import type { CommitId, NodeId } from '../../core/model/ids.js';
 import { TREE_JOURNAL_BYTES_MAX, TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import type { FileAppend } from '../../repo/log/api.js';
+import type { Replica } from '../../repo/replica.js';
 import { TreeEntries } from './entries.js';
 import { packEntry, unpackEntry, type TreeEntry } from './entry.js';
 import { PackedEntries } from './packedEntries.js';
@@ -176,6 +177,11 @@ export class TreeState {
     return this.whereabouts.pathOf(node);
   }
 
+  entryOf(node: NodeId): TreeEntry | undefined {
+    const path = this.pathOf(node);
+    return path === null ? undefined : this.entries.get(path);
+  }
+
   /** True if the snapshot alone has the whole state. */
   get isCompact(): boolean {
     return this.journalBytes === 0;
@@ -216,12 +222,13 @@ export class TreeState {
    */
   record(changes: TreeStateChanges, commit: CommitId | null): FileAppend {
     this.apply(changes);
-    return this.journaled([
-      0,
-      commit === null ? null : fromHex(commit),
-      changes.removed,
-      changes.put.map(packEntry),
-    ]);
+    const id = commit === null ? null : fromHex(commit);
+    return this.journaled([0, id, changes.removed, changes.put.map(packEntry)]);
+  }
+
+  /** Records changes that go with no commit, and flushes the replica with them. */
+  store(replica: Replica, put: readonly TreeEntry[], removed: string[] = []): Promise<void> {
+    return replica.flush(null, [this.record({ put, removed }, null)]);
   }
 
   /** Like `record`, but keeps many new files packed, which takes a fifth of the memory. */

@@ -216,11 +216,10 @@ export class TaskReadiness {
  * yet.
  */
 export function hasExpiredClaim({ index, view }: Replica, nowMs: number): boolean {
-  for (const node of index.claimedNodes()) {
+  return index.claimedNodes().some((node) => {
     const claim = view.record(node).strong?.claim;
-    if (claim != null && claim.sinceMs + claim.leaseMs <= nowMs) return true;
-  }
-  return false;
+    return claim != null && claim.sinceMs + claim.leaseMs <= nowMs;
+  });
 }
 
 /**

@@ -23,14 +23,14 @@ import {
 interface Files {
   readonly replica: Replica;
   readonly dir: WorkDir;
+  readonly schema: Schema;
 }
 
 /** The fields that an uncommitted change writes. `body` stands for the content. */
 export function editedFields(
-  { replica, dir }: Files,
-  schema: Schema,
-  { node, type, hash, base: packed }: TreeEntry,
-  { path, change }: { readonly path: string; readonly change: string },
+  { replica, dir, schema }: Files,
+  { node, type, hash, base: packed, path: recorded }: TreeEntry,
+  { path, change } = { path: recorded, change: 'modified' },
 ): readonly FieldPath[] {
   const bytes = type === 'file' ? readForDecoding(dir, path) : null;
   if (bytes !== null && fileHash(bytes) === hash) return [];
@@ -39,26 +39,16 @@ export function editedFields(
   const { heads, fields } = recordedOrCurrentBase(replica, node, packed);
   const text = textAt(replica, node, heads);
   const types = withCurrentFieldTypes(replica, node, schema);
-  const read = parseSavedFile(
-    path,
-    renderDocumentAtPath(text, path, fields),
-    text,
-    saved.text,
-    types,
-  );
+  const read = parseSavedFile(path, renderDocumentAtPath(text, path, fields), saved.text, types);
   const ops = fieldOps(replica, node, fields, read.fields);
   const paths = ops.flatMap((op) => (op.op === 'field' ? [op.path] : []));
   return read.docText === text ? paths : [BODY_FIELD_PATH, ...paths];
 }
 
 /** Whether the uncommitted edit of a file changes something that only a strong commit can change. */
-export function editsOwnedField(
-  files: Files & { readonly schema: Schema },
-  known: TreeEntry,
-): boolean {
+export function editsOwnedField(files: Files, known: TreeEntry): boolean {
   const { strong } = files.replica.view.record(known.node);
-  const edited = editedFields(files, files.schema, known, { path: known.path, change: 'modified' });
-  return edited.some((field) => isOwned(strong, field));
+  return editedFields(files, known).some((field) => isOwned(strong, field));
 }
 
 /**
@@ -66,16 +56,13 @@ export function editsOwnedField(
  * committed. No autosave takes an edit of something that the group owns, so arrivals merge into such
  * a file. The exception is another device's decision about the edited text: the user has lost a race.
  */
-export function waitsForCommit(
-  files: Files & { readonly schema: Schema },
-  known: TreeEntry,
-): boolean {
-  const { replica, schema } = files;
-  const { node, path, base } = known;
+export function waitsForCommit(files: Files, known: TreeEntry): boolean {
+  const { replica } = files;
+  const { node, base } = known;
   if (!replica.author.may(['write'], [node])) return false;
   const { strong } = replica.view.record(node);
   if (strong === null || base === null) return true;
-  const edited = editedFields(files, schema, known, { path, change: 'modified' });
+  const edited = editedFields(files, known);
   if (!edited.some((field) => isOwned(strong, field))) return true;
   const body = strong.fields.get(pathKey(BODY_FIELD_PATH));
   return (

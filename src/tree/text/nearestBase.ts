@@ -101,7 +101,7 @@ function distance(one: string, other: string): number {
   const [a, b] = [linesOf(one), linesOf(other)];
   let bytes = 0;
   for (const line of new Set([...a.keys(), ...b.keys()]))
-    bytes += Math.abs((a.get(line) ?? 0) - (b.get(line) ?? 0));
+    bytes += Math.abs(a.of(line) - b.of(line));
   return bytes;
 }
 

@@ -5,11 +5,11 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import { register } from '../../crdt/register.js';
 import { add, set } from '../../crdt/set.js';
+import { checkFieldValueSize } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Field } from '../fields/field.js';
-import { makeFieldOp } from '../fields/fieldOps.js';
+import { firstFieldOps } from '../fields/fieldOps.js';
 import type { Schema } from '../fields/schema.js';
 import { fieldsOfNewFile } from './parseFile.js';
 import { firstTextOps } from './textOps.js';
@@ -30,23 +30,12 @@ export function newTextOps(
 ): NewText | null {
   const fields = text === '' ? null : fieldsOfNewFile(path, text, schema);
   if (fields === null) return null;
-  const ops = [...firstTextOps(node, text)];
-  for (const [name, field] of fields) {
-    const op = firstFieldOp(replica, node, name, field);
-    if (op === null) return null;
-    ops.push(op);
+  for (const { crdt, value } of fields.values()) {
+    if (crdt === 'register') checkFieldValueSize(value);
+    // A counter or an empty set may show otherwise than the file has it.
+    else if (crdt === 'counter' || value.length === 0) return null;
+    else set.check(set.empty(), add(value));
   }
-  return { ops, fields };
-}
-
-/** Null for a counter or an empty set, which may show otherwise than the file has them. */
-function firstFieldOp(replica: Replica, node: NodeId, name: string, field: Field): Op | null {
-  if (field.crdt === 'register') {
-    const arg = { replaces: [], value: field.value };
-    register.check(register.empty(), arg);
-    return makeFieldOp(replica, node, [name], register, arg);
-  }
-  if (field.crdt === 'counter' || field.value.length === 0) return null;
-  set.check(set.empty(), add(field.value));
-  return makeFieldOp(replica, node, [name], set, add(field.value));
+  const written = firstFieldOps(node, fields, replica.author.writingLog());
+  return { ops: [...firstTextOps(node, text), ...written], fields };
 }

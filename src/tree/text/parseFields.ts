@@ -3,6 +3,7 @@
  * field op and leaves the document alone. This works by key and by line, not by a diff, since a
  * value may be moved and its line edited. `parseFile.ts` finds the changed fields.
  */
+import { withoutCommonEnds } from '../../crdt/diff/myers.js';
 import type { Field, FieldOrUnset } from '../fields/field.js';
 import {
   parseFrontMatterFields,
@@ -31,7 +32,6 @@ export interface TextWithFrontMatter {
  * `written`), and that file as the user saved it.
  */
 export interface RenderedAndSavedFile {
-  readonly docText: string;
   readonly projection: RenderedDocument;
   readonly written: TextWithFrontMatter;
   readonly saved: TextWithFrontMatter;
@@ -41,7 +41,8 @@ export interface RenderedAndSavedFile {
 
 /** The document that renders as the saved file, with as few changes as possible. */
 export function documentOfSavedFile(save: RenderedAndSavedFile): string {
-  const { docText, written, saved, shown } = save;
+  const { projection, written, saved, shown } = save;
+  const { docText } = projection;
   const matter = parseFrontMatterFields(docText);
   if (!matter.ok) return saved.text;
   const body = saved.text.slice(saved.block.bodyStart);
@@ -131,22 +132,12 @@ function withHiddenLines(
   const hidden = projection.segments.filter(({ out }) => out[0] === out[1]);
   const removals = hidden.map(({ doc: range }): RangeEdit => ({ range, text: '' }));
   const { text: before, segments } = applyEdits(frontOf(doc), removals);
-  const [prefix, suffix] = commonEnds(before, front);
+  const { aStart: prefix, aEnd } = withoutCommonEnds(before, front);
   const insertions = segments.flatMap(({ doc: range, out: [point] }): readonly RangeEdit[] => {
-    if (point > prefix && point < before.length - suffix) return [];
+    if (point > prefix && point < aEnd) return [];
     const at = point > prefix ? point + front.length - before.length : point;
     if (front[at - 1] !== '\n') return [];
     return [{ range: [at, at], text: doc.text.slice(...range) }];
   });
   return applyEdits(front, insertions).text;
-}
-
-/** The lengths of the common beginning of two texts, and of the common end of what is left. */
-function commonEnds(a: string, b: string): readonly [prefix: number, suffix: number] {
-  const length = Math.min(a.length, b.length);
-  let prefix = 0;
-  while (prefix < length && a[prefix] === b[prefix]) prefix++;
-  let suffix = 0;
-  while (suffix < length - prefix && a.at(-1 - suffix) === b.at(-1 - suffix)) suffix++;
-  return [prefix, suffix];
 }

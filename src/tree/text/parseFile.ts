@@ -37,18 +37,17 @@ type Fields = ReadonlyMap<string, FieldOrUnset>;
 type CrdtOf = (entry: FrontMatterEntry) => CrdtName | null;
 
 /**
- * Reads the saved `newText` as an edit of `projection`, which was rendered from `docText`. If the
- * front matter doesn't parse, the whole file becomes the document. A field then changes only if its
- * lines were removed, or were changed and parse alone.
+ * Reads the saved `newText` as an edit of `projection`. If the front matter doesn't parse, the
+ * whole file becomes the document. A field then changes only if its lines were removed, or were
+ * changed and parse alone.
  */
 export function parseSavedFile(
   path: string,
   projection: RenderedDocument,
-  docText: string,
   newText: string,
   schema: Pick<Schema, 'crdtOf'>,
 ): SavedFileEdit {
-  const { text, fields: known } = projection;
+  const { docText, text, fields: known } = projection;
   const nothing: FieldEdits = { set: new Map(), unset: new Set() };
   if (newText === text) return { docText, fields: nothing, shown: known };
   if (!supportsFields(path)) return { docText: newText, fields: nothing, shown: known };
@@ -60,10 +59,8 @@ export function parseSavedFile(
       ? (schema.crdtOf(path, key) ?? crdtOfShown(known.get(key)) ?? (scalar ? 'register' : null))
       : null;
   if (!before.ok || !after.ok) {
-    const [old, saved] = [
-      { text, matter: before },
-      { text: newText, matter: after },
-    ];
+    const old = { text, matter: before };
+    const saved = { text: newText, matter: after };
     const fields = {
       set: fieldsIn(changedEntries(old, saved, known), crdtOf),
       unset: new Set(goneKeys(old, saved, known)),
@@ -81,11 +78,7 @@ export function parseSavedFile(
   }
   const written = { text, ...before, block: before.block };
   const saved = { text: newText, ...after, block: after.block };
-  return {
-    docText: documentOfSavedFile({ docText, projection, written, saved, shown }),
-    fields,
-    shown,
-  };
+  return { docText: documentOfSavedFile({ projection, written, saved, shown }), fields, shown };
 }
 
 /** The fields of a new file. Null if its front matter is broken, too long, or has a key twice. */

@@ -13,28 +13,19 @@ import { STATUS } from '../fields/taskRules.js';
 import { supportsFields } from './renderFields.js';
 
 /**
- * The values that the document's front matter has for `keys`. Ignores field ops, so the caller must
+ * The values that a document's own front matter has for `keys`. Ignores field ops, so the caller must
  * check whether a field overrides a key.
  */
-export function frontMatterValuesInText(
-  folded: FoldedState,
-  node: NodeId,
+export function frontMatterValuesIn(
+  text: string,
   keys: readonly string[],
 ): ReadonlyMap<string, FieldValue> {
   const values = new Map<string, FieldValue>();
-  if (keys.length === 0) return values;
-  const text = folded.view.text(node);
   if (!keys.some((key) => mayHaveKey(text, key))) return values;
   for (const { key, value } of entriesIn(text)) {
     if (value !== undefined && keys.includes(key)) values.set(key, value);
   }
   return values;
-}
-
-/** The value that a document's own front matter has for a key. */
-export function frontMatterValueIn(text: string, key: string): FieldValue | undefined {
-  if (!mayHaveKey(text, key)) return undefined;
-  return entriesIn(text).findLast((entry) => entry.key === key && entry.value !== undefined)?.value;
 }
 
 /** Names that YAML spells in only one way, unless it uses escapes. */
@@ -67,7 +58,7 @@ export function readField(
     ? fieldsWithDatesResolved(folded, node).get(name)
     : fieldWithDateResolved(folded, node, name);
   if (own !== undefined) return own.value === undefined ? undefined : toFieldValue(own.value);
-  return frontMatterValuesInText(folded, node, [name]).get(name);
+  return frontMatterValuesIn(folded.view.text(node), [name]).get(name);
 }
 
 /** A worknode and the path at which it shows. A search adds the summary of a file with fields. */

@@ -37,6 +37,7 @@ export interface RenderedRange {
 
 /** A document with its fields rendered. */
 export interface RenderedDocument {
+  readonly docText: string;
   /** The text of the file. */
   readonly text: string;
   /** Ranges in which the file differs from the document, in order. */
@@ -59,8 +60,8 @@ export function renderFieldsIntoText(
   fields: ReadonlyMap<string, FieldOrUnset>,
 ): RenderedDocument {
   const matter = fields.size === 0 ? null : parseFrontMatterFields(docText);
-  if (matter === null || !matter.ok) return { text: docText, segments: [], fields };
-  return { ...applyEdits(docText, overlayEdits(docText, matter, fields)), fields };
+  if (matter === null || !matter.ok) return { docText, text: docText, segments: [], fields };
+  return { ...applyEdits(docText, overlayEdits(docText, matter, fields)), docText, fields };
 }
 
 export interface RangeEdit {

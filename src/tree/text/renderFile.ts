@@ -136,7 +136,12 @@ export function renderDocumentAtPath(
 ): RenderedDocument {
   return supportsFields(path)
     ? renderFieldsIntoText(docText, fields)
-    : { text: docText, segments: [], fields };
+    : { docText, text: docText, segments: [], fields };
+}
+
+/** The current text of a file, as `renderDocumentAtPath` gives it. */
+export function textWithFields(folded: FoldedState, node: NodeId, path: string): string {
+  return renderDocumentAtPath(folded.view.text(node), path, fieldsShown(folded, node)).text;
 }
 
 /** The base of a new file. */
@@ -171,14 +176,9 @@ export function textHeadsOf({ view, fold }: FoldedState, node: NodeId): readonly
 }
 
 /** The text of a version, without the fields rendered into it. */
-export function textAt(
-  { view, fold }: FoldedState,
-  node: NodeId,
-  heads: readonly TextOpId[],
-): string {
-  const { document, strong } = view.record(node);
-  const whole = strong === null ? null : fold.wholeTexts.textAt(node, heads);
-  return whole ?? fold.documents.textAt(node, document, heads);
+export function textAt(folded: FoldedState, node: NodeId, heads: readonly TextOpId[]): string {
+  const { document } = folded.view.record(node);
+  return strongTextAt(folded, node, heads) ?? folded.fold.documents.textAt(node, document, heads);
 }
 
 /** The text of a version that the strong log holds; null for any other version. */

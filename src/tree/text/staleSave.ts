@@ -6,6 +6,7 @@
  */
 import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
 import { pushTo } from '../../core/collections.js';
+import { Counts } from '../../core/counts.js';
 import {
   asArray,
   asUint,
@@ -175,9 +176,7 @@ export function versionsInQuestion<T>(
   const shown = [...sentencesIn(current)];
   const hasLaterText = (at: number): boolean => {
     const was = sentencesIn(textOf(versions[at]!));
-    return shown.some(
-      ([each, count]) => Math.min(count, kept.get(each) ?? 0) > (was.get(each) ?? 0),
-    );
+    return shown.some(([each, count]) => Math.min(count, kept.of(each)) > was.of(each));
   };
   let [low, high] = [0, versions.length - 1];
   if (hasLaterText(high)) return [];
@@ -222,7 +221,7 @@ function lacksChange(before: string, after: string, saved: string): boolean {
   const [was, is, now] = [sentencesIn(before), sentencesIn(after), sentencesIn(saved)];
   let changed = false;
   for (const each of new Set([...was.keys(), ...is.keys()])) {
-    const [old = 0, arrived = 0, kept = 0] = [was.get(each), is.get(each), now.get(each)];
+    const [old, arrived, kept] = [was.of(each), is.of(each), now.of(each)];
     if (arrived === old) continue;
     if (arrived > old ? kept > old : kept < old) return false;
     changed = true;
@@ -233,18 +232,12 @@ function lacksChange(before: string, after: string, saved: string): boolean {
 /** The sentences and lines that `text` has more often than `other`. */
 export function sentencesMissingIn(other: string, text: string): readonly string[] {
   const counts = sentencesIn(other);
-  return [...sentencesIn(text)].flatMap(([each, count]) =>
-    count > (counts.get(each) ?? 0) ? [each] : [],
-  );
+  return [...sentencesIn(text)].flatMap(([each, count]) => (count > counts.of(each) ? [each] : []));
 }
 
 /** Counts sentences, because a paragraph in which two people type is often one line. */
-function sentencesIn(text: string): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const each of text.split(SENTENCE_END)) {
-    if (each.trim() !== '') counts.set(each, (counts.get(each) ?? 0) + 1);
-  }
-  return counts;
+function sentencesIn(text: string): Counts {
+  return new Counts().addAll(text.split(SENTENCE_END).filter((each) => each.trim() !== ''));
 }
 
 /** The characters that were deleted between two texts, and those that were deleted or typed. */

@@ -60,12 +60,15 @@ export function renameVersionsInNotes(
   renamed: (base: Uint8Array) => Uint8Array,
 ): Promise<void> {
   const inHex = (version: string): string => toHex(renamed(fromHex(version)));
-  const notes = readStaleSaveNotes(storage).map((note) =>
+  return changeNotes(storage, (note) =>
     note.kind === 'dropped'
       ? note
       : { ...note, saved: inHex(note.saved), merged: inHex(note.merged) },
   );
-  return writeJsonList(storage, NOTES, notes);
+}
+
+function changeNotes(storage: Storage, change: (note: StaleSaveNote) => StaleSaveNote | []) {
+  return writeJsonList(storage, NOTES, readStaleSaveNotes(storage).flatMap(change));
 }
 
 function readStaleSaveNotes(storage: Storage): readonly StaleSaveNote[] {
@@ -77,11 +80,7 @@ export function removeStaleSaveNotes(
   storage: Storage,
   matches: (note: StaleSaveNote) => boolean,
 ): Promise<void> {
-  return writeJsonList(
-    storage,
-    NOTES,
-    readStaleSaveNotes(storage).filter((note) => !matches(note)),
-  );
+  return changeNotes(storage, (note) => (matches(note) ? [] : note));
 }
 
 /** The caller holds the repository's lock. */
@@ -89,11 +88,10 @@ export function dismissStaleSaveNote(
   storage: Storage,
   matches: (note: StaleSaveNote) => boolean,
 ): Promise<void> {
-  const notes = readStaleSaveNotes(storage).flatMap((note): readonly StaleSaveNote[] => {
-    if (!matches(note)) return [note];
-    return note.kind === 'restored' ? [{ ...note, isDismissed: true }] : [];
+  return changeNotes(storage, (note) => {
+    if (!matches(note)) return note;
+    return note.kind === 'restored' ? { ...note, isDismissed: true } : [];
   });
-  return writeJsonList(storage, NOTES, notes);
 }
 
 /**
@@ -114,7 +112,7 @@ export async function noteStaleSaves(
   for (const entry of put) {
     const { node, path, base } = entry;
     if (base === null || !(notes.has(node) || isLate.has(path))) continue;
-    const before = state.entries.get(state.pathOf(node) ?? '');
+    const before = state.entryOf(node);
     if (before?.hash === entry.hash) continue;
     const merged = packBase(currentBase(replica, node));
     const now = textOfVersion(replica, entry, merged);

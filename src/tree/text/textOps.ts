@@ -1,4 +1,5 @@
 /** Turns edits of a text into operations, each small enough for an op group. */
+import { batches } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { MERGE_RULES, type BaseRef, type Op, type TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
@@ -72,18 +73,15 @@ export function markedIfLog(schema: Schema, path: string, ops: readonly Op[]): r
 
 /** The one op with a new file's text. Null for an empty text, and for one that needs several ops. */
 export function firstTextOp(node: NodeId, text: string): Op | null {
-  if (text === '' || text.length * 3 > TEXT_OP_BYTES_TARGET) return null;
-  return opOfNewText(node, [[0, text]]);
+  return text.length * 3 > TEXT_OP_BYTES_TARGET ? null : (firstTextOps(node, text)[0] ?? null);
 }
 
 /** What `textOps` gives for the text of a file that the same change creates. Needs no replica. */
 export function firstTextOps(node: NodeId, text: string): readonly Op[] {
-  return text === '' ? [] : cutRuns([[0, text]]).map((runs) => opOfNewText(node, runs));
-}
-
-function opOfNewText(node: NodeId, runs: readonly TextRun[]): Op {
   const rules = MERGE_RULES.cautious;
-  return { op: 'text', node, base: null, runs, tombstones: false, instead: [], rules };
+  return (text === '' ? [] : cutRuns([[0, text]])).map((runs) => {
+    return { op: 'text', node, base: null, runs, tombstones: false, instead: [], rules };
+  });
 }
 
 function endingOf(name = ''): string {
@@ -112,20 +110,9 @@ export function textOpsVia(
 
 /** Splits runs into parts of bounded size, and a long insertion between code points. */
 function cutRuns(runs: readonly TextRun[]): readonly (readonly TextRun[])[] {
-  const parts: TextRun[][] = [];
-  let part: TextRun[] = [];
-  let size = 0;
-  for (const run of runs.flatMap(cutRun)) {
-    const [, what] = run;
-    const bytes = typeof what === 'string' ? what.length * 3 + 8 : 8;
-    if (size + bytes > TEXT_OP_BYTES_TARGET && part.length > 0) {
-      parts.push(part);
-      [part, size] = [[], 0];
-    }
-    part.push(run);
-    size += bytes;
-  }
-  return part.length > 0 ? [...parts, part] : parts;
+  const bytesOf = ([, what]: TextRun): number =>
+    typeof what === 'string' ? what.length * 3 + 8 : 8;
+  return [...batches(runs.flatMap(cutRun), bytesOf, TEXT_OP_BYTES_TARGET)];
 }
 
 function cutRun(run: TextRun): readonly TextRun[] {

@@ -2,14 +2,14 @@
  * Finds the commit that last changed each line of a file. It follows the lines backwards through the
  * versions that their authors saw. At a merge, each line goes on to the side that has it.
  */
-import { lowerBound, RecentCache } from '../../core/collections.js';
+import { lowerBound, RecentCache, getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
 import type { DiffEdit } from '../../crdt/diff/myers.js';
 import { commitKey, includes, type CommitRef } from '../../repo/history/api.js';
 import type { Moment } from '../../repo/past/api.js';
-import { autosaveRunOf, isInRun, type AutosaveRun } from '../history/autosaveRuns.js';
+import { autosaveRunOf, isInRun, type CommitRange } from '../history/autosaveRuns.js';
 import { textIn, type AnyCommit, type Versions } from './versions.js';
 
 export interface BlamedLine {
@@ -43,7 +43,7 @@ class LineTracer {
   private readonly suspects = new Map<string, Suspect>();
   private readonly texts = new RecentCache<string, string>(TEXTS_CACHED_MIN);
   /** The run that was last looked up in each log. */
-  private readonly runs = new Map<LogId, AutosaveRun | null>();
+  private readonly runs = new Map<LogId, CommitRange | null>();
 
   constructor(
     private readonly versions: Versions,
@@ -154,9 +154,7 @@ class LineTracer {
   }
 
   private textAfter(commit: AnyCommit): string {
-    const text = this.texts.get(keyOf(commit)) ?? this.textAt(this.versions.after(commit));
-    this.texts.set(keyOf(commit), text);
-    return text;
+    return getOrInsert(this.texts, keyOf(commit), () => this.textAt(this.versions.after(commit)));
   }
 
   /** With uniform line ends, so that a change of those takes no credit. */

@@ -3,6 +3,7 @@ import { WnError } from '../../core/errors.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/api.js';
+import { commitsOfChange } from '../../repo/history/change.js';
 import type { Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isWriteEffect } from '../../repo/strong/api.js';
@@ -53,10 +54,7 @@ function deletionOf({ view, history, strong }: Replica, node: NodeId): Deletion 
 /** What the deleting device saw. For a change of several commits, that is before the first one. */
 export function momentBeforeDeletion(replica: Replica, { commit }: Deletion): Moment {
   const versions = new Versions(replica);
-  if ('index' in commit) return versions.before(commit);
-  let { seq } = commit;
-  while (seq > 0 && replica.history.record({ log: commit.log, seq: seq - 1 })?.part) seq--;
-  return versions.before({ log: commit.log, seq });
+  return versions.before('index' in commit ? commit : commitsOfChange(replica.history, commit)[0]!);
 }
 
 /** Brings a deleted file back into its folder, wherever that is now. Needs no files on disk. */

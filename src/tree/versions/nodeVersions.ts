@@ -108,10 +108,11 @@ export class NodeVersions {
 
   private withOp(record: NodeRecord, { op, at, ref }: NodeOp): NodeRecord {
     const { deletes } = this.replica.fold;
+    const seen = (): number => this.replica.index.strongIndexSeenAt(ref);
     const { strong, fields, placed } = record;
     switch (op.op) {
       case 'field':
-        return strong === null || ordinaryWriteCounts(strong, op.path, () => this.seenBy(ref))
+        return strong === null || ordinaryWriteCounts(strong, op.path, seen)
           ? copyNodeWith(record, { fields: fieldsWith(fields, op, ref.log, at) })
           : record;
       case 'place': {
@@ -126,9 +127,5 @@ export class NodeVersions {
       default:
         return record;
     }
-  }
-
-  private seenBy(ref: CommitRef): number {
-    return this.replica.index.strongIndexSeenAt(ref);
   }
 }

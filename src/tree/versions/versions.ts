@@ -2,7 +2,7 @@
  * Reads many versions of single files, for diffs, searches and blame. `repo/past/past.ts` folds a file
  * again for each moment, so a walk through its history would take quadratic time there.
  */
-import { lowerBound, RecentCache } from '../../core/collections.js';
+import { lowerBound, RecentCache, getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
@@ -63,8 +63,8 @@ export class Versions {
   after(commit: AnyCommit): Moment {
     const time = this.timeOf(commit);
     if ('index' in commit) return { frontier: this.frontierBefore(commit), time, strong: commit };
-    const frontier = this.pasts.get(commitKey(commit)) ?? this.replica.history.frontierOf(commit);
-    this.pasts.set(commitKey(commit), frontier);
+    const { history } = this.replica;
+    const frontier = getOrInsert(this.pasts, commitKey(commit), () => history.frontierOf(commit));
     return { frontier, time, strong: null };
   }
 
@@ -140,9 +140,7 @@ class VersionFold extends Fold {
   }
 
   override node(id: NodeId): NodeRecord {
-    const record = this.records.get(id) ?? this.versions.of(id).recordAt(this.moment);
-    this.records.set(id, record);
-    return record;
+    return getOrInsert(this.records, id, () => this.versions.of(id).recordAt(this.moment));
   }
 
   shows(id: NodeId): boolean {

@@ -10,7 +10,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { privacyAsFound, recordedPrivacy, type RecordedPrivacy } from '../snapshot/privacy.js';
 import { isPrivateNode } from '../text/renderFile.js';
-import { catchPathFault, statOf } from './onDisk.js';
+import { catchPathFault, statOf, unlessPathFault } from './onDisk.js';
 import type { WritePlanInput, WriteStep } from './plan.js';
 import type { WriteTargets } from './targets.js';
 
@@ -26,7 +26,8 @@ export class PrivacyUpdate {
   readonly faults = new Map<string, string>();
   /** The worknodes whose mode has changed. */
   readonly changed = new Set<NodeId>();
-  private readonly closed = new Set<NodeId>();
+  /** Others must not be able to read what is written for these worknodes. */
+  readonly closed = new Set<NodeId>();
 
   constructor(private readonly places: Places) {}
 
@@ -37,7 +38,7 @@ export class PrivacyUpdate {
     for (const [node, entry] of targets) {
       if (entry === null || entry.type === 'symlink' || !isPrivateNode(replica.view, node))
         continue;
-      const known = state.entries.get(state.pathOf(node) ?? '');
+      const known = state.entryOf(node);
       const { path } = known ?? entry;
       catchPathFault(this.faults, path, () => {
         const stat = statOf(dir, path);
@@ -49,12 +50,7 @@ export class PrivacyUpdate {
         else if (entry.type === 'folder') dir.setPrivate(path, true);
       });
     }
-    await this.record(put);
-  }
-
-  /** Whether others must not be able to read what is written for a worknode. */
-  writesPrivately(node: NodeId): boolean {
-    return this.closed.has(node);
+    if (put.length > 0) await state.store(replica, put);
   }
 
   /** What to record after a step, whose file is `written`. A file takes its mode along. */
@@ -88,7 +84,7 @@ export class PrivacyUpdate {
       });
       return !this.faults.has(known.path);
     });
-    await this.record(put);
+    if (put.length > 0) await state.store(replica, put);
     return done;
   }
 
@@ -99,11 +95,6 @@ export class PrivacyUpdate {
     const stat = before?.isPrivate === isPrivate ? before : dir.setPrivate(known.path, isPrivate);
     if (stat.isPrivate !== before?.isPrivate) this.changed.add(known.node);
     return { ...known, privacy: recordedPrivacy(isPrivate, stat) };
-  }
-
-  private async record(put: readonly TreeEntry[]): Promise<void> {
-    const { replica, state } = this.places;
-    if (put.length > 0) await replica.flush(null, [state.record({ put, removed: [] }, null)]);
   }
 }
 
@@ -118,12 +109,12 @@ export async function noteUnrecordedModes({ replica, dir, state }: Places): Prom
   const noted = [...entries.keys()].flatMap((path) => {
     const known = entries.peek(path);
     if (known === undefined || known.privacy !== undefined) return [];
-    const stat = catchPathFault(new Map(), path, () => statOf(dir, path));
+    const stat = unlessPathFault(() => statOf(dir, path));
     const privacy =
       stat === null
         ? { isPrivate: false, hasOwnMode: true }
         : privacyAsFound(stat.isPrivate === true && isPrivateNode(replica.view, known.node), stat);
     return [{ ...known, privacy }];
   });
-  await replica.flush(null, [state.record({ put: noted, removed: [] }, null)]);
+  await state.store(replica, noted);
 }

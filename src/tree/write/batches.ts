@@ -8,7 +8,7 @@ import { forEachInSteps } from '../../core/progress.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
-import { baseName, parentPath } from '../paths/names.js';
+import { baseName, parentPath, byPath } from '../paths/names.js';
 import { WN_IGNORE } from '../scan/ruleFiles.js';
 import type { TreeState } from '../snapshot/state.js';
 import { isPrivacyUpToDate } from './applyPrivacy.js';
@@ -42,7 +42,7 @@ export async function targetBatches(
     if (isInPlace && entry.type === 'file' && marked.has(node)) independent.push(entry);
     else first.set(node, entry);
   }
-  independent.sort((a, b) => (a.path < b.path ? -1 : 1));
+  independent.sort(byPath);
   return withLaterBatches(first, independent, folders);
 }
 
@@ -103,10 +103,12 @@ export async function unmarkUnchangedFiles(input: WritePlanInput): Promise<void>
   await forEachInSteps(replica.progress, 'comparing', dirty, (node) => {
     if (isUnchangedFile(input, node) && !omitted.hasNode(node)) unchanged.push(node);
   });
-  for (const nodes of batches(unchanged, () => 1, MARKS_PER_WRITE)) {
-    replica.markUpToDate(nodes);
-    await replica.flush(null);
-  }
+  for (const nodes of batches(unchanged, () => 1, MARKS_PER_WRITE)) await unmark(replica, nodes);
+}
+
+export function unmark(replica: Replica, nodes: readonly NodeId[]): Promise<void> {
+  replica.markUpToDate(nodes);
+  return replica.flush(null);
 }
 
 export function affectsOtherFiles(path: string): boolean {

@@ -5,14 +5,13 @@
  * the file stays, and every device lists the delete as a conflict (`repo/fold/deletes.ts`).
  */
 import type { NodeId } from '../../core/model/ids.js';
-import type { Placement } from '../../crdt/tree.js';
 import type { OpSink } from '../../repo/draft.js';
+import { type Findings, deletedEntries } from '../scan/leftOut.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { isUpToDate, rendersToRecordedHash } from './upToDate.js';
 import type { DetectedMoves } from '../scan/moves.js';
 import { baseName, parentPath, parseSuffixedName } from '../paths/names.js';
 import { whyDeleteIgnored } from '../fields/owned.js';
-import type { ScanResult } from '../scan/scan.js';
 import { baseHasPendingCommits } from '../text/editedBase.js';
 import type { WritePlanInput } from './plan.js';
 
@@ -26,23 +25,24 @@ type Places = Pick<WritePlanInput, 'replica' | 'state'>;
 export function addConflictingDeletesAndMoves(
   places: Places,
   draft: OpSink,
-  { added, vanished }: ScanResult,
-  { moved }: DetectedMoves,
+  findings: Findings,
 ): ReadonlySet<TreeEntry> {
   if (draft.whole) return new Set();
+  const { replica, state } = places;
   const before = draft.size;
-  const sources = new Set(moved.values());
-  const staying = vanished.filter((entry) => !sources.has(entry) && isKeptByOthers(places, entry));
+  const [{ added }, { moved }] = [findings.found, findings.moves];
+  const staying = deletedEntries(findings).filter((entry) => isKeptByOthers(places, entry));
   for (const entry of staying)
     for (const node of nodesUnitedWithEntry(places, entry)) draft.add({ op: 'delete', node });
-  for (const [path, entry] of moved) {
-    if (!wasMovedElsewhere(places, moved, path, entry)) continue;
-    const { placed } = places.replica.view.record(entry.node);
-    if (placed !== null)
-      draft.add({ op: 'place', node: entry.node, parent: placed.parent, name: placed.name });
-  }
-  for (const { node, placed } of hiddenFolders(places, added))
-    draft.add({ op: 'place', node, parent: placed.parent, name: placed.name });
+  const placeAgain = (node: NodeId): void => {
+    const { placed } = replica.view.record(node);
+    if (placed !== null) draft.add({ op: 'place', node, parent: placed.parent, name: placed.name });
+  };
+  for (const [path, entry] of moved)
+    if (wasMovedElsewhere(places, moved, path, entry)) placeAgain(entry.node);
+  // A folder that others have deleted stays if the user has made something in it.
+  const folders = added.flatMap(({ path }) => state.entries.get(parentPath(path))?.node ?? []);
+  for (const node of new Set(folders)) if (!replica.view.record(node).shown) placeAgain(node);
   if (draft.size > before) draft.endPart();
   return new Set(staying);
 }
@@ -61,21 +61,6 @@ export function nodesUnitedWithEntry(
 ): readonly NodeId[] {
   const united = replica.view.entryOf(node)?.united ?? [];
   return [node, ...united.filter((twin) => twin !== node && state.pathOf(twin) === null)];
-}
-
-/**
- * Folders that others have deleted, but in which the user has made something. These folders stay.
- */
-function hiddenFolders(
-  { replica, state }: Places,
-  added: ScanResult['added'],
-): readonly { readonly node: NodeId; readonly placed: Placement }[] {
-  const folders = new Set(added.map(({ path }) => state.entries.get(parentPath(path))?.node));
-  return [...folders].flatMap((node) => {
-    const record = node === undefined ? null : replica.view.record(node);
-    const { placed = null, shown = true } = record ?? {};
-    return node === undefined || placed === null || shown ? [] : [{ node, placed }];
-  });
 }
 
 /** Whether others' work keeps a file that the user deleted. */

@@ -11,7 +11,13 @@ import { joinPath, parentPath, whyUnsafePath } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { renderNode } from '../text/renderFile.js';
-import { blockingPath, catchPathFault, compareWithDisk, statOf } from './onDisk.js';
+import {
+  blockingPath,
+  catchPathFault,
+  compareWithDisk,
+  statOf,
+  unlessPathFault,
+} from './onDisk.js';
 import type { WritePlanInput } from './plan.js';
 import { writeTargetsOf } from './targets.js';
 import { isUpToDate } from './upToDate.js';
@@ -62,12 +68,12 @@ export function findEditsInTheWay(input: WritePlanInput): EditsInTheWay {
     for (const path of untrackedAt(input, at)) found.foreign.add(path);
   };
   for (const [node, target] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
-    const known = state.entries.get(state.pathOf(node) ?? '');
+    const known = state.entryOf(node);
     const item = target ?? known;
     if (item === undefined || whyUnsafePath(item.path) !== null || isUnsynced(item)) continue;
     if (known !== undefined && known.path === target?.path && isUpToDate(replica, known)) continue;
     // `materialise` reports a path that can't be read.
-    catchPathFault(new Map(), item.path, () => {
+    unlessPathFault(() => {
       if (known !== undefined) checkTracked(known, target);
       if (target !== null) checkPlace(target);
     });
@@ -115,7 +121,7 @@ export async function putAside(
   const gone = [...missing].filter(({ path }) => !faults.has(path));
   for (const { node } of gone) replica.markOutdated(node);
   const removed = gone.map(({ path }) => path);
-  await replica.flush(null, [state.record({ put, removed }, null)]);
+  await state.store(replica, put, removed);
   const paths = [...put.map(({ path }) => path), ...foreign].filter((path) => !faults.has(path));
   if (paths.length > 0) report(paths, folder);
 }
@@ -140,7 +146,7 @@ function copyAside({ dir }: WritePlanInput, known: TreeEntry, folder: string): T
 
 function linksAt(input: WritePlanInput, path: string): readonly string[] {
   if (statOf(input.dir, path)?.kind === 'symlink') return [path];
-  const below = catchPathFault(new Map(), path, () => input.dir.list(path)) ?? [];
+  const below = unlessPathFault(() => input.dir.list(path)) ?? [];
   return below.flatMap(({ name }) => linksAt(input, joinPath(path, name)));
 }
 

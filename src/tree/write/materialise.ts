@@ -14,7 +14,7 @@
 import { assert, orNull, WnError } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { FileStat, FileWrite, WorkDir } from '../../core/ports.js';
+import type { FileStat, FileWrite, WorkDir, Storage } from '../../core/ports.js';
 import { lastChangeMs, MERGE_DELAY_MS } from './lastChange.js';
 import { statSignatureOf, type StatSignature, type TreeEntry } from '../snapshot/entry.js';
 import { PrivacyUpdate } from './applyPrivacy.js';
@@ -44,9 +44,9 @@ import { removeFiles, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles, sentSuccessors } from '../text/strongSentFiles.js';
 import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
-import type { SkippedPath } from '../paths/names.js';
+import { type SkippedPath, byPath } from '../paths/names.js';
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
-import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches } from './batches.js';
+import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batches.js';
 import { settingOf } from '../../repo/config/api.js';
 
 export interface MaterialiseResult {
@@ -68,8 +68,6 @@ export interface MaterialiseResult {
   readonly withheld: readonly string[];
 }
 
-export type MaterialiseInput = WritePlanInput;
-
 export const NOTHING_MATERIALISED: MaterialiseResult = {
   written: 0,
   removed: 0,
@@ -86,7 +84,7 @@ export const NOTHING_MATERIALISED: MaterialiseResult = {
 type Pass = ReturnType<typeof begin>;
 
 function begin(
-  input: MaterialiseInput,
+  input: WritePlanInput,
   plan: WritePlan,
   modes: PrivacyUpdate,
   step: (written: number) => Promise<void>,
@@ -147,29 +145,19 @@ const ATTEMPTS = 3;
  * Makes the working directory match the view. Call it under the writer lock. The result is durable
  * when the promise resolves.
  */
-export async function materialise(input: MaterialiseInput): Promise<MaterialiseResult> {
-  const result = await materialiseInAttempts(input);
+export async function materialise(input: WritePlanInput): Promise<MaterialiseResult> {
+  const attempts: Outcome[] = [];
+  do attempts.push(await materialiseOnce(input));
+  while (attempts.length < ATTEMPTS && attempts.at(-1)!.overtaken.size > 0);
+  const result = resultOf(input, attempts);
   await saveUnwrittenRecord(input.replica.ports.storage, result.unwritten, result.waiting);
   return result;
 }
 
-async function materialiseInAttempts(input: MaterialiseInput): Promise<MaterialiseResult> {
-  let [written, removed] = [0, 0];
-  const merged = new Set<string>();
-  const unsynced = new Set<string>();
-  let last: Outcome | null = null;
-  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    last = await materialiseOnce(input);
-    written += last?.written ?? 0;
-    removed += last?.removed ?? 0;
-    for (const path of last?.merged ?? []) merged.add(path);
-    for (const path of last?.unsynced ?? []) unsynced.add(path);
-    if (last === null || last.overtaken.size === 0) break;
-  }
-  const done = { ...NOTHING_MATERIALISED, written, removed, merged: [...merged] };
-  if (last === null) return done;
+/** What all attempts did, and what the last one left. */
+function resultOf(input: WritePlanInput, attempts: readonly Outcome[]): MaterialiseResult {
+  const last = attempts.at(-1)!;
   const { faults } = last;
-  const [incomplete, crossings] = [[...last.incomplete], [...last.crossings.values()]];
   const waiting = [...last.waiting, ...last.overtaken].filter((path) => {
     const stray = catchPathFault(
       faults,
@@ -179,11 +167,17 @@ async function materialiseInAttempts(input: MaterialiseInput): Promise<Materiali
     if (stray !== null) faults.set(path, stray);
     return !faults.has(path);
   });
-  const unwritten = [...faults]
-    .map(([path, why]) => ({ path, why }))
-    .sort((a, b) => (a.path < b.path ? -1 : 1));
-  const local = { unsynced: [...unsynced].sort(), withheld: [...last.withheld] };
-  return { ...done, waiting, crossings, unwritten, incomplete, ...local };
+  return {
+    written: attempts.reduce((sum, { written }) => sum + written, 0),
+    removed: attempts.reduce((sum, { removed }) => sum + removed, 0),
+    waiting,
+    crossings: [...last.crossings.values()],
+    unwritten: [...faults].map(([path, why]) => ({ path, why })).sort(byPath),
+    incomplete: [...last.incomplete],
+    merged: [...new Set(attempts.flatMap(({ merged }) => [...merged]))],
+    unsynced: [...new Set(attempts.flatMap(({ unsynced }) => [...unsynced]))].sort(),
+    withheld: [...last.withheld],
+  };
 }
 
 /**
@@ -207,23 +201,22 @@ export function withoutEarlierFailures(
   };
 }
 
-/** Null if the files match already. */
-async function materialiseOnce(input: MaterialiseInput): Promise<Outcome | null> {
+async function materialiseOnce(input: WritePlanInput): Promise<Outcome> {
   const { replica, state } = input;
   const dirty = replica.dirtyNodes();
-  if (dirty.length === 0 && state.leftovers.size === 0) return null;
+  if (dirty.length === 0 && state.leftovers.size === 0) return emptyOutcome();
   const write = (): Promise<Outcome> => writeNodes(input, dirty);
   const changesRules = mayChangeRules(input, dirty, (entry) => isUpToDate(replica, entry));
   return changesRules ? keepingPrivate(input, write) : write();
 }
 
-async function writeNodes(input: MaterialiseInput, dirty: readonly NodeId[]): Promise<Outcome> {
+async function writeNodes(input: WritePlanInput, dirty: readonly NodeId[]): Promise<Outcome> {
   const { replica, state } = input;
   const sent = await readStrongSentFiles(replica.ports.storage);
   const put = sentSuccessors(replica, state, sent).filter(
     ({ node }) => state.pathOf(node) === null,
   );
-  if (put.length > 0) await replica.flush(null, [state.record({ put, removed: [] }, null)]);
+  if (put.length > 0) await state.store(replica, put);
   const outcome = emptyOutcome();
   let upToDate: NodeId[] = [];
   const step = async (written: number): Promise<void> => {
@@ -259,11 +252,6 @@ async function writeNodes(input: MaterialiseInput, dirty: readonly NodeId[]): Pr
   return outcome;
 }
 
-function unmark(replica: MaterialiseInput['replica'], nodes: readonly NodeId[]): Promise<void> {
-  replica.markUpToDate(nodes);
-  return replica.flush(null);
-}
-
 /** Returns the worknodes whose files are right now. */
 async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   const { state } = pass;
@@ -293,9 +281,8 @@ async function forget(pass: Pass): Promise<void> {
   const { replica, state, forgotten, settled, unsynced } = pass;
   if (forgotten.length === 0) return;
   const isUnsynced = namedAfterWriting(pass);
-  await replica.flush(null, [
-    state.record({ put: [], removed: forgotten.map(({ path }) => path) }, null),
-  ]);
+  const removed = forgotten.map(({ path }) => path);
+  await state.store(replica, [], removed);
   for (const { node, path, type } of forgotten) {
     settled.push(node);
     if (type !== 'folder' && isUnsynced({ path, type })) unsynced.push(path);
@@ -343,7 +330,7 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
     const privacy = pass.modes.privacyAfter(step, then);
     put.push({ path, node, type, hash, base, stamp, invalid, privacy });
   }
-  await replica.flush(null, [state.record({ put, removed }, null)]);
+  await state.store(replica, put, removed);
   if (failure !== null) throw failure;
   const isDone = new Set(done);
   pass.overtaken.push(
@@ -359,8 +346,7 @@ function filePathsOf(entries: readonly TreeEntry[]): readonly string[] {
 }
 
 function intentOf({ entry, shown, mine }: WriteStep): FileWriteIntent {
-  if (mine !== null) return { entry, hash: mine.hash };
-  return { entry, hash: shown.type === 'folder' ? '' : shown.hash };
+  return { entry, hash: mine?.hash ?? (shown.type === 'folder' ? '' : shown.hash) };
 }
 
 /**
@@ -369,7 +355,7 @@ function intentOf({ entry, shown, mine }: WriteStep): FileWriteIntent {
  * worknode's.
  */
 function stampAfter(
-  { dir, nowMs }: MaterialiseInput,
+  { dir, nowMs }: WritePlanInput,
   { entry, shown, mine, from, writes }: WriteStep,
   then: FileStat | null,
 ): StatSignature | null {
@@ -430,7 +416,7 @@ function make(
   if (isOtherwise) dir.rename(from.path, path);
   if (shown.type === 'file') return 'file';
   if (shown.type === 'folder') {
-    const isPrivate = modes.writesPrivately(entry.node);
+    const isPrivate = modes.closed.has(entry.node);
     dir.makeFolder(path, { movedFrom: from?.path, isPrivate, syncsLater: true });
     return 'folder';
   }
@@ -472,7 +458,7 @@ function fileOf(input: Pass, step: WriteStep): FileWrite {
     over,
     movedFrom,
     executable,
-    isPrivate: input.modes.writesPrivately(node),
+    isPrivate: input.modes.closed.has(node),
     modifiedMs,
     isSameContent,
     afterPiece,
@@ -482,7 +468,7 @@ function fileOf(input: Pass, step: WriteStep): FileWrite {
 
 /** Never in the future, since each scan would read such a file again. Undefined means now. */
 function modifiedMsOf(
-  { replica, dir, nowMs }: MaterialiseInput,
+  { replica, dir, nowMs }: WritePlanInput,
   { entry, from, mine }: WriteStep,
   isSameContent: boolean,
 ): number | undefined {
@@ -497,11 +483,7 @@ function modifiedMsOf(
 /**
  * The path that keeps a replaced file's bytes for `wn restore --saved`. Its name contains the time.
  */
-export function savedCopyPath(
-  storage: MaterialiseInput['replica']['ports']['storage'],
-  nowMs: number,
-  node: NodeId,
-): string {
+export function savedCopyPath(storage: Storage, nowMs: number, node: NodeId): string {
   let ms = nowMs;
   while (storage.readSync(`tree/saved/${ms}-${node}`, 0, 0) !== null) ms += 1;
   return `tree/saved/${ms}-${node}`;
@@ -583,5 +565,5 @@ async function clear(pass: Pass, entries: readonly TreeEntry[]): Promise<void> {
     if (catchPathFault(faults, entry.path, remove) === true) removed.push(entry.path);
   });
   pass.removed += files.length;
-  await replica.flush(null, [state.record({ put: [], removed }, null)]);
+  await state.store(replica, [], removed);
 }

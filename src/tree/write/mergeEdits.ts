@@ -76,7 +76,7 @@ export function mergeEdits(
   const base = { ...named, ...accepted?.base, heads: named.heads };
   const projection = renderDocumentAtPath(docText, known.path, base.fields);
   const types = withCurrentFieldTypes(replica, node, schema);
-  const saved = parseSavedFile(known.path, projection, docText, decoded.text, types);
+  const saved = parseSavedFile(known.path, projection, decoded.text, types);
   const shown = replica.view.text(node);
   const versions = { base: docText, earlier: shown, later: saved.docText };
   const merged = schema.isLog(path)
@@ -87,7 +87,7 @@ export function mergeEdits(
   const fields = new Map(fieldsOver(replica, entry, known, named));
   const typed =
     supportsFields(path) && !supportsFields(known.path)
-      ? parseSavedFile(path, { text: docText, segments: [], fields }, docText, decoded.text, schema)
+      ? parseSavedFile(path, { docText, text: docText, segments: [], fields }, decoded.text, schema)
       : saved;
   for (const [name, field] of typed.fields.set) fields.set(name, field);
   for (const name of typed.fields.unset) fields.set(name, 'unset');

@@ -69,6 +69,11 @@ export function catchPathFault<T>(
   }
 }
 
+/** Like `catchPathFault`, for a caller that doesn't report the reason. */
+export function unlessPathFault<T>(run: () => T): T | null {
+  return catchPathFault(new Map(), '', run);
+}
+
 /**
  * Describes something at `path` that blocks it for good, since no commit can take it. Null if there
  * is no such thing.

@@ -154,14 +154,13 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
 export function makeWritePlan(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFiles) {
   const planning = begin(input, targets, sent);
   for (const [node, entry] of planning.targets) {
-    const path = input.state.pathOf(node);
-    const known = path === null ? null : (input.state.entries.get(path) ?? null);
+    const known = input.state.entryOf(node) ?? null;
     const item = entry ?? known;
     if (item?.type === 'file' && isCommittedSideFile(input, item.path)) {
       if (known === null) planning.settled.push(node);
       else planning.forgotten.push(known);
     } else if (entry !== null) {
-      readOrDefer(planning, node, path ?? entry.path, () =>
+      readOrDefer(planning, node, known?.path ?? entry.path, () =>
         planShown(planning, entry, known ?? newlySent(planning, entry)),
       );
     } else if (known !== null) {
@@ -213,13 +212,13 @@ function newlySent({ sent, state, dir }: PlanState, { node, path }: ViewEntry): 
   return compareWithDisk(dir, known).is === 'replaced' ? null : known;
 }
 
-function withRight(
-  { author }: Replica,
+function addCrossing(
+  { replica, crossings }: PlanState,
   node: NodeId,
   crossing: BlockedIncomingChange,
-): BlockedIncomingChange {
-  const isAllowed = author.may([crossing.here === 'gone' ? 'delete' : 'write'], [node]);
-  return isAllowed ? crossing : { ...crossing, denied: true };
+): void {
+  const isAllowed = replica.author.may([crossing.here === 'gone' ? 'delete' : 'write'], [node]);
+  crossings.push(isAllowed ? crossing : { ...crossing, denied: true });
 }
 
 /**
@@ -227,7 +226,7 @@ function withRight(
  * file stays until its commit, which revives a deleted worknode. A vanished file needs no step.
  */
 function planHidden(planning: PlanState, known: TreeEntry): void {
-  const { replica, dir, hiding, staying, crossings, isUnsynced, forgotten } = planning;
+  const { replica, dir, hiding, staying, isUnsynced, forgotten } = planning;
   const { node, path } = known;
   if (!isUnsynced(known) && defersInUse(planning, known)) return;
   const { is } = compareWithDisk(dir, known);
@@ -247,8 +246,7 @@ function planHidden(planning: PlanState, known: TreeEntry): void {
   else if (isSame) hiding.set(node, known);
   else if (statOf(dir, path)?.kind === known.type) {
     staying.set(node, path);
-    const crossing = { path, to: path, here: 'changed', elsewhere: 'deleted' } as const;
-    crossings.push(withRight(replica, node, crossing));
+    addCrossing(planning, node, { path, to: path, here: 'changed', elsewhere: 'deleted' });
   }
 }
 
@@ -299,16 +297,13 @@ function planStep(
   known: TreeEntry | null,
 ): void {
   const { replica, dir, schema } = planning;
-  const stays = known !== null && (known.path === path || isSameNameOnDisk(dir, known.path, path));
-  const over = stays ? statOf(dir, known.path) : null;
+  const over = known && staysInPlace(dir, known, path) ? statOf(dir, known.path) : null;
   const seen = known === null ? null : compareWithDisk(dir, known);
   if (known !== null && seen?.is === 'replaced') {
     planning.staying.set(node, path);
     if (isOnlyInICloud(dir, known.path)) return void planning.faults.set(path, ONLY_IN_ICLOUD);
     const here = statOf(dir, known.path)?.kind === type ? 'changed' : 'gone';
-    const crossing = { path: known.path, to: path, here, elsewhere: 'changed' } as const;
-    planning.crossings.push(withRight(replica, node, crossing));
-    return;
+    return addCrossing(planning, node, { path: known.path, to: path, here, elsewhere: 'changed' });
   }
   const entry = treeEntryOf({ path, node, type }, shown, schema);
   if (known === null && shown.type === 'file')
@@ -488,11 +483,7 @@ function orderSteps(planning: PlanState) {
   const obstacles = new Map<NodeId, string>();
   for (const [node, step] of [...steps]) {
     const { path, type } = step.entry;
-    if (
-      step.from !== null &&
-      (step.from.path === path || isSameNameOnDisk(dir, step.from.path, path))
-    )
-      continue;
+    if (staysInPlace(dir, step.from, path)) continue;
     readOrDefer(planning, node, path, () => {
       const at = blockingPath(planning.seenOnce, path, type);
       if (at === null) return;
@@ -523,6 +514,10 @@ export function isSameNameOnDisk({ traits }: WorkDir, from: string, to: string):
   return from !== to && nameCollisionKey(from, traits) === nameCollisionKey(to, traits);
 }
 
+function staysInPlace(dir: WorkDir, known: TreeEntry | null, path: string): boolean {
+  return known !== null && (known.path === path || isSameNameOnDisk(dir, known.path, path));
+}
+
 /** Whether no worknode needs the file at a path. A delete by the strong log is final. */
 function isUnowned({ replica, state, staying }: PlanState, path: string): boolean {
   const owner = state.entries.get(path)?.node;
@@ -539,7 +534,8 @@ function isThere({ dir }: PlanState, { entry, shown, mine }: WriteStep): boolean
  * Makes steps wait if they belong into a folder that the user has moved or deleted. Writing them
  * would create the folder again, and the next commit would take it for a new one.
  */
-function deferInMissingFolders({ replica, steps, staying, gone, crossings }: PlanState): void {
+function deferInMissingFolders(planning: PlanState): void {
+  const { replica, steps, staying, gone } = planning;
   const folders = [...staying].filter(([node]) => replica.view.typeOf(node) === 'folder');
   const waiting = new Set([...folders.map(([, path]) => path), ...gone]);
   const stopped = [...steps].filter(([, { entry }]) => isBelowAnyFolder(entry.path, waiting));
@@ -551,8 +547,7 @@ function deferInMissingFolders({ replica, steps, staying, gone, crossings }: Pla
     const isWaitedFor = stopped.some(([, { entry }]) => entry.path.startsWith(`${path}/`));
     const node = replica.view.entry(path)?.node;
     if (!isWaitedFor || node === undefined) continue;
-    const crossing = { path, to: path, here: 'gone', elsewhere: 'changed' } as const;
-    crossings.push(withRight(replica, node, crossing));
+    addCrossing(planning, node, { path, to: path, here: 'gone', elsewhere: 'changed' });
   }
 }
 

@@ -8,22 +8,21 @@
  * versions decide. A wrong decision would duplicate text or, worse, lose changes that had arrived.
  */
 import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
-import type { FileStat } from '../../core/ports.js';
+import type { FileStat, WorkDir } from '../../core/ports.js';
 import { bytesPerDistinctLine, fractionOfLinesKept } from '../../crdt/diff/diff.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
-import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
-import type { MaterialiseInput } from './materialise.js';
+import { compareWithDisk, statOf, unlessPathFault } from './onDisk.js';
 import { MOVE_SIMILARITY_MIN } from '../scan/moves.js';
 import { parentPath } from '../paths/names.js';
-import { isSameNameOnDisk } from './plan.js';
+import { isSameNameOnDisk, type WritePlanInput } from './plan.js';
 import { scan, type ScannedItem } from '../scan/scan.js';
 import { textOfEntry } from '../text/editedBase.js';
 import type { FileWriteIntent } from '../snapshot/state.js';
 import { isDatabaseFile, readForDecoding } from '../text/fileBytes.js';
 
-interface Recovery extends MaterialiseInput {
+interface Recovery extends WritePlanInput {
   /** New files other than those that were being written; null until needed. */
   strays: readonly ScannedItem[] | null;
   /** Number of files read to see whether they are an edit of a file that moved away. */
@@ -31,22 +30,18 @@ interface Recovery extends MaterialiseInput {
 }
 
 /** Records the finished part of a killed materialise. */
-export async function recoverInterruptedWrites(input: MaterialiseInput): Promise<void> {
+export async function recoverInterruptedWrites(input: WritePlanInput): Promise<void> {
   const { replica, dir, state } = input;
   if (state.intents.size + state.removals.size === 0) return;
   for (const folder of new Set([...state.intents.keys(), ...state.removals].map(parentPath))) {
     // Leftovers that can't be removed stay, hidden.
-    catchPathFault(
-      new Map(),
-      folder,
-      () => statOf(dir, folder) !== null && dir.clearLeftovers(folder),
-    );
+    unlessPathFault(() => statOf(dir, folder) !== null && dir.clearLeftovers(folder));
   }
   const recovery: Recovery = { ...input, strays: null, tried: 0 };
   const put = [...state.intents.values()].flatMap((intent) => written(recovery, intent));
   const paths = new Set(put.map(({ path }) => path));
   const removed = [...state.removals].filter((path) => !paths.has(path) && dir.stat(path) === null);
-  await replica.flush(null, [state.record({ put, removed }, null)]);
+  await state.store(replica, put, removed);
 }
 
 /** Entries to record if the file was written; none if it wasn't. */
@@ -82,7 +77,7 @@ function hasOldSpelling({ dir, state }: Recovery, { node, path }: TreeEntry): bo
  * The entry for the old path of a moved file. It gets the hash of the user's edits, which are
  * merged at the new path, so that the old file can be removed.
  */
-function leftFrom(dir: MaterialiseInput['dir'], from: TreeEntry): TreeEntry {
+function leftFrom(dir: WorkDir, from: TreeEntry): TreeEntry {
   const seen = compareWithDisk(dir, from);
   return seen.is === 'edited' ? { ...from, hash: seen.file.hash, stamp: null } : from;
 }
@@ -123,13 +118,13 @@ function isWrittenFile(
 
 /** Whether the file is an edit of the version being written, rather than of the one before it. */
 function isEditOf(
-  input: MaterialiseInput,
+  input: WritePlanInput,
   { entry }: FileWriteIntent,
   stat: FileStat,
   bytes: Uint8Array | null,
 ): boolean {
   const { state, dir } = input;
-  const known = state.entries.get(entry.path) ?? state.entries.get(state.pathOf(entry.node) ?? '');
+  const known = state.entries.get(entry.path) ?? state.entryOf(entry.node);
   if (known !== undefined && isSameInode(known, stat)) return false;
   // SQLite changes its file in place, so another inode is the one that was written.
   if (known?.path === entry.path && isDatabaseFile(dir, entry.path))
@@ -163,7 +158,7 @@ function versionScore(before: string, after: string, edited: string): number {
   const [was, is, now] = [linesOf(before), linesOf(after), linesOf(edited)];
   let balance = 0;
   for (const line of new Set([...was.keys(), ...is.keys()])) {
-    const [old, next, kept] = [was.get(line) ?? 0, is.get(line) ?? 0, now.get(line) ?? 0];
+    const [old, next, kept] = [was.of(line), is.of(line), now.of(line)];
     const share = Math.min(Math.max(kept - Math.min(old, next), 0), Math.abs(next - old));
     balance += next > old ? share - (next - old - share) : -share;
   }

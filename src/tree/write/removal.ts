@@ -5,7 +5,6 @@ import { nameCollisionKey } from '../paths/names.js';
 import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { scan } from '../scan/scan.js';
-import type { MaterialiseInput } from './materialise.js';
 import type { WritePlanInput } from './plan.js';
 import type { TreeState } from '../snapshot/state.js';
 
@@ -57,7 +56,7 @@ function isSpelledElsewhere(
  * ignored files stays on disk, untracked.
  */
 export function removeFolder(
-  { replica, dir, state, nowMs }: MaterialiseInput,
+  { replica, dir, state, nowMs }: WritePlanInput,
   { path }: TreeEntry,
   removed: readonly string[],
   isDeleted: boolean,

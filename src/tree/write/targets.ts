@@ -74,12 +74,8 @@ function namesakes(
 }
 
 /** The paths below a folder, from a sorted list. */
-export function* pathsBelow(sorted: readonly string[], folder: string): Iterable<string> {
-  const prefix = `${folder}/`;
-  const first = lowerBound(sorted.length, (at) => (sorted[at] ?? '') < prefix);
-  for (let at = first; at < sorted.length; at++) {
-    const path = sorted[at] ?? '';
-    if (!path.startsWith(prefix)) return;
-    yield path;
-  }
+function pathsBelow(sorted: readonly string[], folder: string): readonly string[] {
+  const indexOf = (path: string): number => lowerBound(sorted.length, (at) => sorted[at]! < path);
+  // `0` is the character after the slash.
+  return sorted.slice(indexOf(`${folder}/`), indexOf(`${folder}0`));
 }

@@ -19,8 +19,7 @@ export interface UnwrittenRecord {
 }
 
 export function readUnwrittenRecord(storage: Storage): UnwrittenRecord | null {
-  const bytes = storage.readSync(PATH);
-  return bytes && (decodeCheckedJson(bytes) as UnwrittenRecord | null);
+  return decodeCheckedJson(storage.readSync(PATH)) as UnwrittenRecord | null;
 }
 
 /** The next update writes the record again, so it needn't be durable, and a full disk may refuse it. */

@@ -54,7 +54,7 @@ export function unwrittenPaths(
   const paths = new Set(state.leftovers);
   const isUnsynced = unsyncedTest(dir);
   for (const [node, entry] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
-    const known = state.entries.get(state.pathOf(node) ?? '');
+    const known = state.entryOf(node);
     // After an upgrade, the modes haven't been looked at yet.
     const hasMode = known?.privacy === undefined || isPrivacyUpToDate(replica, known);
     const isDone =

@@ -49,6 +49,6 @@ export async function writeAhead(
   };
   await replica.flush(null, [state.intentRecord([{ entry, hash }], [])]);
   const stamp = statSignatureOf(dir.write(path, bytes), replica.ports.clock.wallMs());
-  await replica.flush(null, [state.record({ put: [{ ...entry, stamp }], removed: [] }, null)]);
+  await state.store(replica, [{ ...entry, stamp }]);
   return true;
 }

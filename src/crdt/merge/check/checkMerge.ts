@@ -4,6 +4,7 @@
  */
 import { groupBy, internKey } from '../../../core/collections.js';
 import { linesOf, withFinalNewline } from '../../diff/lines.js';
+import { withoutCommonEnds } from '../../diff/myers.js';
 import {
   applyTextReplacements,
   mapVersions,
@@ -15,7 +16,6 @@ import { countShared, wordsOf } from '../common/units.js';
 import { isValidData } from '../data/mergeData.js';
 import type { LineChanges, LineComparison } from '../outline/comparison.js';
 import { delimitersIn, unbalancedIn } from '../outline/delimiters.js';
-import { withoutCommonEnds } from '../outline/diffOutlines.js';
 import { Outline } from '../outline/outline.js';
 import { hasWords, isBlank, keySetBy, labelsDefinedBy, wordingOf } from '../outline/syntax.js';
 import { isCsv } from '../tables/readCsv.js';
@@ -53,7 +53,7 @@ export function checkMerge(
 // Checks that each word and line appears as often as the changes of the two sides imply: the count
 // in the base, plus both changes. Only a change that both sides made may count once.
 
-class Tally extends Map<string, number> {
+class Counts extends Map<string, number> {
   of(key: string): number {
     return this.get(key) ?? 0;
   }
@@ -72,19 +72,19 @@ function miscountedWords(
 ): MergeFault | null {
   const [before, after] = [versions.base.lines, result.lines];
   const { aStart, aEnd, bEnd } = withoutCommonEnds(before, after);
-  const lines = new Tally().add(after.slice(aStart, bEnd)).add(before.slice(aStart, aEnd), -1);
+  const lines = new Counts().add(after.slice(aStart, bEnd)).add(before.slice(aStart, aEnd), -1);
   for (const side of MERGE_SIDES)
     lines.add(changes[side].addedLines, -1).add(changes[side].removedLines);
-  const surplus = new Tally();
+  const surplus = new Counts();
   lines.forEach((count, line) => {
     if (count !== 0) surplus.add(wordsOf(wordingOf(line)), count);
   });
   const odd = [...surplus.keys()].filter((word) => surplus.of(word) !== 0);
   if (odd.length === 0) return null;
-  const wordsIn = (texts: readonly string[]): Tally =>
+  const wordsIn = (texts: readonly string[]): Counts =>
     texts.reduce(
       (tally, text) => tally.add(wordsOf(text).filter((word) => surplus.of(word) !== 0)),
-      new Tally(),
+      new Counts(),
     );
   const added = MERGE_SIDES.map((side) => wordsIn(changes[side].addedLines));
   const removed = MERGE_SIDES.map((side) => wordsIn(changes[side].removedLines));
@@ -110,8 +110,8 @@ function miscountedLines(
   const [one, other] = MERGE_SIDES.map((side) =>
     groupBy(changes[side].added.keys(), (at) => wordingOf(versions[side].lines[at]!)),
   );
-  const linesIn = (texts: readonly string[]): Tally =>
-    new Tally().add(texts.flatMap((text) => Array.from(linesOf(text), wordingOf)));
+  const linesIn = (texts: readonly string[]): Counts =>
+    new Counts().add(texts.flatMap((text) => Array.from(linesOf(text), wordingOf)));
   const lost = linesIn(clashes.map((clash) => clash.lost));
   const kept = linesIn(clashes.map(({ range }) => result.text.slice(...range)));
   const shared = [...one!.keys()].filter((wording) => wording !== '' && other!.has(wording));

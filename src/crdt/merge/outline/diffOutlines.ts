@@ -3,7 +3,7 @@
  * share, and turn "one deleted, one added" into an edit of each entry in between.
  */
 import { sequenceEdits, uniqueAnchors } from '../../diff/lines.js';
-import { newDiffBudget, shiftEdit, type DiffEdit } from '../../diff/myers.js';
+import { newDiffBudget, shiftEdit, type DiffEdit, withoutCommonEnds } from '../../diff/myers.js';
 import { identifyLines, type IdentityPair, type LineIdentities } from './identifyLines.js';
 import type { Outline } from './outline.js';
 import { hasWords } from './syntax.js';
@@ -25,14 +25,6 @@ export function diffOutlines(base: Outline, side: Outline): readonly LineEdit[] 
     slid.push(atBestPlace(edit, base, side, [(slid.at(-1)?.aEnd ?? -1) + 1, end]));
   });
   return slid;
-}
-
-export function withoutCommonEnds(base: readonly string[], side: readonly string[]): DiffEdit {
-  const most = Math.min(base.length, side.length);
-  let [head, tail] = [0, 0];
-  while (head < most && base[head] === side[head]) head += 1;
-  while (head + tail < most && base.at(-1 - tail) === side.at(-1 - tail)) tail += 1;
-  return { aStart: head, aEnd: base.length - tail, bStart: head, bEnd: side.length - tail };
 }
 
 /** Matches the anchors first, and then the lines between them. */
