@@ -39,7 +39,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
     const group = await this.group();
     const token = tokenFromFlagOrEnv(context, group.repository, flags.token);
     const choice = { name: this.args.task, token, timeoutMs: flags.timeout };
-    const closed = await closeTask(context, group, choice, {
+    const closed = await closeTask(group, choice, {
       note: flags.message,
       status: flags.status,
     });

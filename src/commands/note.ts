@@ -47,7 +47,7 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
       token: tokenFromFlagOrEnv(context, repository, flags.token),
       timeoutMs: flags.timeout,
     };
-    const noted = await noteTask(context, group, choice, note);
+    const noted = await noteTask(group, choice, note);
     if (noted.unsent === true) await this.notice(UNSENT_TEXT);
     return noted;
   }

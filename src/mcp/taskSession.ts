@@ -106,13 +106,11 @@ export class TaskSession {
   }
 
   note(name: string, text: string): Promise<TaskChanged> {
-    return this.onTask(name, false, (group, choice) => noteTask(this.context, group, choice, text));
+    return this.onTask(name, false, (group, choice) => noteTask(group, choice, text));
   }
 
   finish(name: string, note: string | undefined, status: string | undefined): Promise<TaskClosed> {
-    return this.onTask(name, true, (group, choice) =>
-      closeTask(this.context, group, choice, { note, status }),
-    );
+    return this.onTask(name, true, (group, choice) => closeTask(group, choice, { note, status }));
   }
 
   release(name: string): Promise<TaskChanged & { readonly uncommitted?: readonly string[] }> {

@@ -7,7 +7,7 @@ import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { decodeTicket, isInvitation, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
-import { orNull, withHint, WnError } from '../../core/errors.js';
+import { hasCode, orNull, withHint, WnError } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
@@ -449,11 +449,12 @@ export async function createCopyFrom(
       });
     } catch (error) {
       // What has arrived stays for a second try, unless it has filled the disk.
-      const code = error instanceof WnError ? error.code : null;
       arrived ||=
-        code !== 'disk_full' && confirm === undefined && replica.authority.genesis() !== null;
+        !hasCode(error, 'disk_full') &&
+        confirm === undefined &&
+        replica.authority.genesis() !== null;
       // Another device was first with the invitation.
-      isSpent = ticket !== undefined && isInvitation(ticket) && code === 'denied';
+      isSpent = ticket !== undefined && isInvitation(ticket) && hasCode(error, 'denied');
       throw error;
     } finally {
       await repository.close();

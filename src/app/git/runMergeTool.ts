@@ -2,6 +2,7 @@
  * Runs the merge tool that the user has set up for Git. Git's own library for that,
  * git-mergetool--lib(1), knows how to call Meld, Vim and the others, and reads `mergetool.NAME.cmd`.
  */
+import { onAbort } from '../../core/listeners.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import { GitConfig, isTrue } from '../../node/storage/git/gitConfig.js';
@@ -70,12 +71,8 @@ export class MergeTool {
         [`GIT_CONFIG_VALUE_${count}`]: 'true',
       },
     );
-    const { signal } = context.interruption;
     const stop = (): void => running.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
-    signal.addEventListener('abort', stop);
-    const exit: number = await running
-      .ended()
-      .finally(() => signal.removeEventListener('abort', stop));
+    const exit: number = await running.ended().finally(onAbort(context.interruption.signal, stop));
     if (exit !== UNKNOWN_TOOL_EXIT) return exit;
     throw new WnError('usage', `Git knows no merge tool named ${name}`, {
       hint: 'nothing was changed; see: git mergetool --tool-help',

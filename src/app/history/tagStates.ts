@@ -1,5 +1,5 @@
 /** Chooses the state that a new tag names, and describes the state of an existing one. */
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { currentStateOf, stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
@@ -116,7 +116,7 @@ function filesOf(replica: Replica, tag: Tag): Omit<TagDetails, keyof TagResult |
       purged: id !== tag.state.id,
     };
   } catch (error) {
-    if (!(error instanceof WnError) || !['not_found', 'invalid'].includes(error.code)) throw error;
+    if (!hasCode(error, 'not_found', 'invalid')) throw error;
     return { ...NO_FILES, problem: error.message };
   }
 }

@@ -6,7 +6,7 @@ import { nonEmpty } from '../../core/collections.js';
 import { nearestEnrolled } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
@@ -146,8 +146,7 @@ function unlessBehind<T>(silence: WnError | null, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    const isInDoubt = error instanceof WnError && ['not_found', 'denied'].includes(error.code);
-    if (silence === null || !isInDoubt) throw error;
+    if (silence === null || !hasCode(error, 'not_found', 'denied')) throw error;
     const message = `${silence.message}; as far as this copy knows, ${error.message}`;
     throw new WnError(silence.code, message, {
       hint: 'nothing was changed; run the command again when the group answers; to see who does: wn anchors status',

@@ -5,7 +5,7 @@ import { MEMBER_ROLES } from '../../caps/enrolment.js';
 import { newKey, type NewKey, type RosterChange } from '../../caps/roster/changes.js';
 import { foldedName } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, type MemberKind, type MemberTerms } from '../../caps/roster/terms.js';
-import { groupBy } from '../../core/collections.js';
+import { groupBy, slicesOf } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -86,11 +86,8 @@ export async function moveOver(
   if (options.dryRun === true) return { ...result, dryRun: true };
   if (changes.length === 0) return result;
   if (!(await options.confirm(result))) throw new WnError('interrupted', 'nothing was changed');
-  for (let at = 0; at < changes.length; at += MEMBERS_PER_REQUEST)
-    await decide(context, repository, changes.slice(at, at + MEMBERS_PER_REQUEST), {
-      ...options,
-      about: 'add members',
-    });
+  for (const some of slicesOf(changes, MEMBERS_PER_REQUEST))
+    await decide(context, repository, some, { ...options, about: 'add members' });
   await sendEnding(context, repository, fetch);
   return result;
 }

@@ -2,7 +2,7 @@
  * `wn leave`: revokes this device's rights, then tells the remotes. Can be repeated until all
  * remotes know.
  */
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';
 import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
@@ -30,7 +30,7 @@ export async function leaveWorkspace(
   const retiring = hasRight() ? retireOwnDevice(context, repository, options) : undefined;
   const ending = await retiring?.catch((error: unknown) => {
     // The fetch has brought this device's revocation.
-    if (error instanceof WnError && error.code === 'invalid' && !hasRight()) return undefined;
+    if (hasCode(error, 'invalid') && !hasRight()) return undefined;
     throw error;
   });
   const more = ending === undefined ? {} : { ending: withoutUnsent(ending) };

@@ -2,6 +2,7 @@
  * Reaches the anchors for a job without a copy: those of its ticket, those that they name as the
  * present voters, and one that has replaced an anchor at its address. `askUntilAnswered` fails over.
  */
+import { onAbort } from '../../core/listeners.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf, withExtraCaps } from '../../caps/attenuate.js';
 import { encodeCap } from '../../caps/cap.js';
@@ -105,8 +106,7 @@ export class AnchorCalls {
   ): Promise<Result> {
     return this.ask(timeoutMs, async (line, leftMs) => {
       const hostMs = waitMs > 0 ? waitMs : leftMs * HOST_SHARE;
-      const hangUp = (): void => void line.channel.close();
-      signal?.addEventListener('abort', hangUp);
+      const stopListening = onAbort(signal, () => void line.channel.close());
       let answer: Result | WnError;
       try {
         await line.channel.send(encodeCall(call, question, hostMs), leftMs);
@@ -119,7 +119,7 @@ export class AnchorCalls {
         if (!CHANGING_CALLS.includes(call)) throw cause;
         throw new WnError('unknown_outcome', `no valid answer came: ${cause.message}`, { cause });
       } finally {
-        signal?.removeEventListener('abort', hangUp);
+        stopListening();
       }
       if (!(answer instanceof WnError)) return answer;
       if (isRetryable(answer)) this.drop(line);

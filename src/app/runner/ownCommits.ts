@@ -1,6 +1,6 @@
 /** Makes the ordinary commits of a job without a copy. The job writes their ops itself. */
 import { encodeSignedCap } from '../../caps/cap.js';
-import { batches } from '../../core/collections.js';
+import { slicesOf } from '../../core/collections.js';
 import { DEPS_MAX } from '../../core/limits.js';
 import { claimKey, claimMarkSalt } from '../../core/model/claimMark.js';
 import { makeCommit, signCommit, type Commit } from '../../core/model/commit.js';
@@ -30,7 +30,7 @@ export function signRunnerCommits(
   const { epoch, index, recoveries } = place;
   const dev = signer.publicKey;
   const cap = caps.at(-1)!.id;
-  const depLists = [...batches(place.deps, () => 1, DEPS_MAX)];
+  const depLists = slicesOf(place.deps, DEPS_MAX);
   const first = depLists.length > 1 || place.needsEntry ? new Draft(dev, rng, null) : draft;
   const grants = caps.map((each): Op => ({ op: 'grant', ...encodeSignedCap(each) }));
   if (place.seq === 0) first.introduce([...grants, { op: 'device', name }]);

@@ -3,7 +3,7 @@
  * doesn't grow with the workspace. Everything else gets a temporary copy, which leaves a new summary.
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, WnError } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import { sleep } from '../../core/retry.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
@@ -121,7 +121,7 @@ export class StorageAccess implements RunnerAccess {
     for (let newest = { index: -1, sinceMs: 0 }; ;) {
       const done = await this.bySummary([path], options.timeoutMs, plan).catch((error: unknown) => {
         if (error instanceof ClaimIsHeld) return error;
-        if (error instanceof WnError && error.code === 'no_quorum' && leftMs() > 0)
+        if (hasCode(error, 'no_quorum') && leftMs() > 0)
           return new ClaimIsHeld(Infinity, newest.index);
         throw error;
       });

@@ -4,6 +4,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { Action, RejectionReason } from '../../consensus/strong/types.js';
+import { effectsOf } from '../../consensus/strong/outcome.js';
 
 export interface StrongFieldWrite {
   readonly node: NodeId;
@@ -17,8 +18,7 @@ const LOST_RACE: ReadonlySet<RejectionReason> = new Set(['index', 'value', 'owne
 export function* strongFieldWrites(ledger: Ledger, upTo: number): Generator<StrongFieldWrite> {
   for (const settled of ledger.effects(0)) {
     if (settled.index > upTo) return;
-    const { outcome } = settled;
-    for (const one of outcome.outcome === 'accepted' ? outcome.effects : []) {
+    for (const one of effectsOf(settled.outcome)) {
       if (one.effect === 'set' && typeof one.path[0] === 'string')
         yield { node: one.node, field: one.path[0], isRefused: false };
     }

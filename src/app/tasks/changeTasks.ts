@@ -61,7 +61,6 @@ export async function addTask(
 }
 
 export async function noteTask(
-  context: Context,
   group: ConsensusClient,
   choice: TaskChoice,
   note: string,
@@ -75,17 +74,16 @@ export async function noteTask(
   const handIn = token === null ? null : prepareHandIn(group, token, choice.timeoutMs);
   await commitNote(group.repository, task, note);
   await handIn?.();
-  return pushed(context, group.repository, task.path, choice.timeoutMs);
+  return pushed(group.context, group.repository, task.path, choice.timeoutMs);
 }
 
 /** Commits all changes on disk, sets the status, sends both, and releases the claim. */
 export async function closeTask(
-  context: Context,
   group: ConsensusClient,
   choice: TaskChoice,
   options: { readonly note: string | undefined; readonly status: string | undefined },
 ): Promise<TaskClosed> {
-  const { repository } = group;
+  const { context, repository } = group;
   const { replica, own } = repository;
   const { timeoutMs } = choice;
   const { task, token } = await chooseTask(group, choice);

@@ -24,6 +24,7 @@ import { branchOfSuccessions } from '../../../sync/storage/publish.js';
 import { runsInSegment } from '../../../sync/storage/reading.js';
 import type { Segment } from '../../../sync/storage/segment.js';
 import { splitEntries } from '../../../sync/storage/slots.js';
+import { effectsOf } from '../../../consensus/strong/outcome.js';
 import {
   asPrevious,
   nameHash,
@@ -149,7 +150,7 @@ export class FollowedSummary {
     const { state, outcome } = evaluation;
     if (state.configuration.index !== this.state.configuration.index)
       throw new SummaryMiss('others decide now');
-    const effects = outcome.outcome === 'accepted' ? outcome.effects : [];
+    const effects = effectsOf(outcome);
     if (effects.some((each) => each.effect === 'claimed' && each.renewal === 0))
       this.lastToken = this.tokenOf(evaluation);
     this.state = state;
