@@ -6,6 +6,7 @@
  * Blog, 2015). The other half is fixed, so that every failure slows the caller down.
  */
 import { WnError, type ErrorCode } from './errors.js';
+import { whenAborted } from './listeners.js';
 import type { Clock, Rng } from './ports.js';
 
 /** Waits for `ms`, or until `signal` is aborted. Never rejects. */
@@ -28,16 +29,21 @@ export function sleep(
 }
 
 /**
- * Waits for `work`, but no longer than `ms`. Unlike a race with `sleep`, it leaves no timer behind
- * that would keep the process alive.
+ * Waits for `work`, but no longer than `ms`, or until `signal` is aborted. Unlike a race with
+ * `sleep`, it leaves no timer behind that would keep the process alive.
  */
 export async function waitAtMost(
   clock: Pick<Clock, 'after'>,
   ms: number,
   work: Promise<unknown>,
+  signal?: AbortSignal,
 ): Promise<void> {
   const timer = new AbortController();
-  await Promise.race([work, sleep(clock, ms, timer.signal)]).finally(() => timer.abort());
+  const forget = whenAborted(signal, () => timer.abort());
+  await Promise.race([work, sleep(clock, ms, timer.signal)]).finally(() => {
+    forget();
+    timer.abort();
+  });
 }
 
 const COMPUTE_MS_MAX = 250;

@@ -6,7 +6,7 @@
  */
 import { utf8 } from '../core/bytes.js';
 import { hashHex } from '../core/model/crypto.js';
-import { WnError } from '../core/errors.js';
+import { errorText, hasCode, WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import { pendingCommitRuns } from '../repo/runs.js';
@@ -126,8 +126,7 @@ export async function importBackupBundle(
   try {
     return await importBundle(bundle, target, { isOwn: true });
   } catch (error) {
-    const ours = error instanceof WnError && ['damage', 'invalid'].includes(error.code);
-    throw ours ? damagedBackup(error) : error;
+    throw hasCode(error, 'damage', 'invalid') ? damagedBackup(error) : error;
   }
 }
 
@@ -157,14 +156,14 @@ function parseHead(payload: Uint8Array): BackupHeader {
     if (parsed !== null)
       return { config: parsed, joining: joining && parseJoinCredentials(joining) };
   } catch (error) {
-    if (error instanceof Error) throw damagedBackup(error);
+    throw damagedBackup(error);
   }
   throw damagedBackup();
 }
 
-function damagedBackup(cause?: Error): WnError {
+function damagedBackup(cause?: unknown): WnError {
   return new WnError('damage', 'this backup is damaged or cut short', {
     hint: 'nothing was restored; copy the file again, or use an older backup',
-    ...(cause === undefined ? {} : { cause, details: { why: cause.message } }),
+    ...(cause === undefined ? {} : { cause, details: { why: errorText(cause) } }),
   });
 }

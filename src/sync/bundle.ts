@@ -10,7 +10,7 @@
  * DONE has counts and the digest of everything before it.
  */
 import { concat, equalBytes, utf8 } from '../core/bytes.js';
-import { isDamagedIndexError, WnError } from '../core/errors.js';
+import { isDamagedDataError, WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX, SYNC_REJECTED_MAX } from '../core/limits.js';
 import { NEWEST_FORMAT } from '../core/model/op.js';
@@ -65,13 +65,10 @@ async function* bundleFrames(
   since: readonly AdvertisedLogHead[],
 ): AsyncGenerator<PackedFrame, void, undefined> {
   const opening = encodeMessage({ type: 'bundle', workspace: source.workspace });
-  for (const frame of [opening, ...encodeHavePages(vectorOf(since), null)]) {
-    yield { frame, commits: 0, blobs: 0 };
-  }
+  const packed = (frame: Uint8Array): PackedFrame => ({ frame, commits: 0, blobs: 0 });
+  yield* [opening, ...encodeHavePages(vectorOf(since), null)].map(packed);
   yield* packRuns(source.since(since));
-  for await (const { frame } of readStrongLogFrames(source.strong, 0)) {
-    yield { frame, commits: 0, blobs: 0 };
-  }
+  for await (const { frame } of readStrongLogFrames(source.strong, 0)) yield packed(frame);
   for await (const hash of source.blobsSince(since)) yield* packBlobs(source, [hash]);
 }
 
@@ -105,8 +102,7 @@ export async function importBundle(
     for await (const frame of records(chunks)) await reader.take(frame);
     if (reader.stage !== 'done') throw damaged('it is cut short');
   } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage' || isDamagedIndexError(error))
-      throw error;
+    if (!isDamagedDataError(error)) throw error;
     await intake.flush();
     const { added, blobs } = intake;
     const kept = added === 1 ? '1 commit' : `${added} commits`;

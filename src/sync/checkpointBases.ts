@@ -6,6 +6,8 @@
  * A base never changes, so several processes can use it. Only the newest bases stay.
  */
 import { toHex, utf8 } from '../core/bytes.js';
+import { getOrInsert, setBounded } from '../core/collections.js';
+import { parseJson } from '../core/encoding/json.js';
 import { orNull, WnError } from '../core/errors.js';
 import { SYNC_CHECKPOINT_FILE_BYTES_MAX } from '../core/limits.js';
 import { semaphore } from '../core/pool.js';
@@ -39,9 +41,7 @@ export interface BasedVector {
 const byStorage = new WeakMap<BaseStorage, CheckpointBases>();
 
 export function checkpointBasesOf(storage: BaseStorage): CheckpointBases {
-  const bases = byStorage.get(storage) ?? new CheckpointBases(storage);
-  byStorage.set(storage, bases);
-  return bases;
+  return getOrInsert(byStorage, storage, () => new CheckpointBases(storage));
 }
 
 class CheckpointBases {
@@ -76,7 +76,9 @@ class CheckpointBases {
   private async findOrWrite(vector: HeadsVector): Promise<BasedVector> {
     const { storage } = this;
     const paths = await storage.list(FOLDER);
-    const names = paths.map((path) => path.slice(FOLDER.length + 1)).filter(isBaseName);
+    const names = paths
+      .map((path) => path.slice(FOLDER.length + 1))
+      .filter((name) => NAME.test(name));
     const newest = names.at(-1);
     if (newest !== undefined) this.get(newest);
     const near = this.nearTo(vector);
@@ -94,22 +96,16 @@ class CheckpointBases {
   }
 
   private read(name: string): HeadsVector | null {
-    if (!isBaseName(name)) return null;
-    const bytes = this.storage.readSync(pathOf(name), 0, SYNC_CHECKPOINT_FILE_BYTES_MAX);
-    const vector = bytes && orNull(() => decodeHeadsJson(readJsonObject(bytes)['have']));
+    if (!NAME.test(name)) return null;
+    const { have } = readCheckpointFile(this.storage, pathOf(name));
+    const vector = orNull(() => decodeHeadsJson(have));
     return vector !== null && name.endsWith(shortHash(vector)) ? vector : null;
   }
 
   private noteUse(name: string, vector: HeadsVector): void {
-    const { loaded } = this;
-    loaded.delete(name);
-    const [oldest] = loaded.set(name, vector).keys();
-    if (loaded.size > BASES_IN_MEMORY_MAX) loaded.delete(oldest!);
+    this.loaded.delete(name);
+    setBounded(this.loaded, name, vector, BASES_IN_MEMORY_MAX);
   }
-}
-
-function isBaseName(name: string): boolean {
-  return NAME.test(name);
 }
 
 function shortHash(vector: HeadsVector): string {
@@ -120,13 +116,13 @@ function pathOf(name: string): Path {
   return `${FOLDER}/${name}`;
 }
 
-/** Throws `invalid`. */
-export function readJsonObject(bytes: Uint8Array): Record<string, unknown> {
-  try {
-    return (JSON.parse(Buffer.from(bytes).toString('utf8')) ?? {}) as Record<string, unknown>;
-  } catch (cause) {
-    throw new WnError('invalid', 'a checkpoint that is no JSON', { cause });
-  }
+/** The fields of a checkpoint or a base. A missing or damaged file has none. */
+export function readCheckpointFile(
+  storage: Pick<Storage, 'readSync'>,
+  path: Path,
+): Record<string, unknown> {
+  const bytes = storage.readSync(path, 0, SYNC_CHECKPOINT_FILE_BYTES_MAX);
+  return (parseJson(bytes) ?? {}) as Record<string, unknown>;
 }
 
 export function encodeHeadsJson(vector: HeadsVector): unknown {

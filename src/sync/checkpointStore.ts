@@ -4,18 +4,17 @@
  * each device. A lost or wrong checkpoint costs only a round trip.
  */
 import { fromHex, toHex, utf8 } from '../core/bytes.js';
-import { orNull, WnError } from '../core/errors.js';
+import { orNull, rethrowIfBug } from '../core/errors.js';
 import type { DeviceId } from '../core/model/ids.js';
-import { SYNC_CHECKPOINT_FILE_BYTES_MAX } from '../core/limits.js';
 import type { Path } from '../core/ports.js';
 import {
   CHECKPOINT_LOGS_MAX,
   checkpointBasesOf,
-  type BaseStorage,
-  encodeHeadsJson,
   decodeHeadsJson,
-  readJsonObject,
+  encodeHeadsJson,
   isHex,
+  readCheckpointFile,
+  type BaseStorage,
 } from './checkpointBases.js';
 import {
   applyDifference,
@@ -52,10 +51,10 @@ export class CheckpointStore {
     this.changed.set(peer, checkpoint);
   }
 
-  /** Writes changed checkpoints, if the disk allows it. */
+  /** Writes changed checkpoints, if the disk allows it: a copy on a read-only disk can still send. */
   async save(): Promise<void> {
     for (const [device, checkpoint] of this.changed)
-      await this.write(device, checkpoint).catch(ignoreDiskError);
+      await this.write(device, checkpoint).catch(rethrowIfBug);
     this.changed.clear();
   }
 
@@ -83,11 +82,6 @@ export class CheckpointStore {
     const kept = withoutLogs(vector, new Set(gone.map(String)));
     return applyDifference(kept, decodeHeadsJson(changed));
   }
-}
-
-/** Ignores errors: a copy on a read-only disk can still send. */
-function ignoreDiskError(error: unknown): void {
-  if (!(error instanceof WnError)) throw error;
 }
 
 /** Returns the path of the checkpoint that the answering side keeps for a calling device. */
@@ -120,8 +114,7 @@ interface StoredCheckpoint {
 
 /** Returns null if the file is missing or unreadable. */
 function readStored(storage: ReadableStorage, path: Path): StoredCheckpoint | null {
-  const bytes = storage.readSync(path, 0, SYNC_CHECKPOINT_FILE_BYTES_MAX);
-  const fields = (bytes && orNull(() => readJsonObject(bytes))) ?? {};
+  const fields = readCheckpointFile(storage, path);
   const { device, version, credential } = fields;
   const isSound = isHex(device, 64) && typeof version === 'number' && isHex(credential);
   return isSound ? { device, version, credential, fields } : null;

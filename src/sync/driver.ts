@@ -3,7 +3,7 @@
  * bytes. Reading never waits for writing, so two sides with much to send can't block each other.
  * The session's credit limits the queues.
  */
-import { assert, orNull, WnError } from '../core/errors.js';
+import { assert, errorText, orNull, WnError } from '../core/errors.js';
 import {
   SYNC_ADMISSION_MS,
   SYNC_CLOSE_MS,
@@ -17,7 +17,7 @@ import { troubleIn } from './session/fileNotices.js';
 import { decodeMessage, NONCE_BYTES, peekMessageType, SYNC_VERSIONS } from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
 import { SyncSession } from './session/session.js';
-import type { AdvertisedLogHead, SyncStore, StrongRecordBatch } from './session/store.js';
+import type { AdvertisedLogHead, SyncStore } from './session/store.js';
 import { SilenceTimer } from '../core/silenceTimer.js';
 import { ChunkFlow } from './chunkFlow.js';
 import type { ChunkShare } from './session/chunkReservations.js';
@@ -38,16 +38,6 @@ const SIGNS_FOR_EARLIER_VERSIONS_MAX = SYNC_UNKNOWN_FRAMES_MAX / 2;
 const UNSENT_ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 const BYTES_PER_QUEUED_FRAME = 512;
 const ANSWER_TYPES: readonly unknown[] = ['offer', 'fetch', 'confirmed'];
-
-type EffectWithResult =
-  | 'send'
-  | 'ingest'
-  | 'keep'
-  | 'readStrong'
-  | 'takeStrong'
-  | 'readBranches'
-  | 'takeBranches'
-  | 'spread';
 
 /** Runs a session to its end and closes the channel. Throws only for bugs. */
 export async function runSync(
@@ -117,10 +107,10 @@ class Drive {
     const sharesUploads = options.sharesUploads === true || options.mode === 'follow';
     this.uploads = sharesUploads ? store.uploads?.join() : undefined;
     this.session = new SyncSession({
+      ...options,
       store,
       downloads: this.downloads,
       uploads: this.uploads,
-      mode: options.mode,
       peer: channel.peer,
       expected: options.expected ?? null,
       likely: options.likely ?? null,
@@ -128,15 +118,7 @@ class Drive {
       nonce: ports.rng.bytes(NONCE_BYTES),
       versions: options.versions ?? SYNC_VERSIONS,
       wantsBlobs: options.wantsBlobs ?? true,
-      withoutStrongLog: options.withoutStrongLog ?? false,
-      isInProcess: options.isInProcess,
-      about: options.about,
-      ownFiles: options.ownFiles,
       mayFollow: options.live !== undefined,
-      sharesCommits: options.sharesCommits,
-      feedsAnchor: options.feedsAnchor,
-      vouchRequest: options.vouchRequest,
-      voucher: options.voucher,
       fetching: store.sources && {
         sources: store.sources,
         isFrameArriving: () => this.activity() !== this.activityAtFrame,
@@ -175,111 +157,88 @@ class Drive {
   }
 
   private perform(effect: SyncEffect): void {
-    const { store } = this;
+    const { store, options } = this;
     switch (effect.do) {
       case 'send':
         if (this.outbox.length === 0) this.answerBytes = 0;
         if (ANSWER_TYPES.includes(peekMessageType(effect.frame)))
           this.answerBytes += BYTES_PER_QUEUED_FRAME + effect.frame.byteLength;
         this.outbox.push(effect.frame);
-        void this.send();
-        return;
+        return void this.send();
       case 'ingest':
-        void this.work(
+        return void this.work(
           () => store.ingest(effect.runs),
           (result) => ({ on: 'ingested', result }),
         );
-        return;
       case 'keep':
-        void this.work(
+        return void this.work(
           () => store.writeBlobs(effect.chunks),
           (refused) => ({ on: 'kept', refused }),
         );
-        return;
       case 'readStrong': {
         const { after } = effect;
         // If the strong log can't be read here, the peer gets none of it. The session continues,
         // since the peer isn't at fault.
-        const read = (batch?: StrongRecordBatch): SyncEvent => {
-          return { on: 'strongRead', after, records: batch?.records ?? [] };
-        };
-        void this.work(
+        return void this.work(
           () => store.strong!.read(after, effect.upTo),
-          read,
-          () => read(),
+          ({ records }) => ({ on: 'strongRead', after, records }),
+          () => ({ on: 'strongRead', after, records: [] }),
         );
-        return;
       }
       case 'takeStrong':
-        void this.work(
+        return void this.work(
           () => store.strong!.take(effect.after, effect.records, effect.isWithoutCommits),
           (taken) => ({ on: 'tookStrong', ...taken }),
           (error) => ({ on: 'strongFailed', error }),
         );
-        return;
       case 'readBranches':
-        void this.work(
+        return void this.work(
           () => store.strong!.forks!.branches(effect.shared),
           (branches) => ({ on: 'branchesRead', branches }),
           () => ({ on: 'branchesRead', branches: [] }),
         );
-        return;
-      case 'takeBranches': {
-        const stored = (): SyncEvent => ({ on: 'tookBranches' });
-        const { branches, isWithoutCommits } = effect;
-        void this.work(() => store.strong!.forks!.take(branches, isWithoutCommits), stored, stored);
-        return;
-      }
+      case 'takeBranches':
+        return void this.work(
+          () => store.strong!.forks!.take(effect.branches, effect.isWithoutCommits),
+          () => ({ on: 'tookBranches' }),
+          () => ({ on: 'tookBranches' }),
+        );
       case 'spread':
-        void this.work(
-          () => this.options.voucher!.spread(effect.caller, effect.chunks),
+        return void this.work(
+          () => options.voucher!.spread(effect.caller, effect.chunks),
           (anchors) => ({ on: 'spread', anchors }),
           () => ({ on: 'spread', anchors: [] }),
         );
-        return;
-      default:
-        this.notify(effect);
+      case 'noteVouch':
+        return options.vouchRequest?.onVouch(effect.vouch);
+      case 'noteConfirmation':
+        return options.live?.confirmed?.(effect.confirmation);
+      case 'reportFork':
+        this.forks.push(effect.evidence);
+        return store.forks?.note(effect.evidence);
+      case 'noteFork':
+        return store.forks?.note(effect.log);
+      case 'remember':
+        return store.remember(effect.peer, effect.checkpoint);
+      case 'settled':
+        return this.follow(effect.outcome, effect.peerHolds);
+      case 'moved':
+        return options.live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
+      case 'peerFiles':
+        return options.live?.peerFiles?.(effect.trouble);
+      case 'end':
+        return this.end(effect.outcome);
     }
   }
 
-  /** Performs the effects that have no result. */
-  private notify(effect: Exclude<SyncEffect, { readonly do: EffectWithResult }>): void {
-    const { store } = this;
-    switch (effect.do) {
-      case 'noteVouch':
-        this.options.vouchRequest?.onVouch(effect.vouch);
-        return;
-      case 'noteConfirmation':
-        this.options.live?.confirmed?.(effect.confirmation);
-        return;
-      case 'reportFork':
-        this.forks.push(effect.evidence);
-        store.forks?.note(effect.evidence);
-        return;
-      case 'noteFork':
-        store.forks?.note(effect.log);
-        return;
-      case 'remember':
-        store.remember(effect.peer, effect.checkpoint);
-        return;
-      case 'settled':
-        this.follow(effect.outcome, effect.peerHolds);
-        return;
-      case 'moved':
-        this.options.live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
-        return;
-      case 'peerFiles':
-        this.options.live?.peerFiles?.(effect.trouble);
-        return;
-      case 'end':
-        this.outcome = effect.outcome;
-        this.isAwaitingFiles = this.options.awaitsFiles !== undefined && mayHaveNews(this.outcome);
-        this.stopWatching();
-        // Sends the last frames, but not for long: the peer may have stopped reading.
-        this.cancelTimer = this.ports.clock.after(SYNC_CLOSE_MS, () => this.close());
-        if (this.broken) this.close();
-        else void this.send();
-    }
+  private end(outcome: SyncOutcome): void {
+    this.outcome = outcome;
+    this.isAwaitingFiles = this.options.awaitsFiles !== undefined && mayHaveNews(outcome);
+    this.stopWatching();
+    // Sends the last frames, but not for long: the peer may have stopped reading.
+    this.cancelTimer = this.ports.clock.after(SYNC_CLOSE_MS, () => this.close());
+    if (this.broken) this.close();
+    else void this.send();
   }
 
   private follow(outcome: SyncOutcome, peerHolds: () => readonly AdvertisedLogHead[]): void {
@@ -303,7 +262,7 @@ class Drive {
         else this.feed({ on: 'frame', frame });
       }
     } catch (error) {
-      why = reason(error);
+      why = errorText(error);
     }
     this.feed({ on: 'closed', why });
   }
@@ -375,7 +334,7 @@ class Drive {
       }
     } catch (error) {
       this.broken = true;
-      this.waitForReason(reason(error));
+      this.waitForReason(errorText(error));
     }
     this.sending = false;
     if (this.outcome !== null) this.close();
@@ -508,30 +467,15 @@ class Drive {
   private async untilPeerCloses(): Promise<void> {
     const { awaitsFiles, idleMs = SYNC_IDLE_MS, signal } = this.options;
     awaitsFiles?.();
-    let stop = (): void => undefined;
-    const aborted = new Promise<void>((resolve) => (stop = resolve));
-    signal?.addEventListener('abort', stop);
-    if (signal?.aborted !== true)
-      await waitAtMost(this.ports.clock, idleMs, Promise.race([this.reading, aborted]));
-    signal?.removeEventListener('abort', stop);
+    await waitAtMost(this.ports.clock, idleMs, this.reading, signal);
   }
 
   private finish(ms: number): void {
     const { outcome, bytes, frames, forks, downloads, uploads } = this;
     assert(outcome !== null, 'the channel was closed before the session had an outcome');
-    this.hangUp(() =>
-      this.resolve({
-        ...outcome,
-        ok: outcome.error === null,
-        version: this.session.version,
-        bytes,
-        frames,
-        ms,
-        forks,
-        downloads,
-        uploads,
-      }),
-    );
+    const counts = { bytes, frames, ms, forks, downloads, uploads };
+    const { version } = this.session;
+    this.hangUp(() => this.resolve({ ...outcome, ...counts, ok: outcome.error === null, version }));
   }
 
   /** Closes the channel and rejects, after a bug in this program. */
@@ -560,8 +504,4 @@ class Drive {
 /** Whether the peer writes files after this session, or tries again what has failed before. */
 function mayHaveNews({ error, sent, blobsSent, peerFiles }: SyncOutcome): boolean {
   return error === null && (sent + blobsSent > 0 || peerFiles !== undefined);
-}
-
-function reason(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

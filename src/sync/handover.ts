@@ -8,12 +8,13 @@ import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
 import type { Rng, SecureChannel, Clock } from '../core/ports.js';
 import type { SyncClockAndRng } from './driver.js';
 import {
+  ANY_WORKSPACE,
   decodeMessage,
   encodeMessage,
   NONCE_BYTES,
   SYNC_VERSIONS,
   type HelloMessage,
-  ANY_WORKSPACE,
+  type SyncMessage,
 } from './session/frames.js';
 import { channelWithReplay, sendErrorAndClose, type Greeting } from './session/readHello.js';
 import {
@@ -50,12 +51,8 @@ export async function greetForPurpose(
 ): Promise<AdmittedChannel> {
   const config = greetingConfig(store, channel, rng.bytes(NONCE_BYTES), expected);
   try {
-    const answer = await sendAndRead(
-      channel,
-      [encodeMessage(makeHello(config, purpose))],
-      clock,
-      timeoutMs,
-    );
+    const hello = encodeMessage(makeHello(config, purpose));
+    const answer = await sendAndRead(channel, [hello], clock, timeoutMs);
     const device = answererOf(answer.frame, config, purpose);
     return { channel: channelWithReplay(channel, [], answer.rest), device };
   } catch (error) {
@@ -130,19 +127,16 @@ function answererOf(
   purpose: HelloMessage['mode'],
 ): DeviceId {
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
-  if (message?.type === 'error') {
-    // Older versions answer this if they don't know the purpose.
-    if (message.code === 'protocol') {
-      const hint = 'nothing was changed; update wn on the other side (see wn help update)';
-      throw refusalError('version', 'wn on the other side is too old for this', hint);
-    }
-    throw refusedByPeerError(message.code, message.text);
+  // Older versions answer this if they don't know the purpose.
+  if (message?.type === 'error' && message.code === 'protocol') {
+    const hint = 'nothing was changed; update wn on the other side (see wn help update)';
+    throw refusalError('version', 'wn on the other side is too old for this', hint);
   }
-  if (message?.type !== 'hello') throw new WnError('invalid', 'a message before the greeting');
-  admitAndPickVersion(config, message);
-  if (message.mode !== purpose)
+  const hello = asHello(message);
+  admitAndPickVersion(config, hello);
+  if (hello.mode !== purpose)
     throw new WnError('invalid', 'an answer that doesn’t match the question');
-  return message.device;
+  return hello.device;
 }
 
 /** Admits a caller, or refuses it and throws the reason. */
@@ -203,20 +197,16 @@ export async function discoverWorkspace(
   });
   try {
     const { frame, rest } = await sendAndRead(channel, [hello], clock, timeoutMs);
-    return {
-      workspace: workspaceIn(frame),
-      hello,
-      channel: channelWithReplay(channel, [frame], rest),
-    };
+    const { workspace } = asHello(decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES));
+    return { workspace, hello, channel: channelWithReplay(channel, [frame], rest) };
   } catch (error) {
     await channel.close();
     throw error;
   }
 }
 
-function workspaceIn(answer: Uint8Array): WorkspaceId {
-  const message = decodeMessage(answer, SYNC_UNPROVEN_FRAME_BYTES);
-  if (message?.type === 'hello') return message.workspace;
+function asHello(message: SyncMessage | null): HelloMessage {
+  if (message?.type === 'hello') return message;
   if (message?.type === 'error') throw refusedByPeerError(message.code, message.text);
   throw new WnError('invalid', 'a message before the greeting');
 }

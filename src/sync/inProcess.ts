@@ -3,6 +3,7 @@
  * the same as over any other transport.
  */
 import { WnError } from '../core/errors.js';
+import { Waiters } from '../core/listeners.js';
 import type { DeviceId } from '../core/model/ids.js';
 import { SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import type { SecureChannel } from '../core/ports.js';
@@ -16,17 +17,15 @@ class Pipe {
   private readonly queue: Uint8Array[] = [];
   private bytes = 0;
   private ended = false;
-  private wakeReader: () => void = () => undefined;
-  private wakeSenders: (() => void)[] = [];
+  private readonly reader = new Waiters();
+  private readonly senders = new Waiters();
 
   async send(frame: Uint8Array): Promise<void> {
     if (this.ended) throw new WnError('unreachable', 'the channel is closed');
     this.queue.push(frame);
     this.bytes += frame.byteLength;
-    this.wakeReader();
-    while (this.bytes > SYNC_FRAME_BYTES_MAX && !this.ended) {
-      await new Promise<void>((wake) => this.wakeSenders.push(wake));
-    }
+    this.reader.wakeAll();
+    while (this.bytes > SYNC_FRAME_BYTES_MAX && !this.ended) await this.senders.wait();
   }
 
   async *frames(): AsyncGenerator<Uint8Array> {
@@ -34,12 +33,12 @@ class Pipe {
       const frame = this.queue.shift();
       if (frame !== undefined) {
         this.bytes -= frame.byteLength;
-        this.release();
+        this.senders.wakeAll();
         yield frame;
       } else if (this.ended) {
         return;
       } else {
-        await new Promise<void>((wake) => (this.wakeReader = wake));
+        await this.reader.wait();
       }
     }
   }
@@ -47,12 +46,8 @@ class Pipe {
   /** Ends the stream; queued frames still arrive. */
   end(): void {
     this.ended = true;
-    this.wakeReader();
-    this.release();
-  }
-
-  private release(): void {
-    for (const wake of this.wakeSenders.splice(0)) wake();
+    this.reader.wakeAll();
+    this.senders.wakeAll();
   }
 }
 
@@ -69,10 +64,9 @@ export function inMemoryChannelPair(
     peer,
     frames: () => from.frames(),
     send: (frame) => to.send(frame),
-    close: () => {
+    close: async () => {
       to.end();
       from.end();
-      return Promise.resolve();
     },
   });
   return [end(nearPeer, out, back), end(farPeer, back, out)];

@@ -3,6 +3,7 @@
  * meanwhile, because a replica shows changes before they are on disk. Waiting readers go before the
  * next writer, which starts in a new task.
  */
+import { Waiters } from '../core/listeners.js';
 import type { Clock } from '../core/ports.js';
 import { semaphore } from '../core/pool.js';
 import { sleep } from '../core/retry.js';
@@ -10,7 +11,7 @@ import { sleep } from '../core/retry.js';
 export class ReadWriteLock {
   private readonly oneAtATime = semaphore(1);
   private writing = false;
-  private readers: (() => void)[] = [];
+  private readonly readers = new Waiters();
 
   constructor(private readonly clock: Pick<Clock, 'after'>) {}
 
@@ -23,7 +24,7 @@ export class ReadWriteLock {
         return await work();
       } finally {
         this.writing = false;
-        for (const wake of this.readers.splice(0)) wake();
+        this.readers.wakeAll();
       }
     });
   }
@@ -33,6 +34,6 @@ export class ReadWriteLock {
    * disk.
    */
   async reading(): Promise<void> {
-    while (this.writing) await new Promise<void>((resolve) => this.readers.push(resolve));
+    while (this.writing) await this.readers.wait();
   }
 }

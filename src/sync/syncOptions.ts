@@ -4,10 +4,10 @@ import type { Clock, Rng } from '../core/ports.js';
 import type { ChunkShare } from './session/chunkReservations.js';
 import type { SyncOutcome } from './session/effects.js';
 import type { FileTrouble } from './session/fileNotices.js';
-import type { AboutMessage, SyncMode } from './session/frames.js';
+import type { SyncMode } from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
+import type { SessionOptions } from './session/sessionConfig.js';
 import type { AdvertisedLogHead } from './session/store.js';
-import type { RoutingConfig } from './session/routing.js';
 import type { Confirmation } from './session/vouching.js';
 
 export interface SyncClockAndRng {
@@ -15,7 +15,7 @@ export interface SyncClockAndRng {
   readonly rng: Rng;
 }
 
-export interface SyncOptions extends Omit<RoutingConfig, 'fetching'> {
+export interface SyncOptions extends SessionOptions {
   /** The dialler's mode, or `answer`. */
   readonly mode: SyncMode | 'answer';
   /** The device named in the remote's address, for channels that prove no identity. */
@@ -26,16 +26,8 @@ export interface SyncOptions extends Omit<RoutingConfig, 'fetching'> {
   readonly hello?: Uint8Array;
   /** If false, chunks of large files are fetched only when needed. */
   readonly wantsBlobs?: boolean;
-  /** If true, only commits and chunks are exchanged. */
-  readonly withoutStrongLog?: boolean;
-  /** Set on both sides if frames never leave this process. Digests then leave out the content. */
-  readonly isInProcess?: boolean;
   /** Leaves out chunks that another session sends to another anchor. Always so while following. */
   readonly sharesUploads?: boolean;
-  /** Describes this side to the peer. Left out if this process runs both sides. */
-  readonly about?: () => AboutMessage;
-  /** What this side couldn't write. */
-  readonly ownFiles?: () => FileTrouble | null;
   /**
    * Makes a session that has sent something last until the peer has written its files, and has said
    * how that went. Called when that wait begins.

@@ -6,7 +6,7 @@ import {
 } from '../../src/core/encoding/canonical.js';
 import { SYNC_CLOSE_MS, SYNC_IDLE_MS } from '../../src/core/limits.js';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
-import { refusalCodeOf } from '../../src/sync/session/refusal.js';
+import { errorMessageOf } from '../../src/sync/session/refusal.js';
 import { exchange, linked, seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
@@ -114,7 +114,7 @@ describe('fuzzed sessions', () => {
         number === target ? mutate(frame, chance) : [frame],
       );
       for (const { error } of reports) {
-        const how = error === null ? 'ok' : refusalCodeOf(error);
+        const how = error === null ? 'ok' : errorMessageOf(error).code;
         endings.set(how, (endings.get(how) ?? 0) + 1);
       }
       const [a, b] = stores;

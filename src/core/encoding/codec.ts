@@ -141,26 +141,32 @@ type Tagged<Tag extends string, Of extends Variants> = {
 
 /**
  * Records of several kinds, told apart by the field `tag`. A list begins with its kind's number:
- * the position in the table, counted from `first`.
+ * the position in the table, counted from `first`. At a kind in `jumps`, the count goes on from the
+ * number given there.
  */
 export function union<Tag extends string, Of extends Variants>(
   what: string,
   tag: Tag,
   variants: Of,
   first = 0,
-): Codec<Tagged<Tag, Of>> {
-  const names = Object.keys(variants);
-  const kinds = Object.entries(variants).map(([name, fields]) =>
-    places(`${name} (${what})`, fields, { [tag]: name }),
-  );
+  jumps: Partial<Record<keyof Of, number>> = {},
+): Codec<Tagged<Tag, Of>> & { readonly kindOf: (number: number) => keyof Of | undefined } {
+  const names: string[] = [];
+  const kinds: ReturnType<typeof places>[] = [];
+  for (const [name, fields] of Object.entries(variants)) {
+    const number = jumps[name] ?? Math.max(first, names.length);
+    names[number] = name;
+    kinds[number] = places(`${name} (${what})`, fields, { [tag]: name });
+  }
   return {
+    kindOf: (number) => names[number],
     encode(value) {
-      const kind = names.indexOf(value[tag] as string);
-      return kinds[kind]?.put([first + kind], value) ?? unknown(what);
+      const number = names.indexOf(value[tag] as string);
+      return kinds[number]?.put([number], value) ?? unknown(what);
     },
     decode(value) {
-      const kind = asUint(asArray(value, what)[0], `kind of ${what}`) - first;
-      return (kinds[kind]?.take(value) ?? unknown(what)) as Tagged<Tag, Of>;
+      const number = asUint(asArray(value, what)[0], `kind of ${what}`);
+      return (kinds[number]?.take(value) ?? unknown(what)) as Tagged<Tag, Of>;
     },
   };
 }

@@ -2,6 +2,8 @@
  * Searches the local network for members of a workspace. The amount of memory is limited whatever
  * arrives: outsiders are only counted. Dialling proves the device later.
  */
+import { pushTo } from '../../core/collections.js';
+import { whenAborted } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import {
   LAN_EXTRA_PEERS_COUNTED_MAX,
@@ -73,14 +75,14 @@ export async function searchLan(
     cancel();
     cancel = clock.after(look.complete ? 0 : Math.min(leftMs, LAN_QUIET_MS), settle);
   };
-  signal?.addEventListener('abort', settle, { once: true });
+  const forget = whenAborted(signal, settle);
   try {
     const stop = await network.browse(seen);
-    if (signal?.aborted !== true) await settled;
+    await settled;
     stop();
   } finally {
     cancel();
-    signal?.removeEventListener('abort', settle);
+    forget();
   }
   return look.result;
 }
@@ -113,9 +115,7 @@ export class LanSearchCollector {
       return false;
     }
     this.known.add(name);
-    const endpoints = this.endpoints.get(device) ?? [];
-    endpoints.push({ host: sighting.host, port: sighting.port });
-    this.endpoints.set(device, endpoints);
+    pushTo(this.endpoints, device, { host: sighting.host, port: sighting.port });
     return true;
   }
 

@@ -4,8 +4,9 @@
  * when they start, so the search only has to ask again to learn who has left.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { LAN_SEARCH_MS_MAX } from '../../core/limits.js';
+import { onAbort, Waiters } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock, LocalNetwork, ReceivedAnnouncement, Rng } from '../../core/ports.js';
 import { randomBelow, sleep } from '../../core/retry.js';
@@ -42,7 +43,7 @@ export class Neighbourhood {
   /** Why the last search couldn't begin. */
   error: WnError | null = null;
   private readonly heard = new Map<string, Heard>();
-  private readonly waiters = new Set<() => void>();
+  private readonly waiters = new Waiters();
   private readonly asking: BackgroundTask;
   private readonly closing = new AbortController();
   private members: readonly DeviceId[] = [];
@@ -78,17 +79,9 @@ export class Neighbourhood {
   async endpointsOf(device: DeviceId, signal: AbortSignal): Promise<readonly LanEndpoint[]> {
     const isOver = (): boolean =>
       signal.aborted || !(this.isAsking || this.mustAsk) || this.sightingsOf(device).length > 0;
-    await new Promise<void>((resolve) => {
-      const check = (): void => {
-        if (!isOver()) return;
-        this.waiters.delete(check);
-        signal.removeEventListener('abort', check);
-        resolve();
-      };
-      this.waiters.add(check);
-      signal.addEventListener('abort', check);
-      check();
-    });
+    const forget = onAbort(signal, () => this.waiters.wakeAll());
+    while (!isOver()) await this.waiters.wait();
+    forget();
     return this.sightingsOf(device).map(({ host, port }) => ({ host, port }));
   }
 
@@ -109,7 +102,7 @@ export class Neighbourhood {
     const isFresh = times.length > 0 && times.every((heardMs) => askedMs - heardMs < QUIET_MS);
     if (this.mustAsk || this.error !== null || !isFresh) {
       [this.mustAsk, this.isAsking] = [false, true];
-      this.error = await this.listen();
+      this.error = await this.listen().then(() => null, rethrowIfBug);
       if (this.error === null) await sleep(clock, LAN_SEARCH_MS_MAX, this.closing.signal);
       if (!this.closing.signal.aborted) this.forgetSilent(askedMs);
       this.endAsking();
@@ -117,17 +110,11 @@ export class Neighbourhood {
     return this.error === null ? QUIET_MS + randomBelow(rng, QUIET_MS) : RETRY_MS;
   }
 
-  private async listen(): Promise<WnError | null> {
+  private async listen(): Promise<void> {
     this.stopListening();
     this.stopListening = () => undefined;
-    try {
-      const network = await this.host.network();
-      this.stopListening = await network.browse((sighting) => this.hear(sighting));
-      return null;
-    } catch (error) {
-      if (error instanceof WnError) return error;
-      throw error;
-    }
+    const network = await this.host.network();
+    this.stopListening = await network.browse((sighting) => this.hear(sighting));
   }
 
   private hear(sighting: ReceivedAnnouncement): void {
@@ -170,11 +157,11 @@ export class Neighbourhood {
   private report(device: DeviceId): void {
     const networks = this.sightingsOf(device).map(({ network = '' }) => network);
     this.host.changed(device, [...new Set(networks)]);
-    for (const check of [...this.waiters]) check();
+    this.waiters.wakeAll();
   }
 
   private endAsking(): void {
     this.isAsking = false;
-    for (const check of [...this.waiters]) check();
+    this.waiters.wakeAll();
   }
 }

@@ -35,14 +35,9 @@ export type MailAnswer =
   /** The relay's disk failed, and nothing was acknowledged. */
   | { readonly type: 'failed' };
 
-interface Box {
-  bytes: number;
-  /** Oldest first. */
-  items: readonly MailItemInfo[];
-}
-
 export class MailboxStore {
-  private readonly boxes = new Map<string, Box>();
+  /** The items of each mailbox that has any, oldest first. */
+  private readonly boxes = new Map<string, readonly MailItemInfo[]>();
   private total = 0;
 
   constructor(
@@ -68,7 +63,7 @@ export class MailboxStore {
       case 'put':
         return this.put(box, request.bytes, nowMs);
       case 'list':
-        return { type: 'items', items: this.boxes.get(box)?.items ?? [] };
+        return { type: 'items', items: this.itemsOf(box) };
       case 'get': {
         const info = this.find(box, request.item);
         return { type: 'item', bytes: info ? await this.storage.read(pathOf(box, info)) : null };
@@ -87,11 +82,11 @@ export class MailboxStore {
   }
 
   private async put(box: string, bytes: Uint8Array, nowMs: number): Promise<MailAnswer> {
-    const { bytes: held, items } = this.boxes.get(box) ?? { bytes: 0, items: [] };
+    const items = this.itemsOf(box);
     const size = bytes.byteLength;
     const full =
       items.length >= MAILBOX_ITEMS_MAX ||
-      held + size > MAILBOX_BYTES_MAX ||
+      items.reduce((sum, item) => sum + item.bytes, size) > MAILBOX_BYTES_MAX ||
       this.total + size > this.roomBytes;
     if (full) return { type: 'full' };
     const info = { id: toHex(this.rng.bytes(ITEM_ID_BYTES)), bytes: size, atMs: nowMs };
@@ -107,15 +102,17 @@ export class MailboxStore {
     return { type: 'stored', item: info.id };
   }
 
+  private itemsOf(box: string): readonly MailItemInfo[] {
+    return this.boxes.get(box) ?? [];
+  }
+
   private find(box: string, id: string): MailItemInfo | undefined {
-    return this.boxes.get(box)?.items.find((item) => item.id === id);
+    return this.itemsOf(box).find((item) => item.id === id);
   }
 
   private async expire(box: string, nowMs: number): Promise<void> {
-    const items = this.boxes.get(box)?.items ?? [];
-    for (const info of items.filter(({ atMs }) => atMs + MAILBOX_KEPT_MS <= nowMs)) {
-      await this.remove(box, info);
-    }
+    for (const info of this.itemsOf(box))
+      if (info.atMs + MAILBOX_KEPT_MS <= nowMs) await this.remove(box, info);
   }
 
   private async remove(box: string, info: MailItemInfo): Promise<void> {
@@ -124,19 +121,16 @@ export class MailboxStore {
   }
 
   private enter(box: string, info: MailItemInfo): void {
-    const { bytes, items } = this.boxes.get(box) ?? { bytes: 0, items: [] };
-    this.boxes.set(box, { bytes: bytes + info.bytes, items: [...items, info] });
+    this.boxes.set(box, [...this.itemsOf(box), info]);
     this.total += info.bytes;
   }
 
-  private strike(box: string, { id }: MailItemInfo): void {
-    const held = this.boxes.get(box);
-    const info = held?.items.find((item) => item.id === id);
-    if (held === undefined || info === undefined) return;
+  private strike(box: string, info: MailItemInfo): void {
+    const held = this.itemsOf(box);
+    if (!held.includes(info)) return;
     this.total -= info.bytes;
-    const items = held.items.filter((item) => item !== info);
-    if (items.length === 0) this.boxes.delete(box);
-    else this.boxes.set(box, { bytes: held.bytes - info.bytes, items });
+    if (held.length === 1) this.boxes.delete(box);
+    else this.boxes.set(box, held.toSpliced(held.indexOf(info), 1));
   }
 }
 

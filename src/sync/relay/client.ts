@@ -4,7 +4,7 @@
  */
 import { equalBytes, fromHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
-import { WnError } from '../../core/errors.js';
+import { hasReason, WnError } from '../../core/errors.js';
 import { RELAY_UNPROVEN_BYTES_MAX } from '../../core/limits.js';
 import { signRelayProof, type ChannelBinding } from './proof.js';
 import {
@@ -28,7 +28,7 @@ export interface RelayConnection {
 
 /** Whether `error` says that the called device is offline at the relay, or takes no calls. */
 export function isDeviceUnavailableError(error: unknown): boolean {
-  return error instanceof WnError && error.details['reason'] === 'unavailable';
+  return hasReason(error, 'unavailable');
 }
 
 /** A connection on which a relay has sent its challenge. Proofs must sign `channel`. */
@@ -39,10 +39,8 @@ export interface GreetedConnection<Line extends RelayConnection = RelayConnectio
 
 /** Whether `error` says that no relay answered: another program did, or nothing did. */
 export function isNotARelayError(error: unknown): boolean {
-  return error instanceof WnError && NO_RELAY.has(error.details['reason']);
+  return hasReason(error, 'not_a_relay', 'hung_up', 'no_answer');
 }
-
-const NO_RELAY: ReadonlySet<unknown> = new Set(['not_a_relay', 'hung_up', 'no_answer']);
 
 /** Starts the protocol. Throws `unreachable` if this isn't a relay (see `isNotARelayError`). */
 export async function startRelayProtocol(connection: RelayConnection): Promise<ChannelBinding> {

@@ -4,7 +4,8 @@
  * the receipt and replaces them.
  */
 import { concat, toHex } from '../../core/bytes.js';
-import { isDamagedIndexError, WnError } from '../../core/errors.js';
+import { getOrInsert } from '../../core/collections.js';
+import { errorText, hasCode, isDamagedDataError, WnError } from '../../core/errors.js';
 import type { Rng } from '../../core/ports.js';
 import { importBundle, type BundleImportResult, type BundleTarget } from '../bundle.js';
 import { vectorHash, vectorOf } from '../session/have.js';
@@ -49,10 +50,9 @@ export async function importMailDeposits(
     isMail = true;
     // The key includes the count, so that a sender that gives several counts can't leave gaps.
     const key = `${toHex(part.deposit)}/${part.count}`;
-    const { ids, parts } = partialDeposits.get(key) ?? { ids: [], parts: [] };
+    const { ids, parts } = getOrInsert(partialDeposits, key, () => ({ ids: [], parts: [] }));
     ids.push(id);
     parts[part.index] = part;
-    partialDeposits.set(key, { ids, parts });
     if (Object.keys(parts).length < part.count) continue;
     partialDeposits.delete(key);
     const taken = await storeBundle(target, concat(parts.map(({ bytes }) => bytes)));
@@ -86,13 +86,10 @@ async function storeBundle(
   try {
     return await importBundle(pieces(), target);
   } catch (error) {
-    if (!(error instanceof WnError) || isDamagedIndexError(error)) throw error;
-    if (error.code === 'condition_not_met' || error.code === 'unknown_format') return null;
+    if (hasCode(error, 'condition_not_met', 'unknown_format')) return null;
+    if (!hasCode(error, 'invalid') && !isDamagedDataError(error)) throw error;
     // This deposit can never be used. Leaving it there would cost the same again each time.
-    if (error.code === 'invalid' || error.code === 'damage') {
-      return { added: 0, rejected: [{ why: error.message }] };
-    }
-    throw error;
+    return { added: 0, rejected: [{ why: errorText(error) }] };
   }
 }
 

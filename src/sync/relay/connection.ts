@@ -69,8 +69,6 @@ export interface HubConnection {
   readonly source: string;
   readonly reader: StreamReader;
   channel: ChannelBinding;
-  /** True once the magic was received and answered. */
-  greeted: boolean;
   state: HubConnectionState;
   /** Time at which the connection is closed unless something happens before. */
   deadlineMs: number;

@@ -97,7 +97,6 @@ export class RelayHub {
         checkedBodyLength(connection, kind, length),
       ),
       channel: { nonce: this.rng.bytes(NONCE_BYTES), exporter: null },
-      greeted: false,
       state: { at: 'unproven' },
       deadlineMs: nowMs + RELAY_AUTH_TIMEOUT_MS,
     };
@@ -141,7 +140,6 @@ export class RelayHub {
   private challenge(connection: HubConnection): void {
     const { exporter, nonce } = connection.channel;
     const binding = Uint8Array.of(exporter === null ? 0 : 1);
-    connection.greeted = true;
     this.effects.push({ type: 'send', id: connection.id, bytes: RELAY_MAGIC });
     this.send(connection, RELAY_RECORD_KIND.challenge, binding, nonce);
   }
@@ -223,10 +221,7 @@ export class RelayHub {
     const [caller, listener] = pair.joined;
     if (!caller || !listener) return;
     const hasty = [caller, listener].find((end) => end.reader.partial);
-    if (hasty !== undefined) {
-      this.refuse(hasty, 'malformed', 'bytes before the pipe');
-      return;
-    }
+    if (hasty !== undefined) return this.refuse(hasty, 'malformed', 'bytes before the pipe');
     for (const end of [caller, listener]) {
       this.send(end, RELAY_RECORD_KIND.ok);
       end.state = { at: 'piped', pair };
@@ -324,7 +319,8 @@ export class RelayHub {
     if (connection.state.at === 'closing') return;
     this.log('refused', connection, { why });
     this.leave(connection);
-    if (!connection.greeted) {
+    // Otherwise the challenge has sent it.
+    if (!connection.reader.opened) {
       this.effects.push({ type: 'send', id: connection.id, bytes: RELAY_MAGIC });
     }
     this.send(connection, RELAY_RECORD_KIND.no, Uint8Array.of(RELAY_REFUSAL[reason]));

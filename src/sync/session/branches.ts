@@ -12,9 +12,9 @@
  */
 import { WnError } from '../../core/errors.js';
 import { STRONG_BRANCHES_MAX, STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
-import type { SuccessionComparison } from '../../core/model/successions.js';
+import type { Succession, SuccessionComparison } from '../../core/model/successions.js';
 import type { StrongBranch } from '../../repo/strong/api.js';
-import type { SyncEffect } from './effects.js';
+import { sendMessage, type SyncEffect } from './effects.js';
 import { encodeMessage, TRAIL_SAMPLES_MAX, type BranchMessage, type MessageOf } from './frames.js';
 import { encodeRecordFrames, StrongRecordAssembler } from './strongRecords.js';
 import type { StrongForkStore } from './store.js';
@@ -50,11 +50,12 @@ export class BranchExchange {
     return this.sending === 'idle' || (this.receiving === 'confirmed' && this.isConfirmedByPeer);
   }
 
-  /** `recoveries` are the indexes of the log's recoveries. */
-  trail(index: number, recoveries: readonly number[]): readonly SyncEffect[] {
+  /** The TRAIL frame, unless the log is empty. */
+  trail(index: number, recoveries: readonly Succession[]): readonly Uint8Array[] {
     if (index === 0) return [];
     // A copy that a recovery has overruled must find out whether it has the entry before it.
-    const indexes = new Set([index, ...recoveries.slice(-RECOVERIES_SAMPLED).map((at) => at - 1)]);
+    const before = recoveries.slice(-RECOVERIES_SAMPLED).map((recovery) => recovery.index - 1);
+    const indexes = new Set([index, ...before]);
     for (let back = 1; back < index; back *= SAMPLE_SPACING) indexes.add(index - back);
     const samples = [...indexes]
       .filter((at) => at > 0 && at <= index)
@@ -65,7 +66,7 @@ export class BranchExchange {
       })
       .slice(0, TRAIL_SAMPLES_MAX);
     this.ownTrail = { type: 'trail', isForked: this.store.error() !== null, samples };
-    return [{ do: 'send', frame: encodeMessage(this.ownTrail) }];
+    return [encodeMessage(this.ownTrail)];
   }
 
   /** Call this once the peer's recoveries are known. `index` is the one that this side announced. */
@@ -136,7 +137,7 @@ export class BranchExchange {
     const { shared } = this;
     if (this.sending === 'due') {
       this.sending = 'announced';
-      effects.push({ do: 'send', frame: encodeMessage({ type: 'forked', shared }) });
+      effects.push(sendMessage({ type: 'forked', shared }));
     }
     if (this.sending === 'announced' && this.receiving !== 'idle') {
       this.sending = 'reading';
@@ -144,7 +145,7 @@ export class BranchExchange {
     }
     if (this.receiving === 'stored' && !isReadingRecords) {
       this.receiving = 'confirmed';
-      effects.push({ do: 'send', frame: encodeMessage({ type: 'compared' }) });
+      effects.push(sendMessage({ type: 'compared' }));
     }
     return effects;
   }

@@ -2,8 +2,8 @@
  * Tells the peer that this side has damaged data, and later that it has healed. The healing itself
  * needs no message. But a server has nobody else to tell, and only the dialler can repeat a session.
  */
-import type { SyncEffect } from './effects.js';
-import { encodeMessage, type MessageOf } from './frames.js';
+import { sendMessage, type SyncEffect } from './effects.js';
+import type { MessageOf } from './frames.js';
 import type { SyncStoreQueries } from './store.js';
 
 /** `found` means that the peer met the damage during the session, too late to ask for the data. */
@@ -31,7 +31,7 @@ export class DamageNotices {
     if (isKnown === this.sent.isKnown && isSuspected === this.sent.isSuspected) return [];
     this.sent = { isKnown, isSuspected };
     this.left -= 1;
-    return [{ do: 'send', frame: encodeMessage({ type: 'damage', ...this.sent }) }];
+    return [sendMessage({ type: 'damage', ...this.sent })];
   }
 
   take({ isKnown, isSuspected }: MessageOf<'damage'>): readonly SyncEffect[] {

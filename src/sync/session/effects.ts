@@ -5,6 +5,7 @@
  */
 import type { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { encodeMessage, type SyncMessage } from './frames.js';
 import type { ForkEvidence } from './have.js';
 import type {
   Checkpoint,
@@ -153,6 +154,10 @@ export interface SyncOutcome {
   readonly peerHave: readonly AdvertisedLogHead[] | null;
   /** The last entry of the peer's strong log, if it has said. */
   readonly peerStrongIndex?: number | null;
+}
+
+export function sendMessage(message: SyncMessage): SyncEffect {
+  return { do: 'send', frame: encodeMessage(message) };
 }
 
 export function sends(frames: readonly Uint8Array[]): readonly SyncEffect[] {

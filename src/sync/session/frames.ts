@@ -53,16 +53,17 @@ import {
 } from '../../core/encoding/canonical.js';
 import {
   bytes,
+  enumByIndex,
   hex,
   id,
+  identityCodec,
   list,
   nullable,
-  identityCodec,
   record,
+  text,
   uint,
   union,
   validated,
-  enumByIndex,
   type Codec,
   type Decoded,
 } from '../../core/encoding/codec.js';
@@ -87,11 +88,7 @@ import {
   SYNC_WANTS_PER_PAGE,
   TRAIL_HASH_BYTES,
 } from '../../core/limits.js';
-import {
-  decodeSuccessions,
-  encodeSuccessions,
-  type Succession,
-} from '../../core/model/successions.js';
+import { decodeSuccessions, encodeSuccessions } from '../../core/model/successions.js';
 import { EPOCH_BYTES, LOG_HEADS_CODEC, logKey, countHeads, type LogHeads } from './have.js';
 import type { CommitRun } from './store.js';
 
@@ -244,11 +241,6 @@ const REASON: Codec<string> = identityCodec((value) =>
   asText(value, 'reason').slice(0, SYNC_REASON_CHARS_MAX).replace(/\p{C}/gu, ' '),
 );
 
-const SUCCESSIONS: Codec<readonly Succession[]> = {
-  encode: encodeSuccessions,
-  decode: decodeSuccessions,
-};
-
 const MESSAGES = {
   hello: {
     versions: list('versions', uint('version'), SYNC_PROTOCOL_VERSIONS_MAX),
@@ -286,7 +278,10 @@ const STRONG_LOG_MESSAGES = {
   ledger: { index: INDEX },
   records: { after: INDEX, last: YES_NO, bytes: bytes('records') },
   /** Like `ledger`, from a side whose group was recovered. */
-  recovered: { index: INDEX, successions: SUCCESSIONS },
+  recovered: {
+    index: INDEX,
+    successions: { encode: encodeSuccessions, decode: decodeSuccessions },
+  },
 };
 
 export const TRAIL_SAMPLES_MAX = 40;
@@ -314,8 +309,8 @@ const REFUSED_RUN = record('refused run', {
 });
 
 const PROGRAM_VERSION: Codec<string> = validated(
-  identityCodec((value) => asText(value, 'version')),
-  (text) => /^[\w.+-]{1,64}$/.test(text),
+  text('version'),
+  (version) => /^[\w.+-]{1,64}$/.test(version),
   'a malformed version of the program',
 );
 
@@ -354,18 +349,13 @@ const ROUTING_MESSAGES = {
   confirm: { id: uint('id'), withChunks: YES_NO, pending: LOGS },
   confirmed: { id: uint('id'), isWhole: YES_NO, refused: DEVICES },
 };
-const FIRST_ROUTING_TYPE = 146;
-
-const ROUTING = union('message', 'type', ROUTING_MESSAGES, FIRST_ROUTING_TYPE);
-const MESSAGE = union('message', 'type', MESSAGES);
-const ADVISORY = union('message', 'type', ADVISORIES, FIRST_IGNORABLE_TYPE);
-
-type Advisory = Decoded<typeof ADVISORY>;
-type RoutingMessage = Decoded<typeof ROUTING>;
-export type BranchMessage = Extract<Advisory, { type: keyof typeof BRANCH_MESSAGES }>;
-export type StrongLogMessage =
-  Extract<Advisory, { type: keyof typeof STRONG_LOG_MESSAGES }> | BranchMessage;
-export type SyncMessage = Decoded<typeof MESSAGE> | Advisory | RoutingMessage;
+const MESSAGE = union('message', 'type', { ...MESSAGES, ...ADVISORIES, ...ROUTING_MESSAGES }, 0, {
+  ledger: FIRST_IGNORABLE_TYPE,
+  announce: 146,
+});
+export type SyncMessage = Decoded<typeof MESSAGE>;
+export type BranchMessage = MessageOf<keyof typeof BRANCH_MESSAGES>;
+export type StrongLogMessage = MessageOf<keyof typeof STRONG_LOG_MESSAGES> | BranchMessage;
 export type MessageOf<Type extends SyncMessage['type']> = Extract<
   SyncMessage,
   { readonly type: Type }
@@ -385,36 +375,20 @@ export function isBranchMessage(message: SyncMessage): message is BranchMessage 
   return message.type in BRANCH_MESSAGES;
 }
 
-function isAdvisory(message: SyncMessage): message is Advisory {
-  return message.type in ADVISORIES;
-}
-
-function isRoutingMessage(message: SyncMessage): message is RoutingMessage {
-  return message.type in ROUTING_MESSAGES;
-}
-
-const ROUTING_TYPES = Object.keys(ROUTING_MESSAGES);
-const [MESSAGE_TYPES, ADVISORY_TYPES] = [Object.keys(MESSAGES), Object.keys(ADVISORIES)];
 /** In CBOR, this byte says that the next one holds a number from 24 to 255. */
 const ONE_BYTE_UINT = 0x18;
 
 /** The type that a frame claims to have, without decoding or checking it. */
 export function peekMessageType(frame: Uint8Array): SyncMessage['type'] | undefined {
   const [, first = -1, second = -1] = frame;
-  const type =
-    first === ONE_BYTE_UINT
-      ? (ADVISORY_TYPES[second - FIRST_IGNORABLE_TYPE] ??
-        ROUTING_TYPES[second - FIRST_ROUTING_TYPE])
-      : MESSAGE_TYPES[first];
-  return type as SyncMessage['type'] | undefined;
+  return MESSAGE.kindOf(first === ONE_BYTE_UINT ? second : first);
 }
 
 export function encodeMessage(message: SyncMessage): Uint8Array {
   if (message.type === 'blob' && message.bytes !== null && message.bytes.byteLength > 0xffff) {
     return encodeLongBlob(message.hash, message.bytes);
   }
-  if (isRoutingMessage(message)) return encodeCanonical(ROUTING.encode(message));
-  return encodeCanonical(isAdvisory(message) ? ADVISORY.encode(message) : MESSAGE.encode(message));
+  return encodeCanonical(MESSAGE.encode(message));
 }
 
 /**
@@ -440,11 +414,9 @@ export function decodeMessage(
   checkCborItemCount(encoded, SYNC_MESSAGE_ITEMS_MAX);
   const value: Canonical = decodeCanonicalNoCopy(encoded, bytesMax);
   const type = asUint(asArray(value, 'message')[0], 'type of message');
-  if (type < MESSAGE_TYPES.length) return MESSAGE.decode(value);
+  if (MESSAGE.kindOf(type) !== undefined) return MESSAGE.decode(value);
   if (type < FIRST_IGNORABLE_TYPE) throw bad(`a message of unknown type ${type}`);
-  if (ROUTING_TYPES[type - FIRST_ROUTING_TYPE] !== undefined) return ROUTING.decode(value);
-  const isKnown = type < FIRST_IGNORABLE_TYPE + ADVISORY_TYPES.length;
-  return isKnown ? ADVISORY.decode(value) : null;
+  return null;
 }
 
 function bad(what: string): WnError {

@@ -17,7 +17,7 @@ import {
 } from './headsVector.js';
 import type { AdvertisedLogHead, CommitRun, SyncStoreQueries } from './store.js';
 import { hex, id, list, record, uint, validated, type Codec } from '../../core/encoding/codec.js';
-import { groupBy } from '../../core/collections.js';
+import { getOrInsert, groupBy } from '../../core/collections.js';
 
 export const EPOCH_BYTES = 8;
 const HEAD_BYTES = 8;
@@ -47,13 +47,9 @@ export function vectorOf(entries: readonly AdvertisedLogHead[]): HeadsVector {
 /** Remembers the result for as long as the part lives, since many vectors share it. */
 function oncePerPart<T>(make: (logs: readonly LogHeads[]) => T): (vector: HeadsVector) => T[] {
   const results = new WeakMap<VectorPart, T>();
-  return ({ parts }) =>
-    parts
-      .filter(({ size }) => size > 0)
-      .map((part) => {
-        if (!results.has(part)) results.set(part, make([...part.values()]));
-        return results.get(part)!;
-      });
+  const resultOf = (part: VectorPart): T =>
+    getOrInsert(results, part, () => make([...part.values()]));
+  return ({ parts }) => parts.filter(({ size }) => size > 0).map(resultOf);
 }
 
 const entriesOfParts = oncePerPart((logs) =>

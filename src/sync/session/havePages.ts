@@ -3,6 +3,7 @@
  * of limited size. Without a basis, the full vector is sent.
  */
 import { equalBytes } from '../../core/bytes.js';
+import { batches } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { SYNC_HEADS_MAX, SYNC_HEADS_PER_PAGE } from '../../core/limits.js';
 import { encodeMessage, type HaveMessage } from './frames.js';
@@ -34,16 +35,8 @@ export function encodeHavePages(
 }
 
 function pages(logs: HeadsVector, basis: Uint8Array | null): readonly Uint8Array[] {
-  const cut: LogHeads[][] = [[]];
-  let room = SYNC_HEADS_PER_PAGE;
-  for (const log of logs.values()) {
-    room -= countHeads([log]);
-    if (room < 0) {
-      cut.push([]);
-      room = SYNC_HEADS_PER_PAGE - countHeads([log]);
-    }
-    cut.at(-1)?.push(log);
-  }
+  const cut = [...batches(logs.values(), (log) => countHeads([log]), SYNC_HEADS_PER_PAGE)];
+  if (cut.length === 0) cut.push([]);
   return cut.map((page, at) =>
     encodeMessage({ type: 'have', basis, logs: page, last: at === cut.length - 1 }),
   );

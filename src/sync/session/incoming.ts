@@ -4,6 +4,7 @@
  * The credit and one partial message limit the memory.
  */
 import { equalBytes } from '../../core/bytes.js';
+import { slicesOf } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import {
   PENDING_COMMITS_MAX,
@@ -17,8 +18,8 @@ import {
   SYNC_WANTS_PER_PAGE,
 } from '../../core/limits.js';
 import { blobDigestInput, digestWithGreetings, extendDigest, INITIAL_DIGEST } from './digest.js';
-import type { SyncEffect } from './effects.js';
-import { encodeMessage, type BlobMessage, type EndMessage, type MessageOf } from './frames.js';
+import { sendMessage, type SyncEffect } from './effects.js';
+import type { BlobMessage, EndMessage, MessageOf } from './frames.js';
 import { PartAssembler, countCommitsInRuns } from './pack.js';
 import { refusalError } from './refusal.js';
 import type { Chunk, IngestResult, RejectedRun, CommitRun, SyncStoreQueries } from './store.js';
@@ -298,10 +299,10 @@ export class IncomingStream {
 
   private giveCredit(): readonly SyncEffect[] {
     if (this.owed < SYNC_CREDIT_STEP_BYTES) return [];
-    const frame = encodeMessage({ type: 'credit', bytes: this.owed });
-    this.window += this.owed;
+    const bytes = this.owed;
+    this.window += bytes;
     this.owed = 0;
-    return [{ do: 'send', frame }];
+    return [sendMessage({ type: 'credit', bytes })];
   }
 
   /**
@@ -331,25 +332,20 @@ export class IncomingStream {
     if (wanted.length > 0 && !this.hasPostponed) return this.ask(wanted);
     this.done = true;
     if (nothingDue) return [];
-    const frame = encodeMessage({
+    const done = sendMessage({
       type: 'done',
       commits: this.commits,
       blobs: this.blobs,
       heldBack: this.heldBack,
       digest: digestWithGreetings(greetings, this.digest),
     });
-    return [...this.nameRefused(), ...this.nameAwaited(), { do: 'send', frame }];
+    return [...this.nameRefused(), ...this.nameAwaited(), done];
   }
 
   /** The other session may still fail, so a peer that holds these chunks must not go away yet. */
   private nameAwaited(): readonly SyncEffect[] {
-    const effects: SyncEffect[] = [];
-    const awaited = this.config.namesAwaited === true ? this.awaited : [];
-    for (let at = 0; at < awaited.length; at += SYNC_WANTS_PER_PAGE) {
-      const hashes = awaited.slice(at, at + SYNC_WANTS_PER_PAGE);
-      effects.push({ do: 'send', frame: encodeMessage({ type: 'awaited', hashes }) });
-    }
-    return effects;
+    const pages = this.config.namesAwaited ? slicesOf(this.awaited, SYNC_WANTS_PER_PAGE) : [];
+    return pages.map((hashes) => sendMessage({ type: 'awaited', hashes }));
   }
 
   /**
@@ -360,15 +356,14 @@ export class IncomingStream {
     const runs = this.rejected
       .flatMap(({ commits, why, followsGap }) => (commits && !followsGap ? [{ commits, why }] : []))
       .slice(0, SYNC_REFUSED_NAMED_MAX);
-    if (runs.length === 0) return [];
-    return [{ do: 'send', frame: encodeMessage({ type: 'refused', runs }) }];
+    return runs.length === 0 ? [] : [sendMessage({ type: 'refused', runs })];
   }
 
   private ask(hashes: readonly string[]): readonly SyncEffect[] {
     if (hashes.length === 0) return [];
     for (const hash of hashes) this.asked.add(hash);
     if (hashes.length > FEW_CHUNKS) this.config.share?.reserve(hashes);
-    return [...this.widen(), { do: 'send', frame: encodeMessage({ type: 'want', hashes }) }];
+    return [...this.widen(), sendMessage({ type: 'want', hashes })];
   }
 
   /**
@@ -381,7 +376,7 @@ export class IncomingStream {
     if (bytes === 0) return [];
     this.window += bytes;
     this.credit += bytes;
-    return [{ do: 'send', frame: encodeMessage({ type: 'credit', bytes }) }];
+    return [sendMessage({ type: 'credit', bytes })];
   }
 
   /**

@@ -12,8 +12,8 @@
  * get. A STORED with the same count makes the peer ask again.
  */
 import { WnError } from '../../core/errors.js';
-import { sends, type SyncEffect, type SyncOutcome } from './effects.js';
-import { creditMax, encodeMessage, type SyncMessage } from './frames.js';
+import { sendMessage, sends, type SyncEffect, type SyncOutcome } from './effects.js';
+import { creditMax, type SyncMessage } from './frames.js';
 import { logKey, type LogHeads } from './have.js';
 import { checkPeerReadsFormat } from './hello.js';
 import type { IncomingStream } from './incoming.js';
@@ -168,11 +168,9 @@ export class FollowPhase {
       case 'confirm':
         return this.confirmations.take(message);
       case 'credit':
-        out.grant(message.bytes, creditMax(this.config.peer.version));
-        return;
+        return out.grant(message.bytes, creditMax(this.config.peer.version));
       case 'want':
-        this.config.chunks.add(message.hashes);
-        return;
+        return this.config.chunks.add(message.hashes);
       case 'stored':
         if (message.commits < this.acknowledged || message.commits > out.commits) {
           throw new WnError('invalid', 'a receipt for commits that were never sent');
@@ -262,8 +260,7 @@ export class FollowPhase {
   /** Confirms the number of stored commits, even if it hasn't changed. */
   stored(): SyncEffect {
     this.confirmedStored = this.config.incoming.storedCommits;
-    const frame = encodeMessage({ type: 'stored', commits: this.confirmedStored });
-    return { do: 'send', frame };
+    return sendMessage({ type: 'stored', commits: this.confirmedStored });
   }
 
   /** Queues new commits. Returns true if there was something new, even if nothing had to be sent. */

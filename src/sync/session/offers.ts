@@ -3,6 +3,7 @@
  * it doesn't want unasked. It gets an OFFER for those, and answers with a FETCH, or with an OFFER of
  * its own once it has them from elsewhere. `fetcher.ts` is the other side.
  */
+import { getOrInsert, slicesOf } from '../../core/collections.js';
 import { SYNC_HEADS_PER_PAGE } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { LogName } from './commitSources.js';
@@ -38,10 +39,7 @@ export function pagesOf(heads: readonly AdvertisedLogHead[]): readonly (readonly
     .map(([, { dev, epoch, seq, head }]) => {
       return { dev, epoch, heads: seq < 0 ? [] : [{ seq, head: head.slice(0, HEAD_DIGITS) }] };
     });
-  const pages: (readonly LogHeads[])[] = [];
-  for (let at = 0; at < logs.length; at += SYNC_HEADS_PER_PAGE)
-    pages.push(logs.slice(at, at + SYNC_HEADS_PER_PAGE));
-  return pages;
+  return slicesOf(logs, SYNC_HEADS_PER_PAGE);
 }
 
 export function newestHeadOf({ dev, epoch, heads: [newest] }: LogHeads): AdvertisedLogHead | null {
@@ -122,8 +120,7 @@ export class OfferedCommits {
   }
 
   add(head: AdvertisedLogHead, peerHead: AdvertisedLogHead | undefined, strongIndex: number): void {
-    const log = this.logs.get(logKey(head)) ?? { peerHead, marks: [] };
-    this.logs.set(logKey(head), log);
+    const log = getOrInsert(this.logs, logKey(head), () => ({ peerHead, marks: [] }));
     const last = log.marks.at(-1);
     if (last && (last.strongIndex === strongIndex || log.marks.length >= MARKS_PER_LOG_MAX))
       last.seq = Math.max(last.seq, head.seq);

@@ -15,6 +15,15 @@ import type { OutgoingStream } from './outgoing.js';
 import type { AdvertisedLogHead, RejectedRun } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
 
+/** What the peer has said in DONE, REFUSED, KEEPS, AWAITED and ABOUT. */
+export class PeerStatements {
+  receipt: DoneMessage | null = null;
+  rejected: readonly RejectedRun[] = [];
+  keepsAll = false;
+  awaitsChunks = false;
+  program: string | null = null;
+}
+
 export interface SessionFacts {
   readonly opening: Handshake;
   readonly out: OutgoingStream;
@@ -25,30 +34,39 @@ export interface SessionFacts {
   readonly strong: StrongLogTransfer;
   readonly damage: DamageNotices;
   readonly files: FileNotices;
-  readonly receipt: DoneMessage | null;
-  readonly rejectedByPeer: readonly RejectedRun[];
-  readonly peerKeepsAll: boolean;
-  readonly peerAwaitsChunks: boolean;
-  readonly peerProgram: string | null;
+  readonly said: PeerStatements;
 }
 
+const NOTHING_RECEIVED = {
+  added: 0,
+  pending: 0,
+  rejected: [],
+  blobs: 0,
+  blobsAbsent: 0,
+  forksProven: 0,
+};
+
 export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutcome {
-  const { opening, out, incoming, damage, files } = facts;
+  const { opening, out, incoming = NOTHING_RECEIVED, damage, files, said } = facts;
   const { compared, peer } = opening;
-  const peerProgram = facts.peerProgram ?? programOfHello(peer?.hello);
-  const received = receivedCounts(incoming);
-  const forks = (compared?.forks.length ?? 0) + received.forksProven;
+  const peerProgram = said.program ?? programOfHello(peer?.hello);
+  const forks = (compared?.forks.length ?? 0) + incoming.forksProven;
   return {
     peer: peer?.hello.device ?? null,
     error,
     sent: out.commits,
     blobsSent: out.blobs,
-    heldBack: facts.receipt?.heldBack ?? 0,
-    ...received,
-    rejectedByPeer: facts.rejectedByPeer,
-    ...(facts.peerKeepsAll && { keepsAllVersions: true }),
+    heldBack: said.receipt?.heldBack ?? 0,
+    received: incoming.added,
+    pending: incoming.pending,
+    rejected: incoming.rejected,
+    blobsReceived: incoming.blobs,
+    blobsAbsent: incoming.blobsAbsent,
+    forksProven: incoming.forksProven,
+    rejectedByPeer: said.rejected,
+    ...(said.keepsAll && { keepsAllVersions: true }),
     ...((facts.chunks?.absent ?? 0) > 0 && { peerLacksChunks: true }),
-    ...(facts.peerAwaitsChunks && { peerAwaitsChunks: true }),
+    ...(said.awaitsChunks && { peerAwaitsChunks: true }),
     ...(peerProgram !== null && { peerProgram }),
     // Forked logs are sent as missing, which doesn't mean that the peer lost commits.
     wentBack: forks === 0 && compared?.wentBack === true && damage.ofPeer === null,
@@ -56,22 +74,6 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     ...(files.ofPeer !== null && { peerFiles: files.ofPeer }),
     peerHave: compared === null ? null : peerHave(facts, compared, error),
     peerStrongIndex: facts.strong.peerHolds,
-  };
-}
-
-function receivedCounts(
-  incoming: IncomingStream | undefined,
-): Pick<
-  SyncOutcome,
-  'received' | 'pending' | 'rejected' | 'blobsReceived' | 'blobsAbsent' | 'forksProven'
-> {
-  return {
-    received: incoming?.added ?? 0,
-    pending: incoming?.pending ?? 0,
-    rejected: incoming?.rejected ?? [],
-    blobsReceived: incoming?.blobs ?? 0,
-    blobsAbsent: incoming?.blobsAbsent ?? 0,
-    forksProven: incoming?.forksProven ?? 0,
   };
 }
 
@@ -91,12 +93,12 @@ function peerHave(
   return vectorEntries(withoutLogs(held, forkedLogs(facts)));
 }
 
-function refusedLogs({ rejectedByPeer }: SessionFacts): ReadonlySet<string> {
-  return new Set(rejectedByPeer.flatMap(({ commits }) => (commits ? logKey(commits) : [])));
+function refusedLogs({ said }: SessionFacts): ReadonlySet<string> {
+  return new Set(said.rejected.flatMap(({ commits }) => (commits ? logKey(commits) : [])));
 }
 
 /** The logs of which the two sides have different branches, so that their seqs say nothing. */
-function forkedLogs({ rejectedByPeer, incoming, opening }: SessionFacts): ReadonlySet<string> {
-  const rejected = [...rejectedByPeer, ...(incoming?.rejected ?? [])];
+function forkedLogs({ said, incoming, opening }: SessionFacts): ReadonlySet<string> {
+  const rejected = [...said.rejected, ...(incoming?.rejected ?? [])];
   return new Set([...forkedRanges(rejected), ...(opening.compared?.forks ?? [])].map(logKey));
 }

@@ -4,14 +4,15 @@
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
+import { whenAborted } from '../../core/listeners.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeMessage, encodeMessage, type HelloMessage } from './frames.js';
 import { notAdmittedError } from './hello.js';
 import {
   connectionLostError,
+  errorMessageOf,
   NO_GREETING_TEXT,
   refusalError,
-  refusalCodeOf,
   withoutLocalDetails,
 } from './refusal.js';
 import { overrideChannel, prependFrames } from '../../core/channels.js';
@@ -43,8 +44,7 @@ export async function readGreeting(
   };
   const cancel = clock.after(SYNC_ADMISSION_MS, cutOff(refusalError('timeout', NO_GREETING_TEXT)));
   const stop = cutOff(refusalError('interrupted', 'this program is stopping'));
-  signal?.addEventListener('abort', stop);
-  if (signal?.aborted === true) stop();
+  const forget = whenAborted(signal, stop);
   try {
     const first = await frames.next();
     if (first.done === true) return { fault: late ?? connectionLostError(null) };
@@ -61,7 +61,7 @@ export async function readGreeting(
     return { fault: late ?? error };
   } finally {
     cancel();
-    signal?.removeEventListener('abort', stop);
+    forget();
   }
 }
 
@@ -72,8 +72,7 @@ export function denyAndClose(channel: SecureChannel): Promise<void> {
 
 /** Sends the reason without details of this machine, and closes the channel. */
 export async function sendErrorAndClose(channel: SecureChannel, why: WnError): Promise<void> {
-  const reason = withoutLocalDetails(why);
-  const frame = encodeMessage({ type: 'error', code: refusalCodeOf(reason), text: reason.message });
+  const frame = encodeMessage(errorMessageOf(withoutLocalDetails(why)));
   // The peer may be gone already.
   await channel.send(frame).catch(rethrowIfBug);
   await channel.close();

@@ -3,7 +3,7 @@
  * kind. The exit code is 12 for a denial, 130 for an interruption and 15 otherwise.
  */
 import { isDamagedIndexError, WnError, type ErrorCode } from '../../core/errors.js';
-import type { RefusalCode } from './frames.js';
+import type { MessageOf, RefusalCode } from './frames.js';
 
 export const RESUME_HINT = 'wn keeps what has arrived; to continue, run the command again';
 
@@ -23,16 +23,13 @@ const CODE: Partial<Record<RefusalCode, ErrorCode>> = {
 
 /** Creates the error for a session that this side ends. */
 export function refusalError(kind: RefusalCode, message: string, hint?: string): WnError {
-  return new WnError(CODE[kind] ?? 'unreachable', message, {
-    details: { refusal: kind },
-    ...(hint === undefined ? {} : { hint }),
-  });
+  return new WnError(CODE[kind] ?? 'unreachable', message, { details: { refusal: kind }, hint });
 }
 
-/** Returns the kind of a refusal made here; `protocol` for a malformed frame. */
-export function refusalCodeOf(error: WnError): RefusalCode {
-  const kind = error.details['refusal'];
-  return kind === undefined ? 'protocol' : (kind as RefusalCode);
+/** The ERROR message for a refusal made here. Its code is `protocol` for a malformed frame. */
+export function errorMessageOf({ details, message }: WnError): MessageOf<'error'> {
+  const { refusal = 'protocol' } = details;
+  return { type: 'error', code: refusal as RefusalCode, text: message };
 }
 
 /** What an anchor tells all callers while its writes don't end. */

@@ -18,7 +18,7 @@ import {
   SYNC_UNPROVEN_FRAME_BYTES,
 } from '../../core/limits.js';
 import { digestWithGreetings } from './digest.js';
-import { sends, type SyncEffect, type SyncEvent, type SyncOutcome } from './effects.js';
+import { sendMessage, sends, type SyncEffect, type SyncEvent } from './effects.js';
 import {
   decodeMessage,
   creditMax,
@@ -41,21 +41,20 @@ import {
   type AdmittedPeer,
   checkpointAfterSession,
 } from './handshake.js';
-import { disputedLogs, outcomeOf, type SessionFacts } from './outcome.js';
+import { disputedLogs, outcomeOf, PeerStatements, type SessionFacts } from './outcome.js';
 import { OutgoingStream } from './outgoing.js';
 import { packRuns } from './pack.js';
 import { FirstExchange } from './peerPosition.js';
 import {
   connectionLostError,
+  errorMessageOf,
   NO_GREETING_TEXT,
-  RESUME_HINT,
   refusalError,
-  refusalCodeOf,
   refusedByPeerError,
+  RESUME_HINT,
   storeFailedError,
   withoutLocalDetails,
 } from './refusal.js';
-import type { RejectedRun } from './store.js';
 import { isStrongEvent, StrongLogTransfer } from './strong.js';
 import { forkedRanges } from '../../repo/history/api.js';
 import { ChunkQueue } from './chunkQueue.js';
@@ -80,16 +79,12 @@ export class SyncSession {
   private assumed: HeadsVector | null = null;
   private readonly first: FirstExchange;
   private endSent = false;
-  private receipt: DoneMessage | null = null;
-  private rejectedByPeer: readonly RejectedRun[] = [];
+  private readonly said = new PeerStatements();
   private live: FollowPhase | null = null;
   private readonly strong: StrongLogTransfer;
   private ignored = 0;
-  /** Whether the peer has sent KEEPS, and whether the time for this side's KEEPS has passed. */
-  private peerKeepsAll = false;
+  /** True once the time for this side's KEEPS has passed. */
   private hasPromised = false;
-  private peerAwaitsChunks = false;
-  private peerProgram: string | null = null;
   /** Reason for an early end, kept while the store finishes. */
   private failure: WnError | null = null;
   private ending = false;
@@ -336,6 +331,7 @@ export class SyncSession {
     { peer, incoming, chunks }: Halves,
     message: SyncMessage,
   ): readonly SyncEffect[] {
+    const { said } = this;
     switch (message.type) {
       case 'have':
         return this.onHave(peer, incoming, message);
@@ -359,19 +355,19 @@ export class SyncSession {
       case 'want':
         return this.onWant(peer, chunks, message.hashes);
       case 'awaited':
-        this.peerAwaitsChunks ||= message.hashes.some((hash) => this.config.store.holdsBlob(hash));
+        said.awaitsChunks ||= message.hashes.some((hash) => this.config.store.holdsBlob(hash));
         return [];
       case 'refused':
-        if (this.rejectedByPeer.length > 0) throw new WnError('invalid', 'a second REFUSED');
-        this.rejectedByPeer = message.runs;
+        if (said.rejected.length > 0) throw new WnError('invalid', 'a second REFUSED');
+        said.rejected = message.runs;
         return forkedRanges(message.runs).map((log) => ({ do: 'noteFork', log }));
       case 'keeps':
-        if (this.peerKeepsAll) throw new WnError('invalid', 'a second KEEPS');
-        this.peerKeepsAll = true;
+        if (said.keepsAll) throw new WnError('invalid', 'a second KEEPS');
+        said.keepsAll = true;
         return [];
       case 'about':
-        if (this.peerProgram !== null) throw new WnError('invalid', 'a second ABOUT');
-        this.peerProgram = message.program;
+        if (said.program !== null) throw new WnError('invalid', 'a second ABOUT');
+        said.program = message.program;
         return [];
       case 'done':
         return this.onDone(peer, message);
@@ -410,13 +406,14 @@ export class SyncSession {
     chunks: ChunkQueue,
     hashes: readonly string[],
   ): readonly SyncEffect[] {
-    const inTurn = this.endSent && peer.sending && chunks.length === 0 && this.receipt === null;
+    const inTurn =
+      this.endSent && peer.sending && chunks.length === 0 && this.said.receipt === null;
     if (!inTurn) throw new WnError('invalid', 'a WANT out of turn');
     const { store } = this.config;
     const promises = store.keepsAllVersions === true && !this.hasPromised;
     this.hasPromised = true;
     chunks.add(hashes);
-    return [...sends(promises ? [encodeMessage({ type: 'keeps' })] : []), ...this.advance()];
+    return [...(promises ? [sendMessage({ type: 'keeps' })] : []), ...this.advance()];
   }
 
   private onDone(peer: AdmittedPeer, done: DoneMessage): readonly SyncEffect[] {
@@ -427,10 +424,10 @@ export class SyncSession {
       done.commits === out.commits &&
       done.blobs === out.blobs &&
       equalBytes(done.digest, digestWithGreetings(peer.greetings, out.digest));
-    if (!same || this.receipt !== null) {
+    if (!same || this.said.receipt !== null) {
       throw new WnError('invalid', 'a receipt that doesn’t match the commits that were sent');
     }
-    this.receipt = done;
+    this.said.receipt = done;
     return this.advance();
   }
 
@@ -456,8 +453,8 @@ export class SyncSession {
       this.endSent = true;
       const { satisfied } = incoming;
       const digest = digestWithGreetings(peer.greetings, out.digest);
-      const frame = encodeMessage({ type: 'end', commits: out.commits, satisfied, digest });
-      effects.push(...this.damage.due(), { do: 'send', frame });
+      const end = sendMessage({ type: 'end', commits: out.commits, satisfied, digest });
+      effects.push(...this.damage.due(), end);
     }
     const isThrough = this.endSent && incoming.done && this.acknowledged(incoming);
     if (compared !== null && isThrough && strong.done && routing.isDone) {
@@ -474,34 +471,27 @@ export class SyncSession {
     this.opening.forgetVectors();
     this.out.extendsDigest = false;
     this.assumed = null;
-    const disputed = disputedLogs(this.facts);
-    const {
-      config: { store },
-      out,
-      repairStage,
-    } = this;
-    const damageStage = this.damage.stage;
     this.damage.stop();
     this.live = new FollowPhase({
       ...halves,
-      store,
-      out,
+      store: this.config.store,
+      out: this.out,
       position,
-      disputed,
-      repairStage,
-      damageStage,
+      disputed: disputedLogs(this.facts),
+      repairStage: this.repairStage,
+      damageStage: this.damage.stage,
       ...this.routing.forFollowing(halves.peer),
     });
-    return [this.live.settled(this.outcome(null)), ...this.live.effects()];
+    return [this.live.settled(outcomeOf(this.facts, null)), ...this.live.effects()];
   }
 
   private acknowledged(incoming: IncomingStream): boolean {
-    if (this.receipt !== null) return true;
+    if (this.said.receipt !== null) return true;
     return incoming.end?.satisfied === true && this.out.commits === 0;
   }
 
   private remember({ peer, incoming }: Halves, compared: VectorComparison): readonly SyncEffect[] {
-    const heldBack = incoming.heldBack + (this.receipt?.heldBack ?? 0);
+    const heldBack = incoming.heldBack + (this.said.receipt?.heldBack ?? 0);
     if (compared.forks.length > 0 || heldBack > 0) return [];
     const checkpoint = checkpointAfterSession(compared, peer);
     return checkpoint === null ? [] : [{ do: 'remember', peer: peer.hello.device, checkpoint }];
@@ -509,28 +499,24 @@ export class SyncSession {
 
   /** Ends with `error`. The peer is sent `reason`, which has no details of this machine. */
   private fail(error: WnError, reason: WnError): readonly SyncEffect[] {
-    this.failure = error;
-    this.ending = true;
-    this.out.stop();
-    const frame = encodeMessage({
-      type: 'error',
-      code: refusalCodeOf(reason),
-      text: reason.message,
-    });
-    return [{ do: 'send', frame }, ...this.whenIdle()];
+    return [sendMessage(errorMessageOf(reason)), ...this.beginEnding(error)];
   }
 
   private timeout(): readonly SyncEffect[] {
     const text = this.admitted ? 'no message for too long' : NO_GREETING_TEXT;
-    const frame = encodeMessage({ type: 'error', code: 'timeout', text });
-    return [{ do: 'send', frame }, ...this.salvage(refusalError('timeout', text, RESUME_HINT))];
+    const error = refusalError('timeout', text, RESUME_HINT);
+    return [sendMessage(errorMessageOf(error)), ...this.salvage(error)];
   }
 
   /** Ends because the peer is gone, after storing everything that arrived complete. */
   private salvage(error: WnError | null): readonly SyncEffect[] {
+    this.salvaging = true;
+    return this.beginEnding(error);
+  }
+
+  private beginEnding(error: WnError | null): readonly SyncEffect[] {
     this.failure = error;
     this.ending = true;
-    this.salvaging = true;
     this.out.stop();
     return this.whenIdle();
   }
@@ -570,19 +556,11 @@ export class SyncSession {
   private end(error: WnError | null): SyncEffect {
     this.ended = true;
     this.routing.fetcher?.end();
-    return { do: 'end', outcome: this.outcome(error) };
-  }
-
-  private outcome(error: WnError | null): SyncOutcome {
-    return outcomeOf(this.facts, error);
+    return { do: 'end', outcome: outcomeOf(this.facts, error) };
   }
 
   private get facts(): SessionFacts {
-    const { opening, out, live, strong, damage, files } = this;
-    const { receipt, rejectedByPeer, peerKeepsAll, peerAwaitsChunks, peerProgram } = this;
-    return {
-      ...{ opening, out, live, strong, damage, files, ...this.halves },
-      ...{ receipt, rejectedByPeer, peerKeepsAll, peerAwaitsChunks, peerProgram },
-    };
+    const { opening, out, live, strong, damage, files, said } = this;
+    return { opening, out, live, strong, damage, files, said, ...this.halves };
   }
 }

@@ -5,16 +5,23 @@ import type { AboutMessage } from './frames.js';
 import type { HandshakeConfig } from './handshake.js';
 import type { RoutingConfig } from './routing.js';
 
-export interface SessionConfig extends HandshakeConfig, RoutingConfig {
+/** The part that the driver passes on from its caller. */
+export interface SessionOptions extends Omit<RoutingConfig, 'fetching'> {
+  /** If true, only commits and chunks are exchanged. */
+  readonly withoutStrongLog?: boolean;
+  /** Set on both sides if frames never leave this process. Digests then leave out the content. */
+  readonly isInProcess?: boolean;
+  /** Describes this side to an admitted peer. Left out if this process runs both sides. */
+  readonly about?: () => AboutMessage;
+  /** What this side couldn't write. */
+  readonly ownFiles?: () => FileTrouble | null;
+}
+
+export interface SessionConfig extends SessionOptions, HandshakeConfig, RoutingConfig {
   /** If false, chunks are fetched only when needed. */
   readonly wantsBlobs: boolean;
   /** True if the session may continue after the exchange, as with `follow`. */
   readonly mayFollow: boolean;
-  readonly withoutStrongLog?: boolean;
-  readonly isInProcess?: boolean | undefined;
   readonly downloads?: ChunkShare | undefined;
   readonly uploads?: ChunkShare | undefined;
-  /** Describes this side to an admitted peer. */
-  readonly about?: (() => AboutMessage) | undefined;
-  readonly ownFiles?: (() => FileTrouble | null) | undefined;
 }

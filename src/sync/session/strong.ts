@@ -15,13 +15,14 @@ import {
   type Succession,
 } from '../../core/model/successions.js';
 import { BranchExchange } from './branches.js';
-import type { StrongEvent, SyncEffect, SyncEvent } from './effects.js';
 import {
-  encodeMessage,
-  FIRST_VERSION_WITH_RECOVERY,
-  isBranchMessage,
-  type StrongLogMessage,
-} from './frames.js';
+  sendMessage,
+  sends,
+  type StrongEvent,
+  type SyncEffect,
+  type SyncEvent,
+} from './effects.js';
+import { FIRST_VERSION_WITH_RECOVERY, isBranchMessage, type StrongLogMessage } from './frames.js';
 import { notAdmittedError } from './hello.js';
 import type { StrongLogStore } from './store.js';
 import { encodeRecordFrames, StrongRecordAssembler } from './strongRecords.js';
@@ -222,10 +223,7 @@ export class StrongLogTransfer {
         return [];
       case 'strongRead':
         this.reading = false;
-        return [...encodeRecordFrames(event.after, event.records)].map((frame) => ({
-          do: 'send',
-          frame,
-        }));
+        return sends([...encodeRecordFrames(event.after, event.records)]);
       case 'tookStrong':
         this.recordBatch(event.count, event.upTo);
         if (event.count === 0) return [];
@@ -271,10 +269,9 @@ export class StrongLogTransfer {
       this.offeredIndex ??= index;
       this.firstIndex = null;
       this.owesIndex = false;
-      const successions = this.store?.successions() ?? [];
-      const recoveries = successions.map((one) => one.index);
-      if (isFirst) effects.push(...(this.branches?.trail(index, recoveries) ?? []));
-      effects.push({ do: 'send', frame: encodeMessage(indexMessage(index, successions)) });
+      const successions = this.store.successions();
+      if (isFirst) effects.push(...sends(this.branches?.trail(index, successions) ?? []));
+      effects.push(sendMessage(indexMessage(index, successions)));
     }
     const { peerIndex } = this;
     // A follower nearly always has all entries, and `held` reads the index.

@@ -26,10 +26,7 @@ export class StrongLogProbe {
     private readonly index: number,
   ) {
     const successions = store.successions();
-    const recoveries = successions.map((one) => one.index);
-    const trail = branches
-      .trail(index, recoveries)
-      .flatMap((effect) => (effect.do === 'send' ? [effect.frame] : []));
+    const trail = branches.trail(index, successions);
     this.frames = [...trail, encodeMessage(indexMessage(index, successions))];
   }
 

@@ -7,7 +7,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import type { SyncEffect } from './effects.js';
+import { sendMessage, type SyncEffect } from './effects.js';
 import { encodeMessage, type MessageOf } from './frames.js';
 import { logKey, type LogHeads } from './have.js';
 import type { IncomingStream } from './incoming.js';
@@ -108,7 +108,7 @@ export class VouchExchange {
     this.state = 'sent';
     this.lastSent = anchors.join();
     const strongIndex = this.asked?.strongIndex ?? 0;
-    return [{ do: 'send', frame: encodeMessage({ type: 'vouch', anchors, strongIndex }) }];
+    return [sendMessage({ type: 'vouch', anchors, strongIndex })];
   }
 }
 

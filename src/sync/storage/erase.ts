@@ -3,7 +3,7 @@
  * those with purged content under their own names. Nothing is deleted or renumbered, so a concurrent
  * push survives, slots keep their order, and the folder of a lost device is erased like any other.
  */
-import { orNull, WnError } from '../../core/errors.js';
+import { nullOn, orNull } from '../../core/errors.js';
 import type { PurgeFilter } from '../../repo/upkeep/api.js';
 import { isOrderLog } from '../../repo/purge/api.js';
 import { MessageAssemblers } from '../intake.js';
@@ -198,7 +198,9 @@ async function erasedSegment(segment: Segment, filter: PurgeFilter): Promise<Seg
   for (const timed of segment.frames) {
     open.push(timed);
     const message = orNull(() => decodeMessage(timed.frame));
-    const erased = message && (await erasedMessage(message, parts, filter));
+    // A malformed message stays.
+    const erased =
+      message && (await erasedMessage(message, parts, filter).catch(nullOn('invalid')));
     if (erased === 'incomplete') continue;
     if (erased !== null && message?.type === 'blob') dropped.push(message.hash);
     frames.push(...(erased?.map((frame) => ({ time: timed.time, frame })) ?? open));
@@ -211,32 +213,27 @@ async function erasedSegment(segment: Segment, filter: PurgeFilter): Promise<Seg
   return { ...segment, absent, frames: [...frames, ...open] };
 }
 
-/** The frames that replace a message; null if it stays. A malformed message stays, too. */
+/** The frames that replace a message; null if it stays. Throws `invalid`. */
 async function erasedMessage(
   message: SyncMessage,
   parts: MessageAssemblers,
   filter: PurgeFilter,
 ): Promise<readonly Uint8Array[] | 'incomplete' | null> {
-  try {
-    if (message.type === 'blob') {
-      const { hash, bytes } = message;
-      return bytes !== null && (await filter.isPurged({ hash, bytes })) ? [] : null;
-    }
-    if (message.type === 'records') {
-      const records = parts.records.add(message);
-      if (records === null) return 'incomplete';
-      const erased = await filter.records(message.after, records);
-      return isSameItems(erased, records) ? null : [...encodeRecordFrames(message.after, erased)];
-    }
-    if (message.type !== 'runs' && message.type !== 'part') return null;
-    const runs = message.type === 'runs' ? message.runs : parts.runs.add(message);
-    if (runs === null) return 'incomplete';
-    const erased = runs.map((run) => filter.run(run));
-    return isSameItems(erased, runs) ? null : [...packRuns(erased)].map(({ frame }) => frame);
-  } catch (error) {
-    if (error instanceof WnError && error.code === 'invalid') return null;
-    throw error;
+  if (message.type === 'blob') {
+    const { hash, bytes } = message;
+    return bytes !== null && (await filter.isPurged({ hash, bytes })) ? [] : null;
   }
+  if (message.type === 'records') {
+    const records = parts.records.add(message);
+    if (records === null) return 'incomplete';
+    const erased = await filter.records(message.after, records);
+    return isSameItems(erased, records) ? null : [...encodeRecordFrames(message.after, erased)];
+  }
+  if (message.type !== 'runs' && message.type !== 'part') return null;
+  const runs = message.type === 'runs' ? message.runs : parts.runs.add(message);
+  if (runs === null) return 'incomplete';
+  const erased = runs.map((run) => filter.run(run));
+  return isSameItems(erased, runs) ? null : [...packRuns(erased)].map(({ frame }) => frame);
 }
 
 function isSameItems<T>(a: readonly T[], b: readonly T[]): boolean {

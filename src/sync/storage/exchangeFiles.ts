@@ -137,20 +137,16 @@ class Exchange {
     }
     const have = vectorHeldByStorage(session.memory.segments, session.given.store);
     const { added, pending, forks, chunks, rejected } = this.intake;
-    const taken = { added, pending, forks, chunks, rejected };
-    const { sent, slotOutcome: slots } = this;
     const damaged = [...this.damaged].filter((name) => !healer.isSettled(name)).length;
-    const troubles = { ...this.troubles, gone: healer.awaited(), damaged };
-    const healing = { healed: healer.healed, deleted: healer.deleted, lost: healer.unhealed() };
     return {
-      ...taken,
-      ...healing,
-      error,
-      sent,
-      troubles,
+      ...{ added, pending, forks, chunks, rejected, error, have },
+      sent: this.sent,
+      troubles: { ...this.troubles, gone: healer.awaited(), damaged },
       unread: this.unreadFiles(),
-      have,
-      slots,
+      healed: healer.healed,
+      deleted: healer.deleted,
+      lost: healer.unhealed(),
+      slots: this.slotOutcome,
       sameAs: this.slots.sameAs,
     };
   }
@@ -212,7 +208,7 @@ class Exchange {
     if (uploads) await this.upload(files, keyring, filter);
     // A decision stores the commits that the storage lacks, too.
     else if (heals && slots?.next !== undefined) await healer.finish(files, keyring);
-    if (!skipsLargeFiles) await healer.updateReports(files, uploads);
+    if (!skipsLargeFiles) await healer.finder.updateReports(files, uploads);
   }
 
   private async upload(
@@ -402,12 +398,11 @@ class Exchange {
    */
   private async readHeaders(unread: readonly ListedSegment[]): Promise<boolean> {
     const { session } = this;
-    const fresh = unread.filter(
-      (part) =>
-        !session.memory.segments.some(
-          (each) => isSameSegmentRange(each, part) && each.tag === part.tag,
-        ),
-    );
+    const isKnown = (part: ListedSegment): boolean =>
+      session.memory.segments.some(
+        (each) => isSameSegmentRange(each, part) && each.tag === part.tag,
+      );
+    const fresh = unread.filter((part) => !isKnown(part));
     if (fresh.length === 0) return false;
     const { forks } = session.given.store;
     let hasOtherWriter = false;

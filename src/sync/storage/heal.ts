@@ -48,7 +48,7 @@ export class StorageHealer {
   healed = 0;
   /** The number of damaged files that it has given up. */
   deleted = 0;
-  private readonly finder: DamageFinder;
+  readonly finder: DamageFinder;
   private readonly options: HealingOptions;
   /** What this copy knew before the exchange. Newer files have just been read. */
   private readonly segmentsBefore: readonly KnownSegment[];
@@ -267,10 +267,6 @@ export class StorageHealer {
     for (const name of given) finder.noteRepaired(name);
     this.deleted += given.length;
     await session.keep({ lost: this.lost.filter((each) => isSlotWriter(each.writer)) });
-  }
-
-  updateReports(files: readonly StoredFile[], mayDelete: boolean): Promise<void> {
-    return this.finder.updateReports(files, mayDelete);
   }
 
   /** An upload shares every key that no intact file has, so this only has to tidy up and count. */

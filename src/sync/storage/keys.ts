@@ -160,8 +160,5 @@ export function currentKey(
       !writers.some(hasLostRight) &&
       readers.every(mayRead),
   );
-  return good.reduce<StorageKey | null>(
-    (least, each) => (least === null || each.key < least.key ? each : least),
-    null,
-  );
+  return good.sort((a, b) => (a.key < b.key ? -1 : 1))[0] ?? null;
 }

@@ -94,20 +94,15 @@ export function segmentsInListing(files: readonly StoredFile[]): readonly Listed
   });
 }
 
-export interface ListedKeysFile {
+export interface ListedKeysFile extends StoredFile {
   readonly folder: string;
   readonly writer: string;
-  readonly name: string;
-  readonly tag: string;
-  readonly size: number;
 }
 
 export function keyFilesIn(files: readonly StoredFile[]): readonly ListedKeysFile[] {
-  return files.flatMap(({ name, tag, size }) => {
-    const [, folder, writer] = KEYS.exec(name) ?? [];
-    return folder === undefined || writer === undefined
-      ? []
-      : [{ folder, writer, name, tag, size }];
+  return files.flatMap((file) => {
+    const [, folder, writer] = KEYS.exec(file.name) ?? [];
+    return folder === undefined || writer === undefined ? [] : [{ ...file, folder, writer }];
   });
 }
 
@@ -118,6 +113,16 @@ export function containsSegmentRange(a: SegmentRange, b: SegmentRange): boolean 
 
 export function isSameSegmentRange(a: SegmentRange, b: SegmentRange): boolean {
   return a.writer === b.writer && a.first === b.first && a.last === b.last;
+}
+
+/** The listed segments that are part of a longer one among `merged`, such as the slots of a pack. */
+export function partsOfMerged(
+  listed: readonly ListedSegment[],
+  merged: readonly SegmentRange[],
+): readonly ListedSegment[] {
+  return listed.filter((part) =>
+    merged.some((each) => containsSegmentRange(each, part) && !isSameSegmentRange(each, part)),
+  );
 }
 
 export function isSameListing(a: readonly StoredFile[], b: readonly StoredFile[]): boolean {

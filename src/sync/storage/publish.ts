@@ -10,8 +10,9 @@ import { cleanUpStorage } from './cleanUp.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import {
-  isSameSegmentRange,
   containsSegmentRange,
+  isSameSegmentRange,
+  partsOfMerged,
   type ListedSegment,
   type SegmentRange,
 } from './names.js';
@@ -47,11 +48,8 @@ export async function uploadSegments(
   listed: readonly ListedSegment[],
   restored: readonly KnownSegment[] = [],
 ): Promise<number> {
-  const publisher = new Publisher(
-    session,
-    keyring,
-    listed.filter(({ writer }) => writer === session.self),
-  );
+  const own = listed.filter(({ writer }) => writer === session.self);
+  const publisher = new Publisher(session, keyring, own);
   await publisher.write(restored);
   if (session.memory.keys.length === 0) return 0;
   if (session.given.isSilent === true && !publisher.hasWritten) return 0;
@@ -241,11 +239,8 @@ class Publisher {
    * storage needs one push for both.
    */
   private async removeMerged(): Promise<void> {
-    const { memory } = this.session;
-    const seen = memory.segments.filter(({ tag }) => tag !== null);
-    const isSpent = (part: SegmentRange): boolean =>
-      seen.some((each) => containsSegmentRange(each, part) && !isSameSegmentRange(each, part));
-    const names = this.listed.filter(isSpent).map((part) => this.session.nameOf(part));
+    const seen = this.session.memory.segments.filter(({ tag }) => tag !== null);
+    const names = partsOfMerged(this.listed, seen).map((part) => this.session.nameOf(part));
     if (names.length > 0) await this.session.request((storage) => storage.delete(names));
   }
 }

@@ -2,7 +2,7 @@
  * Reads segments of a storage into the replica. Commits of several writers depend on each other, so
  * their frames are taken in the order of time.
  */
-import { orNull, WnError } from '../../core/errors.js';
+import { errorText, hasCode, isBadSector, orNull } from '../../core/errors.js';
 import type { Deflate, FileStorage } from '../../core/ports.js';
 import { decodeMessage } from '../session/frames.js';
 import type { ListedSegment } from './names.js';
@@ -43,16 +43,14 @@ export async function fetchSegment(
       ? opened
       : { ...opened, spans: usableSpans(opened, isSuperseded) };
   } catch (error) {
-    if (error instanceof WnError && isDamagedFileError(error)) return 'damaged';
+    if (isDamagedFileError(error)) return 'damaged';
     throw error;
   }
 }
 
 /** True if the file is larger than any that wn writes, or lies on a bad sector. */
-export function isDamagedFileError({ code, cause }: WnError): boolean {
-  return (
-    code === 'too_large' || (cause instanceof Error && 'code' in cause && cause.code === 'EIO')
-  );
+export function isDamagedFileError(error: unknown): boolean {
+  return hasCode(error, 'too_large') || isBadSector(error);
 }
 
 /** The runs in a segment's readable frames. */
@@ -130,15 +128,10 @@ export async function importSegments(
   };
   await goOn(...lanes);
   while (fault === null) {
-    const lane = lanes.reduce<Lane | null>(
-      (first, each) =>
-        each.next !== null && (first?.next == null || each.next.time < first.next.time)
-          ? each
-          : first,
-      null,
-    );
-    if (lane?.next == null) break;
-    await take(lane, lane.next.frame, intake);
+    const open = lanes.filter(({ next }) => next !== null);
+    if (open.length === 0) break;
+    const lane = open.reduce((first, each) => (each.next!.time < first.next!.time ? each : first));
+    await take(lane, lane.next!.frame, intake);
     await goOn(lane);
   }
   await intake.flush();
@@ -167,8 +160,6 @@ async function* framesOf(
   }
 }
 
-const FAULTS_OF_WRITER: ReadonlySet<string> = new Set(['invalid', 'damage', 'unknown_format']);
-
 /** Skips frames that can't be used, because a newer or dishonest program of a member wrote them. */
 async function take({ parts }: Lane, frame: Uint8Array, intake: FrameImporter): Promise<void> {
   try {
@@ -176,7 +167,7 @@ async function take({ parts }: Lane, frame: Uint8Array, intake: FrameImporter): 
     if (message !== null) intake.gather(message, parts, frame.byteLength);
     await intake.settle();
   } catch (error) {
-    if (!(error instanceof WnError) || !FAULTS_OF_WRITER.has(error.code)) throw error;
-    intake.rejected.push({ why: error.message });
+    if (!hasCode(error, 'invalid', 'damage', 'unknown_format')) throw error;
+    intake.rejected.push({ why: errorText(error) });
   }
 }

@@ -12,6 +12,7 @@ import type {
   StoredFile,
   StoredTags,
 } from '../../core/ports.js';
+import type { CommitRun } from '../session/store.js';
 import type { HealingOptions } from './heal.js';
 import type { KnownSegment, KnownStorageState } from './memory.js';
 import { workspaceFolderName, segmentName, writerFolderName, type SegmentRange } from './names.js';
@@ -183,13 +184,8 @@ export class StorageSession {
         return bytes;
       };
       const { deflate, store } = this.given;
-      return fetchSegment(
-        { get },
-        this.nameOf(part),
-        this.keys(),
-        deflate,
-        (run) => store.forks?.isSuperseded(run) === true,
-      );
+      const isSuperseded = (run: CommitRun): boolean => store.forks?.isSuperseded(run) === true;
+      return fetchSegment({ get }, this.nameOf(part), this.keys(), deflate, isSuperseded);
     });
   }
 

@@ -5,8 +5,8 @@ import { encodeRecordFrames } from '../session/strongRecords.js';
 import type { Keyring } from './keyring.js';
 import type { KnownSegment } from './memory.js';
 import {
-  containsSegmentRange,
   isSameSegmentRange,
+  partsOfMerged,
   segmentsInListing,
   type ListedSegment,
   type SegmentRange,
@@ -70,7 +70,7 @@ export class SlotWriter {
     if (!keyring.isOffered(await keyring.current())) await keyring.share();
     const file = await this.seal(segment, part);
     const files = [file, ...(await this.duePack())];
-    const packed = replacedByPacks(this.listed, this.slots).map((each) => session.nameOf(each));
+    const packed = partsOfMerged(this.listed, this.slots).map((each) => session.nameOf(each));
     if (packed.length > 0) await session.request((storage) => storage.delete(packed));
     const now = await session.request((storage) => conditionalOf(storage).create(files));
     const created = slotsWithoutGap(segmentsInListing(now ?? []), writer).find((each) =>
@@ -144,16 +144,6 @@ export class SlotWriter {
     const { key } = await this.keyring.current();
     return (await this.session.seal(segment, part, key)).file;
   }
-}
-
-/** The listed files that a pack among `slots` has replaced. */
-export function replacedByPacks(
-  listed: readonly ListedSegment[],
-  slots: readonly ListedSegment[],
-): readonly ListedSegment[] {
-  return listed.filter((part) =>
-    slots.some((each) => containsSegmentRange(each, part) && !isSameSegmentRange(each, part)),
-  );
 }
 
 export function conditionalOf({ conditional }: FileStorage): ConditionalWrites {

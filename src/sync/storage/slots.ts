@@ -8,7 +8,7 @@
  * with its number.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { nullOn, orNull } from '../../core/errors.js';
 import type { StoredFile } from '../../core/ports.js';
 import type { DecidingStorage } from '../../repo/strong/api.js';
 import { decodeMessage } from '../session/frames.js';
@@ -205,12 +205,10 @@ export class SlotLog {
   ): Promise<void> {
     const { strong } = this.session.given.store;
     if (records.length === 0 || after > (strong?.index() ?? -1)) return;
-    try {
-      await strong?.take(after, records, isWithoutCommits, (storage) => storage.seat === seat);
-    } catch (error) {
-      if (!(error instanceof WnError) || error.code !== 'invalid') throw error;
-      this.hasForked = true;
-    }
+    const taken = await strong
+      ?.take(after, records, isWithoutCommits, (storage) => storage.seat === seat)
+      .catch(nullOn('invalid'));
+    this.hasForked ||= taken === null;
   }
 
   private async withoutLateSlots(

@@ -8,7 +8,7 @@
  * zero, so that every version deletes them after a revocation or a purge.
  */
 import { toHex } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
+import { groupBy, slicesOf } from '../../core/collections.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import type { Deflate, FileStorage } from '../../core/ports.js';
 import {
@@ -26,7 +26,7 @@ import {
 } from './names.js';
 import { readAhead } from './readAhead.js';
 import { fetchSegment } from './reading.js';
-import { sealSegment } from './segment.js';
+import { EMPTY_SEGMENT, sealSegment } from './segment.js';
 import type { StorageSession } from './session.js';
 
 const PIECES_PER_SEGMENT = 64;
@@ -76,11 +76,10 @@ export async function storeStartingPoint(session: StorageSession, keyring: Keyri
   const writer = digits(endings, ENDINGS_DIGITS) + digits(work, 12) + toHex(rng.bytes(6));
   const key = Buffer.from((await keyring.current()).key, 'hex');
   const files: (readonly [string, Uint8Array])[] = [];
-  for (let at = 0; at < point.length; at += PIECES_PER_SEGMENT) {
+  for (const pieces of slicesOf(point, PIECES_PER_SEGMENT)) {
     const name = segmentName(folder, { writer, first: files.length, last: files.length });
-    const frames = point.slice(at, at + PIECES_PER_SEGMENT).map((frame) => ({ time: 0n, frame }));
-    const segment = { spans: [], strong: null, absent: [], frames };
-    files.push([name, await sealSegment(segment, name, key, session.given)]);
+    const frames = pieces.map((frame) => ({ time: 0n, frame }));
+    files.push([name, await sealSegment({ ...EMPTY_SEGMENT, frames }, name, key, session.given)]);
   }
   const replaced = (await listFiles(session)).filter(isStartingPoint);
   await session.request((storage) => storage.put(files));

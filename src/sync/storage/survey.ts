@@ -3,7 +3,7 @@
  * disappeared, and which commits the storage holds.
  */
 import { groupBy } from '../../core/collections.js';
-import { logId, type DeviceId, type Epoch, type LogId } from '../../core/model/ids.js';
+import { logKey } from '../session/have.js';
 import type { AdvertisedLogHead, SyncStoreQueries } from '../session/store.js';
 import type { KnownSegment } from './memory.js';
 import {
@@ -116,10 +116,9 @@ export function combinedSpansOf(
 
 /** Returns a test whether `segments` have all commits and entries of another segment. */
 export function isCoveredBy(segments: readonly KnownSegment[]): (other: KnownSegment) => boolean {
-  const logOf = ({ dev, epoch }: CommitSpan): string => dev + epoch;
-  const held = groupBy(joinSpans(segments.flatMap(({ spans }) => spans)), logOf);
+  const held = groupBy(joinSpans(segments.flatMap(({ spans }) => spans)), logKey);
   const hasCommits = (span: CommitSpan): boolean =>
-    held.get(logOf(span))?.some(({ from, to }) => from <= span.from && to >= span.to) === true;
+    held.get(logKey(span))?.some(({ from, to }) => from <= span.from && to >= span.to) === true;
   const hasEntries = ({ branch, after, upTo }: StrongSpan): boolean =>
     strongIndexHeldByStorage(segments, branch, after) >= upTo;
   return ({ spans, strong }) => spans.every(hasCommits) && (strong === null || hasEntries(strong));
@@ -154,26 +153,17 @@ export function vectorHeldByStorage(
   known: readonly KnownSegment[],
   store: Pick<SyncStoreQueries, 'headsAt'>,
 ): readonly AdvertisedLogHead[] {
-  const seen = new Set<LogId>();
+  const seen = new Set<string>();
   const entries: AdvertisedLogHead[] = [];
   for (const { dev, epoch, from, to } of joinSpans(known.flatMap((segment) => segment.spans))) {
-    const log = logId(dev, epoch);
+    const log = logKey({ dev, epoch });
     if (seen.has(log)) continue;
     seen.add(log);
     // A continued log doesn't begin with number 0.
     if (from > 0 && store.headsAt(dev, epoch, from - 1).length > 0) continue;
-    entries.push({ dev, epoch, seq: to, head: headAt(store, dev, epoch, to) });
+    entries.push({ dev, epoch, seq: to, head: store.headsAt(dev, epoch, to)[0] ?? '' });
   }
   return entries;
-}
-
-function headAt(
-  store: Pick<SyncStoreQueries, 'headsAt'>,
-  dev: DeviceId,
-  epoch: Epoch,
-  seq: number,
-): string {
-  return store.headsAt(dev, epoch, seq)[0] ?? '';
 }
 
 /** The last entry of the strong log that the storage holds without a gap after `start`. */

@@ -9,6 +9,7 @@ import { unsealKeysFile } from '../../../sync/storage/keys.js';
 import {
   isSameSegmentRange,
   keyFilesIn,
+  partsOfMerged,
   segmentName,
   segmentsInListing,
   slotWriterName,
@@ -23,7 +24,6 @@ import { EMPTY_SEGMENT, sealSegment, type Segment } from '../../../sync/storage/
 import {
   conditionalOf,
   partsOfDuePack,
-  replacedByPacks,
   slotsWithoutGap,
 } from '../../../sync/storage/slotWriter.js';
 import { summaryFolderName } from '../../../sync/storage/startingPoints.js';
@@ -247,7 +247,7 @@ export class SummarisedStorage {
       const name = this.nameOf({ writer, first: due[0]!.first, last: due.at(-1)!.last });
       files.push(await this.sealFile(mergeSegments(parts.map(([, each]) => each)), name, base.key));
     }
-    const packed = replacedByPacks(this.listed, slots).map((each) => this.nameOf(each));
+    const packed = partsOfMerged(this.listed, slots).map((each) => this.nameOf(each));
     if (packed.length > 0) await this.storage.delete(packed);
     return { part, segment, files };
   }
