@@ -1,6 +1,7 @@
 /** Raw deflate with zlib. Compresses large data on the thread pool, and limits the size of inflated data. */
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
+import { plainBytes } from '../core/bytes.js';
 import { SEALED_BLOCK_BYTES } from '../core/limits.js';
 import type { Deflate } from '../core/ports.js';
 
@@ -10,11 +11,11 @@ export const nodeDeflate: Deflate = {
     // A block of a log takes a millisecond, and the way to a thread would add half as much.
     if (effort === 'fast' && bytes.byteLength <= SEALED_BLOCK_BYTES) {
       await new Promise(setImmediate); // lets connections and signals be served between blocks
-      return plain(zlib.deflateRawSync(bytes, usual));
+      return plainBytes(zlib.deflateRawSync(bytes, usual));
     }
     const options = looksRandom(bytes) ? { level: 0, chunkSize: outputRoomFor(bytes) } : usual;
     // Looked up here, because that loads zlib, which most commands don't need.
-    return plain(await promisify(zlib.deflateRaw)(bytes, options));
+    return plainBytes(await promisify(zlib.deflateRaw)(bytes, options));
   },
   inflateRaw(bytes, sizeMax) {
     try {
@@ -26,7 +27,7 @@ export const nodeDeflate: Deflate = {
       };
       const { buffer, engine } = zlib.inflateRawSync(bytes, options) as unknown as Inflated;
       const whole = engine.bytesWritten === bytes.byteLength && buffer.byteLength <= sizeMax;
-      return whole ? plain(buffer) : null;
+      return whole ? plainBytes(buffer) : null;
     } catch {
       return null; // cut short, not deflate, or too large
     }
@@ -60,9 +61,4 @@ function outputRoomFor({ byteLength }: Uint8Array): number {
 export interface Inflated {
   readonly buffer: Buffer;
   readonly engine: { readonly bytesWritten: number };
-}
-
-/** Views a Buffer as a plain Uint8Array, whose `slice` copies instead of sharing memory. */
-function plain(buffer: Buffer): Uint8Array {
-  return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }

@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { dirname, join, isAbsolute, resolve } from 'node:path';
 import { equalBytes, utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';
-import { WnError } from '../core/errors.js';
+import { hasCode, tryOr, WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
 import { createFileIfAbsent, ensureFolderDurably } from './disk/durable.js';
 import { errnoOf, toFileError, withFileErrors } from './disk/faults.js';
@@ -88,12 +88,7 @@ export function userHomeFolder({ HOME: user }: Environment): string {
 
 /** Whether there is a key that this user may read. */
 export function hasDeviceKey(home: string): boolean {
-  try {
-    fs.accessSync(join(home, KEY_FILE), fs.constants.R_OK);
-    return true;
-  } catch {
-    return false;
-  }
+  return tryOr(false, () => fs.accessSync(join(home, KEY_FILE), fs.constants.R_OK)) !== false;
 }
 
 interface DeviceKeyOptions {
@@ -137,12 +132,11 @@ export async function importDeviceKey(
   { passphraseFile }: Pick<DeviceKeyOptions, 'passphraseFile'>,
 ): Promise<void> {
   const hint = 'nothing was changed; name the private key, such as ~/.ssh/id_ed25519';
-  const text = readSmall(file, () => undefined)?.trim();
+  const text = readSmall(file)?.trim();
   if (text === undefined) throw new WnError('not_found', `no such file: ${file}`, { hint });
-  const passphrase = (): string | null =>
-    passphraseFile === undefined ? null : readPassphrase(passphraseFile);
+  const passphrase = (): string | null => readPassphrase(passphraseFile);
   const key = await parseOpenSshKey(text, passphrase).catch((cause: unknown) => {
-    if (!(cause instanceof WnError) || cause.code !== 'invalid') throw cause;
+    if (!hasCode(cause, 'invalid')) throw cause;
     throw new WnError('invalid', `${file} is no private Ed25519 key of OpenSSH`, { hint, cause });
   });
   const target = join(home, KEY_FILE);
@@ -169,9 +163,7 @@ async function loadOrCreateKey(
     if (await createFileIfAbsent(file, utf8(formatOpenSshKey(secret, name, check)))) return secret;
     text = readSecret(file) ?? '';
   }
-  return parseOpenSshKey(text, () =>
-    passphraseFile === undefined ? null : readPassphrase(passphraseFile),
-  );
+  return parseOpenSshKey(text, () => readPassphrase(passphraseFile));
 }
 
 /** Reads a file that only its owner may read; null if there is none. */
@@ -180,8 +172,9 @@ function readSecret(file: string): string | null {
 }
 
 /** Only the first line counts, since editors add a line feed that nobody typed. */
-function readPassphrase(file: string): string {
-  const text = readSmall(file, () => undefined);
+function readPassphrase(file: string | undefined): string | null {
+  if (file === undefined) return null;
+  const text = readSmall(file);
   if (text !== null) return text.split(/\r?\n/, 1)[0] ?? '';
   throw new WnError('not_found', `there is no passphrase file '${file}'`, {
     hint: 'correct WN_PASSPHRASE_FILE or unset it',
@@ -189,7 +182,7 @@ function readPassphrase(file: string): string {
 }
 
 async function loadOrCreateName(file: string, wanted: string): Promise<string> {
-  const text = readSmall(file, () => undefined);
+  const text = readSmall(file);
   if (text !== null) return parseName(text, file);
   const name = cleanDeviceName(wanted);
   try {
@@ -200,7 +193,7 @@ async function loadOrCreateName(file: string, wanted: string): Promise<string> {
       return name;
     throw error;
   }
-  return parseName(readSmall(file, () => undefined) ?? '', file);
+  return parseName(readSmall(file) ?? '', file);
 }
 
 function parseName(text: string, file: string): string {
@@ -219,7 +212,7 @@ export function cleanDeviceName(name: string): string {
 }
 
 /** Reads a bounded text file if `check` accepts its stat; null if there is none. */
-function readSmall(file: string, check: (stat: fs.Stats) => void): string | null {
+function readSmall(file: string, check?: (stat: fs.Stats) => void): string | null {
   let fd: number;
   try {
     fd = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
@@ -229,7 +222,7 @@ function readSmall(file: string, check: (stat: fs.Stats) => void): string | null
   }
   try {
     const stat = fs.fstatSync(fd);
-    check(stat);
+    check?.(stat);
     if (stat.isFile() && stat.size <= HOME_FILE_BYTES_MAX) return fs.readFileSync(fd, 'utf8');
     throw new WnError('invalid', `'${file}' is not a file of at most ${HOME_FILE_BYTES_MAX} bytes`);
   } finally {

@@ -42,14 +42,12 @@ export function formatOpenSshKey(secret: DeviceKeyPair, comment: string, check: 
   const missing = (BLOCK_BYTES - (body.byteLength % BLOCK_BYTES)) % BLOCK_BYTES;
   const padding = Uint8Array.from({ length: missing }, (_, index) => index + 1);
   const whole = concat([
-    ...[
-      MAGIC,
-      encodeSshString(NONE),
-      encodeSshString(NONE),
-      encodeSshString(utf8('')),
-      encodeSshUint32(1),
-    ],
-    ...[encodeSshString(publicPart), encodeSshString(concat([body, padding]))],
+    MAGIC,
+    // The cipher, the key derivation and its options.
+    ...[NONE, NONE, ''].map(encodeSshString),
+    encodeSshUint32(1),
+    encodeSshString(publicPart),
+    encodeSshString(concat([body, padding])),
   ]);
   const lines = Buffer.from(whole)
     .toString('base64')

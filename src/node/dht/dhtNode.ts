@@ -1,5 +1,6 @@
 /** This process's node in a DHT. It listens and dials under keys, and stores nothing for others. */
 import HyperDht, { type KeyPair, type Request, type SecretStream } from 'hyperdht';
+import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
@@ -89,23 +90,18 @@ export class DhtNode {
    */
   async dial(key: Buffer, keyPair: KeyPair, signal?: AbortSignal): Promise<DhtStream> {
     const { name } = this.access;
-    let giveUp = (): void => undefined;
-    const givenUp = new Promise<boolean>((resolve) => (giveUp = () => resolve(true)));
-    signal?.addEventListener('abort', giveUp);
-    try {
-      while (signal?.aborted !== true) {
-        const attempt = this.attemptFor(key, keyPair);
-        if (await Promise.race([attempt.ended, givenUp])) break;
-        const secret = attempt.take();
-        if (secret !== null) return streamOf(secret);
-        if (attempt.hasSucceeded) continue;
-        const hasNodes = this.dht.toArray({ limit: 1 }).length > 0;
-        throw hasNodes ? dialError(name, attempt.errorCode) : silentDhtError(name);
-      }
-      throw dialError(name, 'PEER_NOT_FOUND');
-    } finally {
-      signal?.removeEventListener('abort', giveUp);
+    const isGivenUp = (): boolean => signal?.aborted === true;
+    while (!isGivenUp()) {
+      const attempt = this.attemptFor(key, keyPair);
+      await waitAtMost(nodeClock, Infinity, attempt.ended, signal);
+      if (isGivenUp()) break;
+      const secret = attempt.take();
+      if (secret !== null) return streamOf(secret);
+      if (attempt.hasSucceeded) continue;
+      const hasNodes = this.dht.toArray({ limit: 1 }).length > 0;
+      throw hasNodes ? dialError(name, attempt.errorCode) : silentDhtError(name);
     }
+    throw dialError(name, 'PEER_NOT_FOUND');
   }
 
   async destroy(): Promise<void> {
@@ -150,8 +146,7 @@ export class DhtNode {
         sinceMs = nowMs;
       }
       const node = `${to.host}:${to.port}`;
-      const answer = recent.get(node) ?? ping(to);
-      recent.set(node, answer);
+      const answer = getOrInsert(recent, node, () => ping(to));
       // A failure makes the library announce again and ping at once, so it mustn't be repeated.
       answer.catch(() => recent.delete(node));
       return answer;

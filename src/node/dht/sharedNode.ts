@@ -3,6 +3,8 @@
  * DHT's streams, as they do over TCP.
  */
 import type { Duplex } from 'node:stream';
+import { getOrInsert } from '../../core/collections.js';
+import { onAbort } from '../../core/listeners.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { waitAtMost } from '../../core/retry.js';
 import { beforeExit } from '../beforeExit.js';
@@ -61,8 +63,7 @@ class SharedNode {
 const NODES = new Map<string, SharedNode>();
 
 export function useSharedNode(access: DhtAccess): Dht {
-  const shared = NODES.get(access.id) ?? new SharedNode(access);
-  NODES.set(access.id, shared);
+  const shared = getOrInsert(NODES, access.id, () => new SharedNode(access));
   const { node } = shared;
   const dial: DhtNode['dial'] = async (...args) => {
     const release = shared.use();
@@ -79,11 +80,8 @@ export function useSharedNode(access: DhtAccess): Dht {
     listen: (options) => listenAsDevice(shared, options),
     async dial(target, seed, signal) {
       const { stream } = await dial(listeningKeyOf(target), callingKeyPair(target), signal);
-      const giveUp = (): void => void stream.destroy();
-      signal?.addEventListener('abort', giveUp);
-      return startSshClientConnection(stream, { seed, expected: target.device }).finally(() =>
-        signal?.removeEventListener('abort', giveUp),
-      );
+      const forget = onAbort(signal, () => stream.destroy());
+      return startSshClientConnection(stream, { seed, expected: target.device }).finally(forget);
     },
     listenAtMeetingPlace: (place, accept) => listenAtMeetingPlace(shared, place, accept),
     dialMeetingPlace: (place, signal) =>

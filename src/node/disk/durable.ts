@@ -96,9 +96,9 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
 }
 
 /** Makes one folder; false if something of that name is there. */
-export function makeFolder(folder: string): boolean {
+export function makeFolder(folder: string, mode = FOLDER_MODE): boolean {
   try {
-    fs.mkdirSync(folder, { mode: FOLDER_MODE });
+    fs.mkdirSync(folder, { mode });
     return true;
   } catch (error) {
     if (errnoOf(error) === 'EEXIST') return false;
@@ -118,22 +118,17 @@ export async function makeFolderDurably(folder: string): Promise<boolean> {
  */
 export function ensureFolder(folder: string, mode = FOLDER_MODE): readonly string[] {
   try {
-    fs.mkdirSync(folder, { mode });
-    return [folder];
+    return makeFolder(folder, mode) ? [folder] : [];
   } catch (error) {
-    const errno = errnoOf(error);
-    if (errno === 'EEXIST') return [];
-    if (errno !== 'ENOENT' || dirname(folder) === folder) throw error;
+    if (errnoOf(error) !== 'ENOENT' || dirname(folder) === folder) throw error;
   }
   const above = ensureFolder(dirname(folder), mode);
   try {
-    fs.mkdirSync(folder, { mode });
+    return makeFolder(folder, mode) ? [folder, ...above] : above;
   } catch (error) {
-    if (errnoOf(error) === 'EEXIST') return above;
     removeEmptyFolders(above);
     throw error;
   }
-  return [folder, ...above];
 }
 
 /** Like `ensureFolder`, for files that must last: a power cut would take them with a new folder. */

@@ -4,7 +4,7 @@
  * checks `errnoOf` first.
  */
 import { statfsSync } from 'node:fs';
-import { WnError } from '../../core/errors.js';
+import { nullIfThrows, WnError } from '../../core/errors.js';
 import type { ErrorCode, WnErrorOptions } from '../../core/errors.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -21,6 +21,11 @@ export function errnoOf(error: unknown): string | undefined {
 export function isMissingFileError(error: unknown): boolean {
   const errno = errnoOf(error);
   return errno === 'ENOENT' || errno === 'ENOTDIR';
+}
+
+/** The result of `work`. Null if the file, or a folder on the way to it, isn't there. */
+export function unlessMissing<T>(work: () => T): T | null {
+  return nullIfThrows(isMissingFileError, work);
 }
 
 /** Runs `work` on a file or folder. Throws the system's errors as `toFileError` converts them. */
@@ -108,8 +113,8 @@ export function toFileError(error: unknown, path: string, options: WnErrorOption
       cause: error,
     });
   }
-  const hint = fault.hint === undefined ? {} : { hint: fault.hint };
-  return new WnError(fault.code, fault.message(path), { ...options, ...hint, cause: error });
+  const hint = fault.hint ?? options.hint;
+  return new WnError(fault.code, fault.message(path), { ...options, hint, cause: error });
 }
 
 /** A disk with less room counts as full. */

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { WnError } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
 import { fsyncFolder, makeFolder } from './durable.js';
-import { isMissingFileError, toFileError, withFileErrors } from './faults.js';
+import { unlessMissing, withFileErrors } from './faults.js';
 import { checkRelativePath, foldersAbove, parentOf } from './paths.js';
 
 export class StorageFolders {
@@ -93,11 +93,7 @@ export class StorageFolders {
   }
 
   #entries(folder: Path): readonly fs.Dirent[] {
-    try {
-      return fs.readdirSync(this.absolute(folder), { withFileTypes: true });
-    } catch (error) {
-      if (isMissingFileError(error)) return [];
-      throw toFileError(error, folder);
-    }
+    const read = (): fs.Dirent[] => fs.readdirSync(this.absolute(folder), { withFileTypes: true });
+    return withFileErrors(folder, () => unlessMissing(read)) ?? [];
   }
 }

@@ -7,7 +7,7 @@
  */
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assert, WnError } from '../../core/errors.js';
+import { assert, hasReason, WnError } from '../../core/errors.js';
 import { FILE_MODE } from './durable.js';
 import { errnoOf } from './faults.js';
 import { withFlockFallback, type LockCalls } from './flockProgram.js';
@@ -62,8 +62,7 @@ function noLocksError(path: string, error: unknown): WnError {
 
 /** Whether `error` says that the file system has no reliable locks, so `wn` may only read. */
 export function isNoLocksError(error: unknown): boolean {
-  const reason = error instanceof WnError ? error.details['reason'] : undefined;
-  return reason === 'network_file_system' || reason === 'no_locks';
+  return hasReason(error, 'network_file_system', 'no_locks');
 }
 
 const TURN_RETRY_MS = 5;

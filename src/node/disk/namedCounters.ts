@@ -7,19 +7,15 @@ import { join } from 'node:path';
 import { retryWhileHeldSync } from './heldFiles.js';
 import type { LogHighWaterMarks } from '../../repo/log/api.js';
 import { FILE_MODE } from './durable.js';
-import { ignoringSystemErrors, isMissingFileError, toFileError } from './faults.js';
+import { ignoringSystemErrors, unlessMissing, withFileErrors } from './faults.js';
 
 /** Opens the counters in `folder`. Without fsync, a power cut may lower one but never raise it. */
 export function openFileNameCounters(folder: string): LogHighWaterMarks {
   const last = (name: string): number => {
-    try {
-      const files = readdirSync(folder).filter((file) => file.startsWith(`${name}.`));
-      const counts = files.map((file) => Number(file.slice(name.length + 1)));
-      return Math.max(-1, ...counts.filter(Number.isSafeInteger));
-    } catch (error) {
-      if (isMissingFileError(error)) return -1;
-      throw toFileError(error, folder);
-    }
+    const all = withFileErrors(folder, () => unlessMissing(() => readdirSync(folder))) ?? [];
+    const files = all.filter((file) => file.startsWith(`${name}.`));
+    const counts = files.map((file) => Number(file.slice(name.length + 1)));
+    return Math.max(-1, ...counts.filter(Number.isSafeInteger));
   };
   /** Spares a voter listing the folder for each batch. The rename fails if a count is out of date. */
   const noted = new Map<string, number>();

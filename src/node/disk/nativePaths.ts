@@ -28,7 +28,7 @@ function withSlashes(path: string): string {
 }
 
 /** The folders above `absolute`, from the top, and then the path itself. */
-function lineage(absolute: string): string[] {
+export function lineage(absolute: string): string[] {
   const paths = [absolute];
   for (let at = absolute; dirname(at) !== at; at = dirname(at)) paths.push(dirname(at));
   return paths.reverse();

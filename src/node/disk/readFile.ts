@@ -25,12 +25,10 @@ export function readSettingsFile(file: string): string | null {
 
 /** Follows links. Null if the file can't be read, is larger, or is something like a pipe. */
 export function readRegularFile(file: string, bytesMax: number): Uint8Array | null {
-  try {
+  return tryOr(null, () => {
     const stat = fs.statSync(file);
     return stat.isFile() && stat.size <= bytesMax ? fs.readFileSync(file) : null;
-  } catch {
-    return null;
-  }
+  });
 }
 
 export type Allocate = (length: number) => ArrayBufferLike;

@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib';
 import { WnError } from '../../core/errors.js';
 import type { Path, Spool, Storage, FileAppend } from '../../core/ports.js';
 import * as durable from './durable.js';
-import { isMissingFileError, toFileError } from './faults.js';
+import { toFileError, unlessMissing, withFileErrors } from './faults.js';
 import { StorageFolders } from './folders.js';
 import { retryWhileHeldSync } from './heldFiles.js';
 import { tryLock } from './lock.js';
@@ -83,13 +83,9 @@ class DiskStorage implements NodeStorage {
     const file = this.#folders.locate(path);
     // For an empty range, checks first whether the file exists: an exception costs ten stats.
     if (to <= from && this.#folders.stat(path) === undefined) return null;
-    try {
-      const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
-      return withOpenFile(file, flags, (fd) => readRange(fd, from, to, allocate));
-    } catch (error) {
-      if (isMissingFileError(error)) return null;
-      throw toFileError(error, path);
-    }
+    const read = (fd: number): Uint8Array | null => readRange(fd, from, to, allocate);
+    const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
+    return withFileErrors(path, () => unlessMissing(() => withOpenFile(file, flags, read)));
   }
 
   async size(path: Path): Promise<number | null> {
@@ -168,12 +164,7 @@ class DiskStorage implements NodeStorage {
 
   async remove(path: Path): Promise<void> {
     await this.#change(path, async (file) => {
-      try {
-        retryWhileHeldSync(() => fs.unlinkSync(file));
-      } catch (error) {
-        if (isMissingFileError(error)) return;
-        throw error;
-      }
+      if (unlessMissing(() => retryWhileHeldSync(() => fs.unlinkSync(file))) === null) return;
       await durable.fsyncFolder(this.#folders.absolute(parentOf(path)));
     });
   }

@@ -3,6 +3,7 @@
  * key. So a root stays readable without a lock, whatever is written later. Each pointer has the
  * checksum of its target, so the root vouches for all bytes below it.
  */
+import { plainBytes } from '../../core/bytes.js';
 import { compress, decompress } from './compression.js';
 import { NodeBuilder, TAG, TreeNode, type Pointer } from './treeNode.js';
 
@@ -253,9 +254,4 @@ export function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = plainBytes(Buffer.allocUnsafe(bytes.length));
   copy.set(bytes);
   return copy;
-}
-
-/** Views the bytes as a plain Uint8Array, whose `slice` copies, unlike a Buffer's. */
-function plainBytes(bytes: Buffer): Uint8Array {
-  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

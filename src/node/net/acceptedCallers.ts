@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { overrideChannel } from '../../core/channels.js';
+import { errorText } from '../../core/errors.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { every, waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
@@ -111,8 +112,7 @@ export class AcceptedCallers<Stream extends Duplex> {
     const { handlers, table } = this;
     const channel = await this.secure(stream).catch((error: unknown) => {
       // The caller failed to prove a device, hung up, or was closed by `refuse`, which has reported that.
-      const why = error instanceof Error ? error.message : String(error);
-      if (!this.refused.has(stream)) handlers.refused?.(entry.from, why);
+      if (!this.refused.has(stream)) handlers.refused?.(entry.from, errorText(error));
       return null;
     });
     if (channel === null) return;

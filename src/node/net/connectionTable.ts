@@ -47,7 +47,7 @@ export class ConnectionTable {
   /** Adds a stranger, and refuses others until it fits. Returns false if it was refused itself. */
   add(entry: TableEntry): boolean {
     for (let full = this.reachedLimit(entry); full !== null; full = this.reachedLimit(entry)) {
-      const { yielding = entry, what } = full;
+      const [what, [yielding = entry]] = full;
       this.remove(yielding);
       yielding.refuse(`too many ${what}`);
       if (yielding === entry) return false;
@@ -66,28 +66,21 @@ export class ConnectionTable {
     this.members.delete(entry);
   }
 
-  /** The limit that one more stranger would exceed, and the connection that gives way, if any. */
-  private reachedLimit({ from }: TableEntry): { what: string; yielding?: TableEntry } | null {
+  /** The limit that one more stranger would exceed, and the group whose oldest entry gives way. */
+  private reachedLimit({ from }: TableEntry): readonly [string, ReadonlySet<TableEntry>] | null {
     const { strangers, members } = this;
     const limits = this.limits();
     const all = Math.min(limits.all, this.descriptorsMax);
     const ofAddress = strangers.of(from);
-    if (ofAddress.size >= limits.perAddress)
-      return { what: 'connections from one address', ...oldestOf(ofAddress) };
-    if (strangers.size >= limits.unproven) {
-      const what = 'connections that have not proven who they are';
-      return { what, ...oldestOf(strangers.largest()) };
-    }
+    if (ofAddress.size >= limits.perAddress) return ['connections from one address', ofAddress];
+    if (strangers.size >= limits.unproven)
+      return ['connections that have not proven who they are', strangers.largest()];
     if (strangers.size + members.size < all) return null;
     const ofMember = members.largest();
     return ofMember.size > Math.max(MEMBER_PLACES_MIN, all * MEMBER_SHARE)
-      ? { what: 'connections of one device', ...oldestOf(ofMember) }
-      : { what: 'connections', ...oldestOf(strangers.largest()) };
+      ? ['connections of one device', ofMember]
+      : ['connections', strangers.largest()];
   }
-}
-
-function oldestOf([oldest]: ReadonlySet<TableEntry>): { yielding?: TableEntry } {
-  return oldest === undefined ? {} : { yielding: oldest };
 }
 
 const NO_ENTRIES: ReadonlySet<TableEntry> = new Set();

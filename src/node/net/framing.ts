@@ -18,13 +18,14 @@
  * sending while the reader is busy for a moment.
  */
 import type { Readable, Writable } from 'node:stream';
-import { WnError } from '../../core/errors.js';
+import { errorText, WnError } from '../../core/errors.js';
 import {
   CHANNEL_CREDIT_BYTES,
   CHANNEL_CREDIT_STEP_BYTES,
   CHANNEL_WIDE_CREDIT_BYTES,
   SYNC_FRAME_BYTES_MAX,
 } from '../../core/limits.js';
+import { Waiters } from '../../core/listeners.js';
 import type { SecureChannel } from '../../core/ports.js';
 import {
   encodeHead,
@@ -87,7 +88,7 @@ export class FramedChannel implements SecureChannel {
   /** What has arrived before the magic. Null once nothing more is skipped. */
   private leading: Buffer | null;
   private readonly buffered: Writable;
-  private waiting: (() => void)[] = [];
+  private readonly changes = new Waiters();
   private closing: Promise<void> | null = null;
 
   constructor(
@@ -104,11 +105,11 @@ export class FramedChannel implements SecureChannel {
     readable.on('error', (error) => this.breakOff(error.message));
     for (const stream of new Set([writable, this.buffered])) {
       stream.on('error', (error) => this.breakOff(error.message));
-      stream.on('drain', () => this.wake());
+      stream.on('drain', () => this.changes.wakeAll());
       stream.on('close', () => {
         this.gone = true;
         this.breakOff(HUNG_UP);
-        this.wake();
+        this.changes.wakeAll();
       });
     }
     writable.write(OPENING);
@@ -131,11 +132,11 @@ export class FramedChannel implements SecureChannel {
         this.consumed(frame);
         yield frame;
       } else if (this.state === 'broken') {
-        throw unreachable(this.why);
+        throw new WnError('unreachable', this.why);
       } else if (this.state === 'ended') {
         return;
       } else {
-        await this.change();
+        await this.changes.wait();
       }
     }
   }
@@ -144,11 +145,12 @@ export class FramedChannel implements SecureChannel {
     const size = HEAD_BYTES + frame.byteLength;
     // With enough credit, the frame is written before the caller goes on.
     if (this.credit < size) await this.while(() => this.credit < size);
-    if (this.state !== 'open') throw unreachable(this.why || 'the channel is closed');
+    if (this.state !== 'open')
+      throw new WnError('unreachable', this.why || 'the channel is closed');
     this.credit -= size;
     this.write(FRAME, frame.byteLength, frame);
     if (this.buffered.writableNeedDrain) await this.while(() => this.buffered.writableNeedDrain);
-    if (this.isBroken()) throw unreachable(this.why);
+    if (this.isBroken()) throw new WnError('unreachable', this.why);
   }
 
   /** Waits for a slow reader, but gives up on one that doesn't read at all. */
@@ -156,7 +158,7 @@ export class FramedChannel implements SecureChannel {
     if (!this.isOpen() || !blocked()) return;
     const giveUp = (): void => this.breakOff('the other side does not read');
     const timer = new SilenceTimer(nodeClock, CHANNEL_STALL_MS, giveUp, () => this.arrivedBytes);
-    while (this.isOpen() && blocked()) await this.change();
+    while (this.isOpen() && blocked()) await this.changes.wait();
     timer.stop();
   }
 
@@ -167,7 +169,7 @@ export class FramedChannel implements SecureChannel {
 
   /** Resolves when the peer has ended, maybe after this side; never if the peer is cut off. */
   async over(): Promise<void> {
-    while (!this.peerEnded) await this.change();
+    while (!this.peerEnded) await this.changes.wait();
   }
 
   private async hangUp(): Promise<void> {
@@ -177,13 +179,13 @@ export class FramedChannel implements SecureChannel {
       this.write(END, 0);
       this.state = 'closed';
       this.arrived.length = 0;
-      this.wake();
+      this.changes.wakeAll();
       let ended = false;
       writable.end(() => {
         ended = true;
-        this.wake();
+        this.changes.wakeAll();
       });
-      while (!ended && !this.gone) await this.change();
+      while (!ended && !this.gone) await this.changes.wait();
     }
     await this.options.dispose?.(broken);
   }
@@ -229,9 +231,9 @@ export class FramedChannel implements SecureChannel {
       for (const record of this.reader.take(this.withoutLeadingText(bytes)))
         if (record !== null) this.onRecord(record);
     } catch (error) {
-      this.breakOff(error instanceof Error ? error.message : String(error));
+      this.breakOff(errorText(error));
     }
-    this.wake();
+    this.changes.wakeAll();
   }
 
   private withoutLeadingText(bytes: Buffer): Buffer {
@@ -268,15 +270,7 @@ export class FramedChannel implements SecureChannel {
     if (this.state !== 'open') return;
     this.state = 'broken';
     this.why = why;
-    this.wake();
-  }
-
-  private change(): Promise<void> {
-    return new Promise((resolve) => this.waiting.push(resolve));
-  }
-
-  private wake(): void {
-    for (const resolve of this.waiting.splice(0)) resolve();
+    this.changes.wakeAll();
   }
 }
 
@@ -286,8 +280,4 @@ function bodyBytes(kind: number, length: number): number {
     return kind === FRAME ? length : 0;
   }
   throw new WnError('invalid', `a record of kind ${kind} and ${length} bytes`);
-}
-
-function unreachable(why: string): WnError {
-  return new WnError('unreachable', why);
 }

@@ -1,5 +1,5 @@
 /** Starts a server at a given host and port. */
-import type { AddressInfo, Server } from 'node:net';
+import type { AddressInfo, ListenOptions, Server } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import type { HostPort } from './tcp.js';
 
@@ -34,26 +34,23 @@ export async function listenAt(
   { host, port }: HostPort,
   advice = `${LISTEN_FAILED_HINT}: --listen HOST:PORT`,
 ): Promise<HostPort> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', (cause: NodeJS.ErrnoException) => {
-      const { code = 'failed' } = cause;
-      reject(
-        new WnError(
-          'usage',
-          `can’t listen on ${host}${port === 0 ? '' : `, port ${port}`}: ${WHY[code] ?? code}`,
-          {
-            hint: `nothing is served; ${advice}`,
-            cause,
-          },
-        ),
-      );
-    });
-    // Without a host, Node.js uses IPv4 alone on a machine that has no IPv6.
-    server.listen(
-      { port, backlog: BACKLOG, ...(host !== ALL_INTERFACES_HOST && { host }) },
-      resolve,
-    );
-  });
+  // Without a host, Node.js uses IPv4 alone on a machine that has no IPv6.
+  const options = { port, backlog: BACKLOG, ...(host !== ALL_INTERFACES_HOST && { host }) };
+  const cause = await tryToListen(server, options);
+  if (cause !== null) {
+    const { code = 'failed' } = cause;
+    const where = `${host}${port === 0 ? '' : `, port ${port}`}`;
+    const hint = `nothing is served; ${advice}`;
+    throw new WnError('usage', `can’t listen on ${where}: ${WHY[code] ?? code}`, { hint, cause });
+  }
   const { address, port: taken } = server.address() as AddressInfo;
   return { host: address, port: taken };
+}
+
+/** Resolves to the system's error, or to null once the server listens. */
+export function tryToListen(
+  server: Server,
+  at: ListenOptions,
+): Promise<NodeJS.ErrnoException | null> {
+  return new Promise((resolve) => server.once('error', resolve).listen(at, () => resolve(null)));
 }

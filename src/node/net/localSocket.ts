@@ -5,6 +5,7 @@ import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { errnoOf } from '../disk/faults.js';
 import { FramedChannel } from './framing.js';
+import { tryToListen } from './listen.js';
 import { describeSocketError } from './tcp.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -35,19 +36,12 @@ export async function listenLocal(
   const fault = await open(path).then((socket) => socket.destroy() && null, errnoOf);
   if (fault === 'ECONNREFUSED' && lstatSync(path).isSocket()) rmSync(path);
   const server = createServer((socket) => serve(channelOver(socket)));
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', (cause) => {
-      const hint = 'nothing is served; give a path in a folder of yours that is free';
-      reject(
-        new WnError('usage', `can’t listen at ${path}: ${describeSocketError(cause)}`, {
-          hint,
-          cause,
-        }),
-      );
-    });
-    server.listen({ path }, resolve);
+  const cause = await tryToListen(server, { path });
+  if (cause === null) return () => server.close();
+  throw new WnError('usage', `can’t listen at ${path}: ${describeSocketError(cause)}`, {
+    hint: 'nothing is served; give a path in a folder of yours that is free',
+    cause,
   });
-  return () => server.close();
 }
 
 function open(path: string): Promise<Socket> {

@@ -81,9 +81,8 @@ export const localNetwork: LocalNetwork = {
   async browse(seen) {
     const links = ownLinks();
     const sockets = await open(ownAddresses());
-    const ask = (): void => {
-      for (const { mdns } of sockets) mdns.query(SERVICE, 'PTR');
-    };
+    const ask = (): Promise<unknown>[] =>
+      sockets.map(({ mdns }) => new Promise((sent) => mdns.query(SERVICE, 'PTR', sent)));
     for (const { mdns } of sockets) {
       mdns.on('response', (packet, { address }) => {
         const link = isIPv4(address) && links.find(({ subnet }) => subnet.check(address));
@@ -92,20 +91,17 @@ export const localNetwork: LocalNetwork = {
           seen({ ...announcement, network: link.network });
       });
     }
-    const errors = await Promise.all(
-      sockets.map(({ mdns }) => new Promise((sent) => mdns.query(SERVICE, 'PTR', sent))),
-    );
-    if (
-      SYSTEM.programs.needsConsent &&
-      errors.every((error) => errnoOf(error) === 'EHOSTUNREACH')
-    ) {
-      for (const { bonjour } of sockets) bonjour.destroy();
+    const close = (): void => sockets.forEach(({ bonjour }) => bonjour.destroy());
+    const errors = await Promise.all(ask());
+    const isBlocked = errors.every((error) => errnoOf(error) === 'EHOSTUNREACH');
+    if (SYSTEM.programs.needsConsent && isBlocked) {
+      close();
       throw noConsentError();
     }
     const timers = ASK_AGAIN_MS.map((ms) => setTimeout(ask, ms));
     return () => {
       timers.forEach(clearTimeout);
-      for (const { bonjour } of sockets) bonjour.destroy();
+      close();
     };
   },
 };

@@ -5,8 +5,8 @@
 import { request, STATUS_CODES } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { tryOr, WnError } from '../../core/errors.js';
+import { firstConnection } from '../../core/firstConnection.js';
 import { CONNECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
-import { sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { proxyUrlFor } from './proxyChoice.js';
 import {
@@ -65,30 +65,22 @@ export async function dialDirectOrViaProxy(
   place: HostPort,
   dialOptions: DialOptions = {},
 ): Promise<Socket> {
-  const direct = dialTcp(place, dialOptions);
   const named = proxyUrlFor(place, true, process.env);
-  if (named === null) return direct;
-  const soon = await Promise.race([direct, sleep(nodeClock, DIRECT_MS).then(() => null)]).catch(
-    () => null,
+  if (named === null) return dialTcp(place, dialOptions);
+  const attempts = [
+    { delayMs: 0, dial: () => dialTcp(place, dialOptions) },
+    { delayMs: DIRECT_MS, dial: () => connectThrough(named, place, dialOptions) },
+  ];
+  const first = await firstConnection<Socket, object>(nodeClock, attempts, (late) =>
+    late.destroy(),
   );
-  return soon ?? firstOf(direct, connectThrough(named, place, dialOptions));
+  if ('connection' in first) return first.connection;
+  const errors = first.failures.map(({ error }) => error);
+  throw failed(errors.map(({ message }) => message).join('; '), errors.at(-1)?.hint ?? '');
 }
 
 const SERVER_HINT =
   'nothing was exchanged; is the address right, and does a firewall let this machine through?';
-
-async function firstOf(direct: Promise<Socket>, proxied: Promise<Socket>): Promise<Socket> {
-  const attempts = [direct, proxied];
-  try {
-    const first = await Promise.any(attempts);
-    const leave = (socket: Socket): unknown => socket !== first && socket.destroy();
-    for (const attempt of attempts) void attempt.then(leave, () => undefined);
-    return first;
-  } catch (error) {
-    const errors = (error as AggregateError).errors as readonly WnError[];
-    throw failed(errors.map(({ message }) => message).join('; '), errors.at(-1)?.hint ?? '');
-  }
-}
 
 /** Opens a tunnel to `place` through the proxy at the URL `named`. Throws `unreachable`. */
 async function connectThrough(
@@ -162,10 +154,8 @@ function askProxy(
   return new Promise<Socket>((resolve, reject) => {
     const fail = (why: string): void => reject(new Error(why));
     asking.once('connect', ({ statusCode = 0 }, _line, head) => {
-      if (statusCode < 200 || statusCode > 299) {
-        fail(`it answers ${statusCode} ${STATUS_CODES[statusCode] ?? ''}`.trimEnd());
-        return;
-      }
+      if (statusCode < 200 || statusCode > 299)
+        return fail(`it answers ${statusCode} ${STATUS_CODES[statusCode] ?? ''}`.trimEnd());
       tunnel.setNoDelay(true);
       tunnel.on('error', () => undefined);
       if (head.byteLength > 0) tunnel.unshift(head);

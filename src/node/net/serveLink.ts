@@ -1,4 +1,5 @@
 /** The answering side of a link in which only the caller opens sessions. */
+import { whenAborted } from '../../core/listeners.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { Multiplexer } from './multiplexer.js';
 
@@ -24,8 +25,7 @@ export async function serveLink(
     });
     sessions.add(session);
   });
-  draining?.addEventListener('abort', closeIfDrained);
-  closeIfDrained();
-  await multiplexer.run().finally(() => draining?.removeEventListener('abort', closeIfDrained));
+  const forget = whenAborted(draining, closeIfDrained);
+  await multiplexer.run().finally(forget);
   await Promise.all(sessions);
 }

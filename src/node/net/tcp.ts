@@ -5,6 +5,7 @@
 import { createServer, type Socket } from 'node:net';
 import { WnError } from '../../core/errors.js';
 import { CONNECT_MS } from '../../core/limits.js';
+import { whenAborted } from '../../core/listeners.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { AcceptedCallers, type CallerHandlers } from './acceptedCallers.js';
 import { connectToFirstReachable } from './happyEyeballs.js';
@@ -72,10 +73,8 @@ export function describeSocketError(error: unknown): string {
 /** Closes a connection once `signal` is aborted, whatever it is used for. */
 export function destroyOnAbort(signal: AbortSignal | undefined, socket: Socket): void {
   if (signal === undefined) return;
-  const end = (): void => void socket.destroy();
-  if (signal.aborted) end();
-  signal.addEventListener('abort', end);
-  socket.once('close', () => signal.removeEventListener('abort', end));
+  const forget = whenAborted(signal, () => socket.destroy());
+  socket.once('close', forget);
 }
 
 export interface ListenOptions extends CallerHandlers {

@@ -6,7 +6,7 @@ import { Agent as HttpAgent, request as httpRequest, STATUS_CODES } from 'node:h
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
-import { WnError } from '../../core/errors.js';
+import { errorText, WnError } from '../../core/errors.js';
 import { HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { retry, sleep } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
@@ -259,9 +259,7 @@ function answerOf(
         }
       });
       answer.once('error', reject);
-      answer.once('end', () => {
-        resolve({ status, headers, body: Buffer.concat(pieces) });
-      });
+      answer.once('end', () => resolve({ status, headers, body: Buffer.concat(pieces) }));
     });
     outgoing.end(body);
   });
@@ -293,8 +291,7 @@ function rateLimited({ host }: URL, waitMs: number): WnError {
 }
 
 function cutShort({ host }: URL, cause: unknown): WnError {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return new WnError('unreachable', `the connection to ${host} broke: ${why}`, {
+  return new WnError('unreachable', `the connection to ${host} broke: ${errorText(cause)}`, {
     hint: 'nothing is lost; run the same command again',
     details: { host, reason: 'cut_short' },
     cause,

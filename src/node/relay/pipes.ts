@@ -27,14 +27,10 @@ export class PipeCopier {
   private readonly held = new Map<Duplex, number>();
   /** Sources that wait for room. */
   private readonly paused = new Map<Duplex, Duplex>();
-  private buffered = 0;
+  /** Bytes that wait for slow readers, in all pipes. */
+  bufferedBytes = 0;
 
   constructor(private readonly bounds: PipeLimits = BOUNDS) {}
-
-  /** Bytes that wait for slow readers, in all pipes. */
-  get bufferedBytes(): number {
-    return this.buffered;
-  }
 
   has(end: Duplex): boolean {
     return this.piped.has(end);
@@ -66,13 +62,13 @@ export class PipeCopier {
   }
 
   private hasRoom(to: Duplex): boolean {
-    return to.writableLength < this.bounds.perDirection && this.buffered < this.bounds.all;
+    return to.writableLength < this.bounds.perDirection && this.bufferedBytes < this.bounds.all;
   }
 
   /** Updates the count of bytes buffered for `to`, and resumes paused sources that have room. */
   private settle(to: Duplex): void {
     const waiting = to.destroyed ? 0 : to.writableLength;
-    this.buffered += waiting - (this.held.get(to) ?? 0);
+    this.bufferedBytes += waiting - (this.held.get(to) ?? 0);
     if (waiting === 0) this.held.delete(to);
     else this.held.set(to, waiting);
     for (const [from, reader] of this.paused) {
@@ -83,7 +79,7 @@ export class PipeCopier {
   }
 
   private forget(end: Duplex): void {
-    this.buffered -= this.held.get(end) ?? 0;
+    this.bufferedBytes -= this.held.get(end) ?? 0;
     this.held.delete(end);
     this.paused.delete(end);
   }

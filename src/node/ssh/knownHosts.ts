@@ -8,7 +8,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { ensureFolder } from '../disk/durable.js';
-import { isMissingFileError, toFileError, withFileErrors } from '../disk/faults.js';
+import { unlessMissing, withFileErrors } from '../disk/faults.js';
 
 const KNOWN_HOSTS_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -50,13 +50,8 @@ export function readKnownHosts(home: string): readonly KnownHost[] {
 }
 
 function readOrNothing(file: string): string {
-  try {
-    const text = readFileSync(file, 'utf8');
-    if (text.length <= KNOWN_HOSTS_BYTES_MAX) return text;
-  } catch (error) {
-    if (isMissingFileError(error)) return '';
-    throw toFileError(error, file);
-  }
+  const text = withFileErrors(file, () => unlessMissing(() => readFileSync(file, 'utf8'))) ?? '';
+  if (text.length <= KNOWN_HOSTS_BYTES_MAX) return text;
   throw new WnError('too_large', `'${file}' is over ${KNOWN_HOSTS_BYTES_MAX} bytes`);
 }
 

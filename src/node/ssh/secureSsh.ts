@@ -207,10 +207,7 @@ function proofOf(client: SshConnection): { readonly device: string | null } {
   let attempts = 0;
   client.on('authentication', (context: AuthContext) => {
     attempts += 1;
-    if (attempts > LOGIN_ATTEMPTS_MAX) {
-      client.end();
-      return;
-    }
+    if (attempts > LOGIN_ATTEMPTS_MAX) return void client.end();
     const device = context.method === 'publickey' ? deviceIn(context) : null;
     if (context.method !== 'publickey' || device === null || context.username !== USER) {
       context.reject(['publickey']);
@@ -362,10 +359,7 @@ class Guard {
    * Closes the transport: at once if `broken`, else when the peer has closed or after a timeout.
    */
   release(broken: boolean): void {
-    if (broken) {
-      this.cut();
-      return;
-    }
+    if (broken) return this.cut();
     const timer = setTimeout(() => this.cut(), CHANNEL_LINGER_MS);
     this.transport.once('close', () => clearTimeout(timer));
     this.stream?.once('close', () => this.end());

@@ -330,14 +330,11 @@ function strange(): WnError {
 
 function packet(kind: number, ...parts: readonly Part[]): Buffer {
   const bytes = parts.flatMap((part) => {
-    if (typeof part === 'number') return [encodeSshUint32(part)];
-    if (typeof part === 'bigint') {
-      return [encodeSshUint32(Number(part >> 32n)), encodeSshUint32(Number(part & 0xffff_ffffn))];
-    }
-    return [encodeSshString(part)];
+    if (typeof part === 'number') return encodeSshUint32(part);
+    if (typeof part !== 'bigint') return encodeSshString(part);
+    return [encodeSshUint32(Number(part >> 32n)), encodeSshUint32(Number(part & 0xffff_ffffn))];
   });
-  const body = Buffer.concat([Buffer.of(kind), ...bytes]);
-  return Buffer.concat([encodeSshUint32(body.byteLength), body]);
+  return encodeSshString(Buffer.concat([Buffer.of(kind), ...bytes]));
 }
 
 function textIn(fields: SshFieldReader): string {

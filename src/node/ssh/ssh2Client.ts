@@ -9,7 +9,10 @@ import type { Duplex } from 'node:stream';
 import type { AnyAuthMethod, Client, ClientChannel, ServerHostKeyAlgorithm } from 'ssh2';
 import { WnError } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS, SSH_HANDSHAKE_TIMEOUT_MS, SSH_LOGIN_MS } from '../../core/limits.js';
+import { onAbort } from '../../core/listeners.js';
 import type { Environment } from '../../core/ports.js';
+import { waitAtMost } from '../../core/retry.js';
+import { nodeClock } from '../clock.js';
 import { FramedChannel } from '../net/framing.js';
 import { userHomeFolder } from '../home.js';
 import { userAccount } from '../userAccount.js';
@@ -74,7 +77,26 @@ export async function openSsh2(
   options: Ssh2Options,
 ): Promise<Connection> {
   const { client, stream, socket } = await startCommand(target, serveCommandLine(remote), options);
-  return new Ssh2Connection(client, stream, socket, target.host, remote);
+  const stderr = new StderrTail();
+  stream.stderr.on('data', (bytes: Buffer) => stderr.append(bytes));
+  const ended = endOf(stream, socket);
+  // Hangs up when the program over there has ended, or after a while.
+  const dispose = async (broken: boolean): Promise<void> => {
+    const lingerMs = broken ? 0 : CHANNEL_LINGER_MS;
+    void waitAtMost(nodeClock, lingerMs, ended).then(() => hangUp(client, socket));
+  };
+  const channel = new FramedChannel(
+    { readable: stream, writable: stream },
+    { peer: null, skipsLeadingText: true, buffered: socket, dispose },
+  );
+  return {
+    channel,
+    gone: () => ended,
+    async fault() {
+      await ended;
+      return channel.opened ? null : noWnAnswerError(target.host, remote, stderr.text);
+    },
+  };
 }
 
 /** Runs a command on a host, until it ends or `signal` aborts. Throws as `openSsh2`. */
@@ -86,20 +108,19 @@ export async function runBySsh2(
   input?: string,
 ): Promise<RemoteOutput> {
   const { client, stream, socket } = await startCommand(target, remoteLine, options);
-  const hangUp = (): void => {
-    client.end();
-    socket.destroy();
-  };
-  signal.addEventListener('abort', hangUp);
+  const forget = onAbort(signal, () => hangUp(client, socket));
   if (input !== undefined) stream.write(input);
   stream.end();
-  const output = await collectOutput(
-    { stdout: stream, stderr: stream.stderr },
-    endOf(stream, socket),
-  );
-  signal.removeEventListener('abort', hangUp);
-  hangUp();
+  const ended = endOf(stream, socket);
+  const output = await collectOutput({ stdout: stream, stderr: stream.stderr }, ended);
+  forget();
+  hangUp(client, socket);
   return output;
+}
+
+function hangUp(client: Client, socket: Duplex): void {
+  client.end();
+  socket.destroy();
 }
 
 function endOf(stream: ClientChannel, socket: Duplex): Promise<void> {
@@ -250,54 +271,6 @@ async function* authMethods(
         yield { type: 'publickey', username, key, passphrase };
       }
     }
-  }
-}
-
-class Ssh2Connection implements Connection {
-  readonly channel: FramedChannel;
-  private readonly stderr = new StderrTail();
-  private readonly ended: Promise<void>;
-
-  constructor(
-    private readonly client: Client,
-    stream: ClientChannel,
-    private readonly socket: Duplex,
-    private readonly host: string,
-    private readonly remote: RemoteServeCommand,
-  ) {
-    stream.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
-    this.ended = endOf(stream, socket);
-    this.channel = new FramedChannel(
-      { readable: stream, writable: stream },
-      {
-        peer: null,
-        skipsLeadingText: true,
-        buffered: socket,
-        dispose: async (broken) => this.hangUp(broken),
-      },
-    );
-  }
-
-  /** Hangs up when the program over there has ended, or after a while. */
-  private hangUp(broken: boolean): void {
-    const cut = (): void => {
-      this.client.end();
-      this.socket.destroy();
-    };
-    const timer = setTimeout(cut, broken ? 0 : CHANNEL_LINGER_MS);
-    void this.ended.then(() => {
-      clearTimeout(timer);
-      cut();
-    });
-  }
-
-  gone(): Promise<void> {
-    return this.ended;
-  }
-
-  async fault(): Promise<WnError | null> {
-    await this.ended;
-    return this.channel.opened ? null : noWnAnswerError(this.host, this.remote, this.stderr.text);
   }
 }
 

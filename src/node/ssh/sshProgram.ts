@@ -83,17 +83,12 @@ export class RemoteProgram {
     isSubsystem = false,
   ): Promise<RemoteProgram> {
     const alive = isOpenSsh(command) ? ALIVE : [];
-    const start = buildSshSpawnOptions(
-      command,
-      target,
-      remoteLine,
-      isSubsystem ? ['-s', ...alive] : alive,
-    );
-    if (isUserRefusedBySsh(command))
-      return new RemoteProgram(
-        await startBuiltIn(command, target, remoteLine, isSubsystem),
-        target,
-      );
+    const more = isSubsystem ? ['-s', ...alive] : alive;
+    const start = buildSshSpawnOptions(command, target, remoteLine, more);
+    if (isUserRefusedBySsh(command)) {
+      const streams = await startBuiltIn(command, target, remoteLine, isSubsystem);
+      return new RemoteProgram(streams, target);
+    }
     const process = startSsh(start);
     const error = await process.started;
     if (error === null) {

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { userHomeFolder } from '../home.js';
 import { errnoOf, withFileErrors } from '../disk/faults.js';
@@ -148,19 +148,15 @@ async function keysOfProgram(
       reject(noKeysFrom(program, stderr.trim() || String(error.code ?? 'it was ended'), cause));
     }).stdin?.end();
   });
-  let keys: AwsCredentials | null;
-  try {
-    const { AccessKeyId, SecretAccessKey, SessionToken } = JSON.parse(
-      printed.trim(),
-    ) as Environment;
-    keys = keysIn({
-      aws_access_key_id: AccessKeyId,
-      aws_secret_access_key: SecretAccessKey,
-      aws_session_token: SessionToken,
+  const keys = tryOr(undefined, () => {
+    const given = JSON.parse(printed.trim()) as Environment;
+    return keysIn({
+      aws_access_key_id: given['AccessKeyId'],
+      aws_secret_access_key: given['SecretAccessKey'],
+      aws_session_token: given['SessionToken'],
     });
-  } catch {
-    throw noKeysFrom(program, 'its output is no JSON');
-  }
+  });
+  if (keys === undefined) throw noKeysFrom(program, 'its output is no JSON');
   if (keys === null) throw noKeysFrom(program, 'its output has no keys');
   return keys;
 }

@@ -6,6 +6,7 @@
  * had them, so that the host can free their space. Earlier commits stay, so that other devices needn't
  * fetch their files again. A branch without files is deleted.
  */
+import { batches, getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
@@ -170,17 +171,13 @@ export class GitStorage implements FileStorage {
   async put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
     for (const [name] of files) checkFileName(name);
     const tags = new Map<string, string>();
-    for (let from = 0; from < files.length;) {
+    for (const batch of batches(files, ([, bytes]) => bytes.byteLength, GIT_PUSH_BYTES_MAX)) {
       const added = new Map<string, Map<string, GitObjectWithId>>();
-      for (let size = 0; from < files.length; from++) {
-        const [name, bytes] = files[from]!;
-        if (size > 0 && size + bytes.byteLength > GIT_PUSH_BYTES_MAX) break;
+      for (const [name, bytes] of batch) {
         const [folder, file] = split(name);
-        const inFolder = added.get(folder) ?? new Map<string, GitObjectWithId>();
         const blob = makeGitObject('blob', bytes);
-        added.set(folder, inFolder.set(file, blob));
+        getOrInsert(added, folder, () => new Map()).set(file, blob);
         tags.set(name, blob.id);
-        size += bytes.byteLength;
       }
       await this.#add(added, only);
     }

@@ -49,22 +49,11 @@ export function openFileStorage(address: StorageAddress, options: StorageOptions
   if (address.kind === 'folder') return new FolderStorage(address.folder);
   if (address.kind === 'sftp') return new SftpStorage(address, ssh);
   if (address.kind === 's3') {
-    const { endpoint, region } = address;
     const config = readAwsConfig(env);
-    return new S3Storage(
-      address,
-      {
-        ...config,
-        region: region ?? config.region,
-        endpoint: endpoint ?? config.endpoint,
-      },
-      options.pause,
-    );
+    const region = address.region ?? config.region;
+    const endpoint = address.endpoint ?? config.endpoint;
+    return new S3Storage(address, { ...config, region, endpoint }, options.pause);
   }
-  return new GitStorage(
-    openGitTransport(address.url, options),
-    options.cache,
-    address.branchPrefix,
-    options,
-  );
+  const transport = openGitTransport(address.url, options);
+  return new GitStorage(transport, options.cache, address.branchPrefix, options);
 }

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { utf8 } from '../../core/bytes.js';
+import { slicesOf } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
@@ -153,8 +154,7 @@ export class S3Storage implements FileStorage {
 
   async delete(names: readonly string[]): Promise<void> {
     names.forEach(checkStoredName);
-    for (let from = 0; from < names.length; from += S3_DELETED_FILES_MAX) {
-      const some = names.slice(from, from + S3_DELETED_FILES_MAX);
+    for (const some of slicesOf(names, S3_DELETED_FILES_MAX)) {
       if (some.length > 1 && (await this.deleteTogether(some))) continue;
       await mapConcurrent(S3_DELETES_AT_ONCE_MAX, some, async (name) => {
         const answer = await this.send('DELETE', name);
@@ -174,9 +174,8 @@ export class S3Storage implements FileStorage {
     return true;
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.web.close();
-    return Promise.resolve();
   }
 
   /** `name`: '' for the bucket itself. Corrects the region and renews the credentials, once each. */

@@ -72,23 +72,19 @@ export function removableDiskSequence(folder: string, devices = '/sys/dev/block'
 /** With the mount option `hidepid`, a user sees no processes of others, not even the first one. */
 function isRunning(name: string): boolean | null {
   if (readSystemFile('/proc/1/stat') === '') return null;
-  return fs.readdirSync('/proc').some((pid) => {
-    if (!/^\d+$/.test(pid)) return false;
-    const [, command, state] = /\((.*)\) (\S)/.exec(readSystemFile(`/proc/${pid}/stat`)) ?? [];
-    return command === name && state !== 'Z';
-  });
+  return hasProcess((command) => command === name);
 }
 
 /** Containers often have no init process that removes zombies. */
 function hasLiveProcess(group: number): boolean {
-  return fs.readdirSync('/proc').some((name) => {
-    if (!/^\d+$/.test(name)) return false;
-    try {
-      const stat = fs.readFileSync(`/proc/${name}/stat`, 'latin1');
-      const [state, , itsGroup] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      return Number(itsGroup) === group && state !== 'Z';
-    } catch {
-      return false; // ended meanwhile
-    }
+  return hasProcess((_, itsGroup) => itsGroup === group);
+}
+
+/** Leaves out zombies, and processes that end meanwhile. */
+function hasProcess(matches: (command: string, group: number) => boolean): boolean {
+  return fs.readdirSync('/proc').some((pid) => {
+    const stat = /^\d+$/.test(pid) ? readSystemFile(`/proc/${pid}/stat`) : '';
+    const [, command = '', state = 'Z', group] = /\((.*)\) (\S) \S+ (\S+)/s.exec(stat) ?? [];
+    return state !== 'Z' && matches(command, Number(group));
   });
 }

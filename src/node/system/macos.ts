@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { lstatSync, statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { getOrInsert, slicesOf } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { askProgram, lastingId, oncePerBoot } from './oncePerBoot.js';
 import type { OperatingSystem } from './operatingSystem.js';
@@ -55,8 +56,8 @@ export function openForWritingByLsof(
   lsof = '/usr/sbin/lsof',
 ): readonly string[] {
   const inodes = new Set<string>();
-  for (let at = 0; at < paths.length; at += PATHS_PER_LSOF) {
-    const args = ['-n', '-w', '-F', 'ai', '--', ...paths.slice(at, at + PATHS_PER_LSOF)];
+  for (const some of slicesOf(paths, PATHS_PER_LSOF)) {
+    const args = ['-n', '-w', '-F', 'ai', '--', ...some];
     // It exits with 1 unless all files are open.
     const { stdout } = spawnSync(lsof, args, { encoding: 'latin1', timeout: LSOF_TIMEOUT_MS });
     for (const [, inode = ''] of String(stdout).matchAll(/^a[wu]\ni(\d+)$/gm)) inodes.add(inode);
@@ -85,9 +86,9 @@ const networkFileSystems = new Map<number, string | null>();
 function networkFileSystem(path: string): string | null {
   const { type } = statfsSync(path);
   if (type === statfsSync('/').type) return null;
-  if (!networkFileSystems.has(type))
-    networkFileSystems.set(type, networkMountType(path, askProgram('/sbin/mount', [])));
-  return networkFileSystems.get(type) ?? null;
+  return getOrInsert(networkFileSystems, type, () =>
+    networkMountType(path, askProgram('/sbin/mount', [])),
+  );
 }
 
 /** Folders such as `/Users` also appear below this one, and `mount` may name either. */

@@ -4,6 +4,7 @@
  * part of Node.js. So it is used only if it exists, and answers as the public one does.
  */
 import { lstatSync } from 'node:fs';
+import { tryOr } from '../../core/errors.js';
 import type { FileStat } from '../../core/ports.js';
 import { isExecutableMode, isPrivateMode, kindOfMode, toFileStat } from '../disk/entries.js';
 
@@ -22,11 +23,7 @@ interface InternalProcess {
 }
 
 function publicLstat(path: Uint8Array): FileStat | undefined {
-  try {
-    return toFileStat(lstatSync(path as Buffer));
-  } catch {
-    return undefined;
-  }
+  return tryOr(undefined, () => toFileStat(lstatSync(path as Buffer)));
 }
 
 /** `probe` is an existing path, on which both functions must agree. */

@@ -1,8 +1,9 @@
 /** Finds the Git checkout that a folder is in, and runs the system's `git` there. */
 import { existsSync, statSync, type Stats } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { tryOr } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
+import { lineage } from '../disk/nativePaths.js';
 import { readText } from '../disk/readFile.js';
 import { execFileSync } from '../system/childProcess.js';
 
@@ -22,18 +23,14 @@ export function gitFolder(folder: string): string | null {
 
 /** The top of the Git work tree that a folder is in; null if it is in none. */
 export function gitWorkTreeRoot(folder: string): string | null {
-  for (let top = folder; ; top = dirname(top)) {
-    if (gitFolder(top) !== null) return top;
-    if (dirname(top) === top) return null;
-  }
+  return lineage(folder).findLast((top) => gitFolder(top) !== null) ?? null;
 }
 
 /** The bare repository or Git folder that a folder is, or is in. Null if there is none. */
 export function gitDataAround(folder: string): string | null {
-  for (let top = folder; ; top = dirname(top)) {
-    if (['HEAD', 'objects', 'refs'].every((name) => existsSync(join(top, name)))) return top;
-    if (dirname(top) === top) return null;
-  }
+  const isGitData = (top: string): boolean =>
+    ['HEAD', 'objects', 'refs'].every((name) => existsSync(join(top, name)));
+  return lineage(folder).findLast(isGitData) ?? null;
 }
 
 /** The Git folder that all worktrees of a repository share. */
@@ -52,18 +49,16 @@ export function gitOutputOrNull(
   args: readonly string[],
   env: Environment = process.env,
 ): string | null {
-  try {
-    // Turns off `core.fsmonitor`, by which an untrusted checkout could make Git run any program.
-    const options = ['-C', folder, '-c', 'core.fsmonitor=false', '--no-optional-locks'];
-    return execFileSync('git', [...options, ...args], {
+  // Turns off `core.fsmonitor`, by which an untrusted checkout could make Git run any program.
+  const options = ['-C', folder, '-c', 'core.fsmonitor=false', '--no-optional-locks'];
+  return tryOr(null, () =>
+    execFileSync('git', [...options, ...args], {
       env: withoutRepositoryVariables(env),
       encoding: 'utf8',
       maxBuffer: ANSWER_BYTES_MAX,
       stdio: ['ignore', 'pipe', 'ignore'],
-    });
-  } catch {
-    return null;
-  }
+    }),
+  );
 }
 
 function statOrNull(path: string): Stats | null {

@@ -6,18 +6,15 @@
  * waits, and a thread that dies or doesn't start costs only the time that it would have saved.
  */
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { PARALLEL_STAT_FILES_MIN, PARALLEL_STAT_THREADS_MAX } from '../../core/limits.js';
 import type { ParallelStatCheck, PackedFileStats } from '../../core/ports.js';
+import { builtFile } from '../builtFile.js';
 import { UnchangedFileChecker, type SharedScanBuffers } from './lookShared.js';
 import { hasSameInode, lstatIfExists } from './workFile.js';
 
-/** Built beside the bundle. Sources use the built one, too, since a thread loads no TypeScript. */
-const THREAD = join(
-  import.meta.dirname,
-  import.meta.url.endsWith('.ts') ? '../../../dist/lookthread.cjs' : 'lookthread.cjs',
-);
+/** Sources use the built one, too, since a thread loads no TypeScript. */
+const THREAD = builtFile('lookthread.cjs');
 /** Size of a thread's young heap generation. Its objects are short-lived, so 2 MiB is enough. */
 const THREAD_YOUNG_MIB = 2;
 /** Setting a check up takes as long as a `stat` of so many files. */

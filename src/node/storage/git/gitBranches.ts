@@ -1,5 +1,7 @@
 /** What this device knows of a storage's branches, and the commits that change them. */
 import { utf8 } from '../../../core/bytes.js';
+import { parseJson } from '../../../core/encoding/json.js';
+import { tryOr } from '../../../core/errors.js';
 import { makeCommit, type GitTreeEntry } from './gitObjects.js';
 import type { GitObjectWithId, PackedObject } from './gitPack.js';
 import type { ObjectId } from './gitProtocol.js';
@@ -90,23 +92,14 @@ export function encodeBranches(branches: ReadonlyMap<string, Branch>): Uint8Arra
 
 /** Empty if nothing can be read, as after a power cut. */
 export function decodeBranches(bytes: Uint8Array | null): Map<string, Branch> {
-  if (bytes === null) return new Map();
-  try {
-    type Line = readonly [
-      string,
-      ObjectId,
-      readonly (readonly [string, File])[],
-      (readonly Step[])?,
-    ];
-    const lines = JSON.parse(Buffer.from(bytes).toString('utf8')) as readonly Line[];
-    return new Map(
-      lines.map(([folder, tip, files, steps = []]) => {
-        return [folder, { tip, files: new Map(files), steps }];
-      }),
-    );
-  } catch {
-    return new Map();
-  }
+  type Line = readonly [string, ObjectId, (readonly [string, File])[], Step[]?];
+  const branches = tryOr([], () =>
+    (parseJson(bytes) as Line[]).map(
+      ([folder, tip, files, steps = []]) =>
+        [folder, { tip, files: new Map(files), steps }] as const,
+    ),
+  );
+  return new Map(branches);
 }
 
 /** The branch with these files; null if one is missing. `old` and `listed` tell the sizes of files that weren't sent. */

@@ -1,5 +1,5 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
-import { withHint, WnError } from '../../../core/errors.js';
+import { rethrowIfBug, withHint, WnError } from '../../../core/errors.js';
 import { WebClient, type WebResponse, type WebRequest } from '../../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../../ssh/remoteCommand.js';
 import { isTrue, type GitConfig } from './gitConfig.js';
@@ -20,19 +20,23 @@ const REDIRECTS_MAX = 10;
 /** GitHub, Bitbucket and others answer only clients that say they are Git. */
 const AGENT = 'git/2.0 (wn)';
 
+interface HttpAccess {
+  readonly config: GitConfig;
+  /** Whether the user can be asked for name and password. */
+  readonly interactive: boolean;
+  readonly pause: RequestPause | undefined;
+}
+
 export class GitHttpsTransport implements GitTransport {
   private repository: HttpRepository;
   /** Whether a list of refs has shown the repository's present address and its format. */
   private isListed = false;
 
-  /** `interactive`: whether the user can be asked for name and password. */
   constructor(
     private readonly url: URL,
-    private readonly config: GitConfig,
-    private readonly interactive: boolean,
-    private readonly pause?: RequestPause,
+    private readonly access: HttpAccess,
   ) {
-    this.repository = new HttpRepository(url, config, { interactive, isRedirected: false }, pause);
+    this.repository = new HttpRepository(url, access, false);
   }
 
   async advertisement(isKnown: boolean): Promise<Buffer> {
@@ -61,28 +65,22 @@ export class GitHttpsTransport implements GitTransport {
     return this.repository.timeMs;
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.repository.close();
-    return Promise.resolve();
   }
 
   /** Follows redirects, by which hosts lead from a repository's former name. */
   private async listRefs(service: GitService): Promise<Buffer> {
     const path = `/info/refs?service=${service}`;
     for (let left = REDIRECTS_MAX; ; left--) {
-      const { repository, url, config, interactive } = this;
+      const { repository, url } = this;
       const answer = await repository.send(path, { method: 'GET', headers: {} });
       const moved = left === 0 ? null : repository.movedTo(answer, path);
       if (moved === null) return repository.accepted(answer);
       // Another port may be another service. Only the default ports of HTTP and HTTPS count as one.
       const isRedirected = moved.host !== url.host;
       if (!isRedirected) Object.assign(moved, { username: url.username, password: url.password });
-      this.repository = new HttpRepository(
-        moved,
-        config,
-        { interactive, isRedirected },
-        this.pause,
-      );
+      this.repository = new HttpRepository(moved, this.access, isRedirected);
       this.repository.inheritLogin(repository);
       repository.close();
     }
@@ -117,13 +115,12 @@ class HttpRepository {
 
   constructor(
     private readonly url: URL,
-    config: GitConfig,
-    private readonly options: { readonly interactive: boolean; readonly isRedirected: boolean },
-    private readonly pause?: RequestPause,
+    private readonly access: HttpAccess,
+    private readonly isRedirected: boolean,
   ) {
     this.base = `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
-    this.settings = new GitHttpSettings(config, url);
-    this.credentials = new GitCredentials(url, config);
+    this.settings = new GitHttpSettings(access.config, url);
+    this.credentials = new GitCredentials(url, access.config);
   }
 
   get timeMs(): number | null {
@@ -136,7 +133,7 @@ class HttpRepository {
 
   /** As in Git, such a header takes the place of any other login. */
   private get hasLoginHeader(): boolean {
-    return 'authorization' in this.settings.headers(this.options.isRedirected);
+    return 'authorization' in this.settings.headers(this.isRedirected);
   }
 
   /** Sends a stored login with the first request, which saves the round trip of a 401. */
@@ -174,7 +171,7 @@ class HttpRepository {
     if (stale !== null) await credentials.judge(stale, false);
     const sources = [
       () => credentials.given() ?? credentials.userAlone(),
-      () => credentials.find(this.options.interactive ? 'user' : 'program', challenge),
+      () => credentials.find(this.access.interactive ? 'user' : 'program', challenge),
     ];
     let isRefused = stale !== null;
     for (const source of sources) {
@@ -202,21 +199,20 @@ class HttpRepository {
     const headers = {
       'User-Agent': settings.get('userAgent') || AGENT,
       ...(login !== null && { authorization: login.authorization }),
-      ...settings.headers(this.options.isRedirected),
+      ...settings.headers(this.isRedirected),
       ...request.headers,
     };
-    this.client ??= new WebClient(settings.route(), this.pause);
+    this.client ??= new WebClient(settings.route(), this.access.pause);
     const url = new URL(`${this.base}${path}`);
-    try {
-      return await this.client.send({
-        ...request,
-        url,
-        headers,
-        answerBytesMax: GIT_FETCH_BYTES_MAX,
-      });
-    } catch (error) {
-      throw error instanceof WnError ? this.withUnsupportedSettings(error) : error;
-    }
+    const sent = this.client.send({
+      ...request,
+      url,
+      headers,
+      answerBytesMax: GIT_FETCH_BYTES_MAX,
+    });
+    return sent.catch((error: unknown) => {
+      throw this.withUnsupportedSettings(rethrowIfBug(error));
+    });
   }
 
   /** The repository's new address; null if it hasn't moved. Throws `unreachable` for another host. */

@@ -201,15 +201,10 @@ function applied(delta: Buffer, base: Buffer, bytesMax: number): Buffer {
       continue;
     }
     // Each of the lower bits says whether a byte of the offset (four) or length (three) is there.
-    const [start = 0, length = 0] = [
-      [0, 1, 2, 3],
-      [4, 5, 6],
-    ].map((bits) =>
-      bits.reduce((sum, bit, index) => {
-        return (code >> bit) & 1 ? sum + (delta[at++] ?? 0) * 2 ** (8 * index) : sum;
-      }, 0),
-    );
-    add(base.subarray(start, start + (length || 65_536)));
+    const numberOf = (...bits: readonly number[]): number =>
+      bits.reduce((sum, bit, n) => sum + (code & bit ? (delta[at++] ?? 0) * 256 ** n : 0), 0);
+    const start = numberOf(1, 2, 4, 8);
+    add(base.subarray(start, start + (numberOf(16, 32, 64) || 65_536)));
   }
   if (left > 0) throw damaged();
   return Buffer.concat(pieces);

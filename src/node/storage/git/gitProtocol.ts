@@ -6,7 +6,7 @@
  * before each fetch and push. The program `git` needs a repository on disk, and five requests where
  * three do.
  */
-import { WnError } from '../../../core/errors.js';
+import { hasReason, WnError } from '../../../core/errors.js';
 import type { SpillBuffer } from '../../disk/spool.js';
 import { serverWords } from '../../net/serverWords.js';
 
@@ -232,7 +232,7 @@ function refused(serverText: string): WnError {
 }
 
 export function isRefusedFetch(error: unknown): boolean {
-  return error instanceof WnError && error.details['reason'] === 'fetch_refused';
+  return hasReason(error, 'fetch_refused');
 }
 
 function otherFormat(): WnError {

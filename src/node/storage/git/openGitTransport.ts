@@ -58,10 +58,9 @@ function transportTo(
   config: GitConfig,
   { ssh, interactive, pause }: GitTransportOptions,
 ): GitTransport | null {
+  const access = { config, interactive, pause };
   if (/^https?:\/\//i.test(url))
-    return URL.canParse(url)
-      ? new GitHttpsTransport(new URL(url), config, interactive, pause)
-      : null;
+    return URL.canParse(url) ? new GitHttpsTransport(new URL(url), access) : null;
   const folder = localFolder(url);
   if (folder !== null) {
     const { cwd, env } = config.place;
