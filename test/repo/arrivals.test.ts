@@ -1,11 +1,15 @@
 /** The arrival times that a copy records for commits. */
 import assert from 'node:assert/strict';
+import { WnError } from '../../src/core/errors.js';
+import { NO_PROGRESS } from '../../src/core/progress.js';
 import {
   ARRIVALS_FILE_BYTES_MAX,
   frontierArrivedBy,
   prepareArrivalsFile,
 } from '../../src/repo/arrivals.js';
 import type { LogId } from '../../src/core/model/ids.js';
+import type { CommitRun } from '../../src/repo/history/transfer.js';
+import { advertisedLogHeads, ingestRuns, runsMissingFromPeer } from '../../src/repo/runs.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 
@@ -40,6 +44,33 @@ describe('arrivals', () => {
       assert.notEqual((await frontierArrivedBy(ann.replica, ms - 10_000)).get(logOf(bea)), seq);
     }
     assert.equal((await frontierArrivedBy(ann.replica, 0)).size, 0);
+  });
+
+  it('are noted for the part of a large batch that was written before Ctrl-C', async () => {
+    const [world, ann, bea] = await people();
+    await world.sync(ann, bea);
+    const runs: CommitRun[] = [];
+    for (const text of ['one', 'two', 'three']) {
+      const heads = advertisedLogHeads(bea.replica.history);
+      await commit(bea, text);
+      runs.push(...runsMissingFromPeer(bea.replica, heads));
+    }
+    const storedSeq = (): number | undefined => ann.replica.history.log(logOf(bea))?.stored.seq;
+    // The index seems full before each run, and Ctrl-C comes once the first run is written.
+    Object.defineProperty(ann.replica.tables, 'changeCount', { value: Infinity });
+    const step = async (): Promise<void> => {
+      if (storedSeq() === runs[0]!.firstSeq) throw new WnError('interrupted', 'Ctrl-C');
+    };
+    Object.defineProperty(ann.replica, 'progress', { value: { ...NO_PROGRESS, step } });
+    ann.clock.jump(60_000);
+    await assert.rejects(ingestRuns(ann.replica, runs), /Ctrl-C/);
+
+    await ann.reopen();
+    assert.equal(storedSeq(), runs[0]!.firstSeq);
+    const arrived = await frontierArrivedBy(ann.replica, ann.clock.wallMs());
+    assert.equal(arrived.get(logOf(bea)), storedSeq());
+    assert.equal((await ingestRuns(ann.replica, runs)).added, 2);
+    assert.equal(ann.replica.view.hash(), bea.replica.view.hash());
   });
 
   it('grow coarser, not longer; nothing seems to have come before it did', async () => {
