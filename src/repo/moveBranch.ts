@@ -10,6 +10,7 @@ import { checkCommit, signCommit, verifyCommit, type Commit } from '../core/mode
 import type { Signer } from '../core/model/crypto.js';
 import { encodePayload } from '../core/model/frame.js';
 import { logId, type CommitId, type DeviceId } from '../core/model/ids.js';
+import { commitsInRange } from './history/change.js';
 import type { CommitRef, History } from './history/history.js';
 import {
   epochForMove,
@@ -179,8 +180,7 @@ function lastSegmentBefore(history: History, move: LogMove): Uint8Array | null {
   const end = { log, seq: move.seq - 1 };
   const first = history.record(end)?.position.segment ?? move.seq;
   if (first < move.seq && !verifyCommit({ ...history.commit(end), sig })) return null;
-  const payloads = Array.from({ length: move.seq - first }, (_, index) => {
-    const at = { log, seq: first + index };
+  const payloads = commitsInRange({ log, first, last: end.seq }).map((at) => {
     const commit = history.commitOnce(at);
     return encodePayload(at.seq === end.seq ? { ...commit, sig } : commit, history.place(at));
   });

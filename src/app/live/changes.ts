@@ -2,7 +2,6 @@
 import { stampedOps } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isControlOp, isTagOp, type Op } from '../../core/model/op.js';
-import { nodeAffectedByOp } from '../../repo/fold/api.js';
 import {
   commitsBeyond,
   frontierNow,
@@ -62,10 +61,9 @@ export function* commitEventsSince(
 ): Iterable<FileEvent> {
   for (const commit of liveCommitsAfter(history, before)) {
     const changes = new Map<NodeId, FileEventKind>();
-    for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
-      const node = nodeAffectedByOp(commit, stamped);
-      const change = CHANGE_BY_OP[stamped.op.op];
-      if (node === null || change === undefined || isTagOp(stamped.op)) continue;
+    for (const { node, op } of fold.groups.nodeOps(commit)) {
+      const change = CHANGE_BY_OP[op.op];
+      if (change === undefined || isTagOp(op)) continue;
       if (!changes.has(node) || change === 'deleted') changes.set(node, change);
     }
     const { dev: by, hlc } = commit.header;

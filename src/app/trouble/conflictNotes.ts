@@ -4,10 +4,8 @@
  * other version. So the note of such a conflict stays until the user dismisses it.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { stampedOps } from '../../core/model/commit.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import { containsWholeWords } from '../../crdt/text/clashes.js';
-import { nodeAffectedByOp } from '../../repo/fold/api.js';
 import { AUTOSAVE_MESSAGE, liveCommitsAfter, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
@@ -98,11 +96,8 @@ function automaticEdits(
   const resolved = new Set<NodeId>();
   for (const commit of liveCommitsAfter(history, since)) {
     const { dev } = commit.header;
-    const groups = fold.groups.of(commit);
-    const message = groups.find((group) => group?.msg)?.msg;
-    for (const stamped of stampedOps(commit, groups)) {
-      const node = nodeAffectedByOp(commit, stamped);
-      if (node === null) continue;
+    const message = fold.groups.of(commit).find((group) => group?.msg)?.msg;
+    for (const { node } of fold.groups.nodeOps(commit)) {
       if (!message || message === AUTOSAVE_MESSAGE)
         editors.set(node, (editors.get(node) ?? new Set<string>()).add(dev));
       else if (message.startsWith('resolve ')) resolved.add(node);

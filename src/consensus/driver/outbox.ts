@@ -82,22 +82,18 @@ export class Outbox {
 
   /** Also sends the frames that could wait. */
   flushAll(): void {
-    for (const { to, frames, replaceable } of [...this.waiting.values()]) {
-      this.waiting.delete(to.id);
-      for (const message of encodeFrames([...frames, ...replaceable.values()]))
-        this.send(to, message);
-    }
+    for (const one of [...this.waiting.values()]) this.sendAll(one, true);
   }
 
   /**
    * Sends a member's queued frames. Includes the replaceable frames only once their delay is over,
    * so that newer ones can still replace them.
    */
-  private sendAll(one: PendingFrames): void {
+  private sendAll(one: PendingFrames, isDelayOver = this.hasWaited(one)): void {
     const { to, replaceable } = one;
     const frames = one.frames.splice(0);
     one.isUrgent = false;
-    if (replaceable.size === 0 || this.hasWaited(one)) {
+    if (replaceable.size === 0 || isDelayOver) {
       this.waiting.delete(to.id);
       frames.push(...replaceable.values());
     }

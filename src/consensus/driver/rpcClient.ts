@@ -6,6 +6,7 @@
 import { batches } from '../../core/collections.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import { STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
+import { onAbort } from '../../core/listeners.js';
 import {
   STRONG_FORWARDED_TOGETHER_MAX,
   STRONG_RECORDS_BATCH_BYTES,
@@ -76,15 +77,11 @@ export class RpcClient implements DeciderConnection {
   /** Earlier versions don't know this call, and hang up. */
   async waitForEntry(after: number, options: WaitForEntryOptions): Promise<void> {
     const { signal, timeoutMs, hops } = options;
-    const hangUp = (): void => void this.close();
-    signal.addEventListener('abort', hangUp);
-    try {
-      // The callee usually uses all of its time, so its reply gets time of its own.
-      const call = { ask: 'wait', timeoutMs, hops, index: after } as const;
-      if (!signal.aborted) await this.call(call, 'woken', timeoutMs + STRONG_SILENCE_TIMEOUT_MS);
-    } finally {
-      signal.removeEventListener('abort', hangUp);
-    }
+    if (signal.aborted) return;
+    // The callee usually uses all of its time, so its reply gets time of its own.
+    const call = { ask: 'wait', timeoutMs, hops, index: after } as const;
+    const stopListening = onAbort(signal, () => void this.close());
+    await this.call(call, 'woken', timeoutMs + STRONG_SILENCE_TIMEOUT_MS).finally(stopListening);
   }
 
   async records(after: number, { timeoutMs }: CallOptions): Promise<readonly Uint8Array[]> {

@@ -1,6 +1,6 @@
 /** Serves a decider to another device over a channel, one call at a time (`rpcMessages.ts`). */
 import { batches } from '../../core/collections.js';
-import { WnError, type ErrorCode } from '../../core/errors.js';
+import { rethrowIfBug, WnError, type ErrorCode } from '../../core/errors.js';
 import {
   STRONG_RPC_TIMEOUT_MS_MAX,
   STRONG_RPC_IDLE_MS,
@@ -82,8 +82,7 @@ async function* repliesTo(
       yield* recordsIn(recordsUpTo(await decider.records(call.index, options), upTo));
     } else yield await replyTo(call, decider, signal);
   } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-    yield { say: 'refused', ...refusalFor(error) };
+    yield { say: 'refused', ...refusalFor(rethrowIfBug(error)) };
   }
 }
 
@@ -96,12 +95,13 @@ async function replyTo(
   const options = { timeoutMs, hops: call.hops };
   switch (call.ask) {
     case 'submit':
-      return { say: 'reached', index: await decider.submit(call.requests, options) };
-    case 'submitEarly':
+    case 'submitEarly': {
+      const early = call.ask === 'submitEarly' && { isEarly: true };
       return {
         say: 'reached',
-        index: await decider.submit(call.requests, { ...options, isEarly: true }),
+        index: await decider.submit(call.requests, { ...options, ...early }),
       };
+    }
     case 'refresh':
       return { say: 'reached', index: await decider.refresh(options) };
     case 'wait':

@@ -7,7 +7,7 @@
  * vouches for them.
  */
 import { concat, equalBytes } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import { whyInvalidCertificate } from '../strong/certificate.js';
 import { evaluate, type Evaluation } from '../strong/evaluate.js';
@@ -228,8 +228,7 @@ function readPayload(payload: Uint8Array): StoredLedgerRecord {
   try {
     return decodeLedgerRecord(payload);
   } catch (error) {
-    if (!(error instanceof WnError)) throw error;
-    throw refusedRecordsError(error.message, error);
+    throw refusedRecordsError(rethrowIfBug(error).message, error);
   }
 }
 

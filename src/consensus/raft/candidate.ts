@@ -32,20 +32,11 @@ export function stepCandidate(r: Raft, m: Message): StepResult {
 
 function countVote(r: Raft, m: Message): void {
   r.tracker.recordVote(m.from, !m.reject);
-  switch (r.tracker.tally()) {
-    case 'won':
-      if (r.role === 'preCandidate') {
-        campaign(r, 'election');
-      } else {
-        becomeLeader(r);
-        broadcastAppend(r);
-      }
-      break;
-    case 'lost':
-      // A pre-vote's answer has a term that no member is in yet, so this member keeps its own term.
-      becomeFollower(r, r.term, NONE);
-      break;
-    case 'pending':
-      break;
-  }
+  const result = r.tracker.tally();
+  if (result === 'pending') return;
+  // A pre-vote's answer has a term that no member is in yet, so this member keeps its own term.
+  if (result === 'lost') return becomeFollower(r, r.term, NONE);
+  if (r.role === 'preCandidate') return campaign(r, 'election');
+  becomeLeader(r);
+  broadcastAppend(r);
 }

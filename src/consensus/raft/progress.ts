@@ -135,16 +135,14 @@ export class Progress {
 
 /** Tracks the unanswered appends to one member, limited by count and payload size. */
 export class Inflights {
-  readonly #maxCount: number;
-  readonly #maxBytes: number;
   /** Ascending by `last`, the index of a message's last entry. */
   #sent: { readonly last: Index; readonly bytes: number }[] = [];
   #bytes = 0;
 
-  constructor(maxCount: number, maxBytes: number) {
-    this.#maxCount = maxCount;
-    this.#maxBytes = maxBytes;
-  }
+  constructor(
+    private readonly maxCount: number,
+    private readonly maxBytes: number,
+  ) {}
 
   get count(): number {
     return this.#sent.length;
@@ -152,7 +150,7 @@ export class Inflights {
 
   /** The last message may exceed `maxBytes`, so that large messages can be sent at all. */
   get full(): boolean {
-    return this.#sent.length >= this.#maxCount || this.#bytes >= this.#maxBytes;
+    return this.#sent.length >= this.maxCount || this.#bytes >= this.maxBytes;
   }
 
   add(last: Index, bytes: number): void {

@@ -9,8 +9,8 @@ import type { RaftId, Message, MessageType } from './types.js';
  * other messages this member's term.
  */
 export function send(r: Raft, type: MessageType, to: RaftId, fields: Partial<Message> = {}): void {
-  const message = newMessage(type, { from: r.id, term: termOf(r, type), ...fields, to });
   const termless = type === 'MsgProp' || type === 'MsgReadIndex';
+  const message = newMessage(type, { from: r.id, term: termless ? 0 : r.term, ...fields, to });
   assert(termless === (message.term === 0), `${type} of term ${message.term}`);
   if (promisesDurability(type)) {
     r.messagesAfterAppend.push(message);
@@ -19,18 +19,4 @@ export function send(r: Raft, type: MessageType, to: RaftId, fields: Partial<Mes
     r.messages.push(message);
   }
   r.settings.onStep?.(r, { sent: message });
-}
-
-function termOf(r: Raft, type: MessageType): number {
-  switch (type) {
-    case 'MsgProp':
-    case 'MsgReadIndex':
-    case 'MsgVote':
-    case 'MsgVoteResp':
-    case 'MsgPreVote':
-    case 'MsgPreVoteResp':
-      return 0;
-    default:
-      return r.term;
-  }
 }

@@ -45,21 +45,12 @@ export function step(r: Raft, m: Message): StepResult {
     stepStale(r, m);
     return 'ok';
   }
-  if (m.type !== 'MsgVote' && m.type !== 'MsgPreVote') return stepRole(r, m);
-  handleVoteRequest(r, m);
-  return 'ok';
-}
-
-function stepRole(r: Raft, m: Message): StepResult {
-  switch (r.role) {
-    case 'leader':
-      return stepLeader(r, m);
-    case 'follower':
-      return stepFollower(r, m);
-    case 'candidate':
-    case 'preCandidate':
-      return stepCandidate(r, m);
+  if (m.type === 'MsgVote' || m.type === 'MsgPreVote') {
+    handleVoteRequest(r, m);
+    return 'ok';
   }
+  if (r.role === 'leader') return stepLeader(r, m);
+  return r.role === 'follower' ? stepFollower(r, m) : stepCandidate(r, m);
 }
 
 /**

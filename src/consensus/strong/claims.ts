@@ -11,17 +11,16 @@ import { hasRights, RIGHT_BITS } from '../../caps/acts.js';
 import { isAdminOf } from './authority.js';
 import { storageOf } from './configuration.js';
 import type { LedgerClaim } from './state.js';
-import type { Action, Configuration, Effect, Winner } from './types.js';
+import type { Configuration, Effect, Winner } from './types.js';
 import type { NodeStates } from './nodes.js';
 import {
-  storeNodeState,
-  nodeStateOf,
+  type ActionOf,
   actionRejection,
+  nodeStateOf,
+  storeNodeState,
   type ActionContext,
   type ActionResult,
 } from './worknodes.js';
-
-type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
 
 /** Claims the first free worknode. If all are taken, the rejection names the first one's owner. */
 export function applyClaim(

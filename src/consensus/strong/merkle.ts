@@ -193,10 +193,6 @@ export function buildMerkleTree(leaves: readonly Uint8Array[]): {
     tree = next.tree;
     hashes.push(...next.hashes);
   }
-  const read: ReadHash = (at) => {
-    const hash = hashes[at];
-    assert(hash !== undefined, 'a hash was read beyond the end of the tree');
-    return hash;
-  };
+  const read: ReadHash = (at) => hashes[at]!;
   return { root: rootOf(tree), path: (index) => inclusionPath(index, leaves.length, read) };
 }

@@ -8,16 +8,15 @@ import { verify } from '../../core/model/crypto.js';
 import { ROSTER_OUTCOME_BYTES_MAX } from '../limits.js';
 import { basisOfRequest } from './basis.js';
 import type { StrongState } from './state.js';
-import type { Action, EntryOutcome, Request } from './types.js';
-
-export type RosterAction = Extract<Action, { readonly action: 'roster' }>;
+import type { EntryOutcome, Request } from './types.js';
+import type { ActionOf } from './worknodes.js';
 
 /** Returns the records that the request writes. Null if the rules refuse it. */
 export function recordsOfRosterRequest(
   { group, timeMs }: StrongState,
   index: number,
   request: Request,
-  { changes, sigs, cut }: RosterAction,
+  { changes, sigs, cut }: ActionOf<'roster'>,
   by: SignedCap,
 ): readonly RosterRecord[] | null {
   // Voters fetch the commits of a basis first, so nobody can name a cut that never arrives.

@@ -35,7 +35,7 @@ export type ActionResult =
   | { readonly ok: true; readonly nodes: NodeStates; readonly effects: readonly Effect[] }
   | ActionRejection;
 
-type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
+export type ActionOf<Kind extends Action['action']> = Extract<Action, { readonly action: Kind }>;
 
 export const EMPTY_NODE_STATE: NodeState = {
   created: null,

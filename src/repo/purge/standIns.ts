@@ -3,7 +3,6 @@ import { equalBytes } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { decodeGroup, encodeGroup, type Commit } from '../../core/model/commit.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
-import { targetOf } from '../../core/model/op.js';
 import {
   erasedGroup,
   groupKey,
@@ -12,7 +11,7 @@ import {
   type StandInListing,
 } from '../../core/model/purge.js';
 import type { BlobRef } from '../blobs/blobs.js';
-import { blobRefsInOps } from '../blobs/wanted.js';
+import { blobWritesInOps } from '../blobs/wanted.js';
 import type { CommitRun } from '../history/transfer.js';
 import { key, type Tables } from '../index/tables.js';
 import { nextFramePosition } from '../log/segment.js';
@@ -79,9 +78,8 @@ export function whyForged(purges: PurgeOrders, { header, groups }: Commit): stri
 export function purgedBlobRefs({ scope }: PurgeOrders, { header, groups }: Commit): BlobRef[] {
   return groups.flatMap((bytes, at) => {
     if (bytes === null || header.groups[at]?.form !== 'plain') return [];
-    const group = decodeGroup(bytes);
-    const ops = group.ops.filter((op) => scope.nodes.has(targetOf(op) ?? ''));
-    return [...blobRefsInOps([{ ...group, ops }])];
+    const writes = [...blobWritesInOps([decodeGroup(bytes)])];
+    return writes.filter(({ node }) => scope.nodes.has(node)).map(({ ref }) => ref);
   });
 }
 
