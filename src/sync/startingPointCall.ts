@@ -9,7 +9,7 @@
 import { asUint, decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
 import { orNull, WnError } from '../core/errors.js';
 import { SYNC_IDLE_MS } from '../core/limits.js';
-import { encodeRecord, readRecord } from '../core/model/frame.js';
+import { encodeRecord, payloadsIn } from '../core/model/frame.js';
 import type { DeviceId } from '../core/model/ids.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { SilenceTimer } from '../core/silenceTimer.js';
@@ -63,10 +63,7 @@ async function keep(replica: Replica, point: StartingPoint): Promise<void> {
 
 /** Empty if there is none that is whole and current. */
 async function keptStartingPoint(replica: Replica): Promise<StartingPoint> {
-  const file = (await replica.ports.storage.read(KEPT_STARTING_POINT)) ?? new Uint8Array();
-  const point: Uint8Array[] = [];
-  for (let read = readRecord(file, 0); read.ok; read = readRecord(file, read.next))
-    point.push(read.payload);
+  const point = payloadsIn(await replica.ports.storage.read(KEPT_STARTING_POINT));
   return orNull(() => isCurrent(replica, point)) === true ? point : [];
 }
 

@@ -21,7 +21,7 @@ import { concat } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { STRONG_BRANCHES_MAX } from '../../core/limits.js';
 import { hashHex } from '../../core/model/crypto.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import { groupLabel, isNotedAsForked, noteForked } from '../../repo/strong/api.js';
 import type { Replica } from '../../repo/replica.js';
 
@@ -110,10 +110,7 @@ export async function keptBranches(
 ): Promise<readonly BranchRecords[]> {
   const branches: BranchRecords[] = [];
   for (const file of await forkFiles(replica, ledger)) {
-    const bytes = (await replica.ports.storage.read(file)) ?? new Uint8Array();
-    const records: Uint8Array[] = [];
-    for (let read = readRecord(bytes, 0); read.ok; read = readRecord(bytes, read.next))
-      records.push(read.payload);
+    const records = payloadsIn(await replica.ports.storage.read(file));
     if (records.length > 0) branches.push({ after: numbersIn(file).after, records });
   }
   return branches;

@@ -27,7 +27,7 @@ import type { Receipt, SignedRequest } from '../../consensus/strong/types.js';
 import { equalBytes, toHex, utf8 } from '../../core/bytes.js';
 import { asArray, decodeCanonical } from '../../core/encoding/canonical.js';
 import { orNull, WnError } from '../../core/errors.js';
-import { readRecord } from '../../core/model/frame.js';
+import { payloadsIn } from '../../core/model/frame.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { standInHash, type StandInListing } from '../../core/model/purge.js';
 import { decodeBlobRef } from '../../repo/blobs/api.js';
@@ -71,13 +71,10 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
 
   async lostRecords() {
     const { storage } = replica.ports;
-    const records: Uint8Array[] = [];
-    for (const { file } of await listLostEntries(storage)) {
-      const bytes = (await storage.read(file)) ?? new Uint8Array();
-      for (let read = readRecord(bytes, 0); read.ok; read = readRecord(bytes, read.next))
-        records.push(read.payload);
-    }
-    return records;
+    const records: Uint8Array[][] = [];
+    for (const { file } of await listLostEntries(storage))
+      records.push(payloadsIn(await storage.read(file)));
+    return records.flat();
   },
 
   purgedBlobRefsIn: (records) =>

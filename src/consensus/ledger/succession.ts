@@ -6,7 +6,7 @@
 import { concat, toHex } from '../../core/bytes.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { assert, WnError } from '../../core/errors.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { compareSuccessions } from '../../core/model/successions.js';
@@ -218,11 +218,8 @@ export interface LostEntriesFile {
 export async function listLostEntries(storage: Storage): Promise<readonly LostEntriesFile[]> {
   const lost: LostEntriesFile[] = [];
   for (const file of await storage.list(LOST.slice(0, -1))) {
-    const bytes = (await storage.read(file)) ?? new Uint8Array();
-    let entries = 0;
-    for (let read = readRecord(bytes, 0); read.ok; read = readRecord(bytes, read.next)) {
-      if (decodeLedgerRecord(read.payload).record === 'entry') entries += 1;
-    }
+    const records = payloadsIn(await storage.read(file)).map((each) => decodeLedgerRecord(each));
+    const entries = records.filter(({ record }) => record === 'entry').length;
     lost.push({ file, from: parseInt(file.slice(LOST.length), 10), entries });
   }
   return lost;

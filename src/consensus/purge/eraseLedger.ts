@@ -1,6 +1,6 @@
 /** Computes the stand-ins for a ledger's entries, and writes a ledger that has them. */
 import { equalBytes, toHex } from '../../core/bytes.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { erasedEffects, isPurgedAt, type PurgeScope } from '../../core/model/purge.js';
 import type { Storage } from '../../core/ports.js';
@@ -139,11 +139,9 @@ export async function removeLedgerCaches(storage: Storage): Promise<void> {
 /** Empties the entries that a recovery has dropped, if they touch purged files. Nothing checks them. */
 export async function eraseLostEntries(storage: Storage, scope: PurgeScope): Promise<void> {
   for (const { file } of await listLostEntries(storage)) {
-    const bytes = (await storage.read(file)) ?? new Uint8Array();
     const frames: Uint8Array[] = [];
-    for (let read = readRecord(bytes, 0); read.ok; read = readRecord(bytes, read.next)) {
-      const record = decodeLedgerRecord(read.payload);
-      let { payload } = read;
+    for (let payload of payloadsIn(await storage.read(file))) {
+      const record = decodeLedgerRecord(payload);
       if (record.record === 'entry' && mayHoldPurged(record, scope)) {
         const entry = { ...record, index: 0, data: new Uint8Array() };
         payload = encodeLedgerRecord({ record: 'entry', entry });

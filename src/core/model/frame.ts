@@ -165,6 +165,15 @@ export function writeRecord(payload: Uint8Array, room: Buffer, at: number): void
   room.set(payload, at + RECORD_HEAD_BYTES);
 }
 
+/** The payloads of a file's records, up to the first that is torn or damaged. None without a file. */
+export function payloadsIn(file: Uint8Array | null): Uint8Array[] {
+  const payloads: Uint8Array[] = [];
+  if (file === null) return payloads;
+  for (let read = readRecord(file, 0); read.ok; read = readRecord(file, read.next))
+    payloads.push(read.payload);
+  return payloads;
+}
+
 export type ReadRecordResult =
   | { readonly ok: true; readonly payload: Uint8Array; readonly next: number }
   /** `torn`: the bytes end before the record does. `damaged`: the bytes are complete but wrong. */

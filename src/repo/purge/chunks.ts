@@ -8,7 +8,7 @@ import { batches } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { record } from '../../core/encoding/codec.js';
 import type { Commit } from '../../core/model/commit.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type BlobRef } from '../blobs/blobs.js';
 import { CHUNK_HASHES, decodeChunkList, hashesInList } from '../blobs/chunkLists.js';
@@ -22,10 +22,9 @@ const NOTED = record('purged chunks', { chunks: CHUNK_HASHES, lists: CHUNK_HASHE
 const HASHES_PER_RECORD = 10_000;
 
 function readNoted({ ports }: PurgeState): Record<'chunks' | 'lists', Set<string>> {
-  const bytes = ports.storage.readSync(CHUNKS) ?? new Uint8Array();
   const noted = { chunks: new Set<string>(), lists: new Set<string>() };
-  for (let read = readRecord(bytes, 0); read.ok; read = readRecord(bytes, read.next)) {
-    const { chunks, lists } = NOTED.decode(decodeCanonical(read.payload));
+  for (const payload of payloadsIn(ports.storage.readSync(CHUNKS))) {
+    const { chunks, lists } = NOTED.decode(decodeCanonical(payload));
     for (const hash of chunks) noted.chunks.add(hash);
     for (const hash of lists) noted.lists.add(hash);
   }

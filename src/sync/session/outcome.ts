@@ -73,7 +73,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     ...(damage.ofPeer !== null && { peerDamage: damage.ofPeer }),
     ...(files.ofPeer !== null && { peerFiles: files.ofPeer }),
     peerHave: compared === null ? null : peerHave(facts, compared, error),
-    peerStrongIndex: facts.strong.peerHolds,
+    peerStrongIndex: facts.strong.peerIndex,
   };
 }
 

@@ -30,8 +30,6 @@ export class CommitRouting {
   readonly vouches: VouchExchange;
   readonly peerRule = new PeerAnnounceRule();
   fetcher: CommitFetcher | null = null;
-  private admitted: { readonly peer: AdmittedPeer; readonly incoming: IncomingStream } | null =
-    null;
   private awaited: AwaitedFetch | null = null;
   private readonly sources: CommitSources | undefined;
 
@@ -45,10 +43,6 @@ export class CommitRouting {
     return this.awaited !== null;
   }
 
-  get isDone(): boolean {
-    return this.admitted?.peer.hello.mode === 'follow' || this.vouches.isDone;
-  }
-
   /** What a dialler sends after its HELLO. */
   questions(): readonly Uint8Array[] {
     const isAnnounced = this.wantsOffers(this.config.mode);
@@ -58,7 +52,6 @@ export class CommitRouting {
   /** Returns what the answering side sends after its HELLO. */
   admit(peer: AdmittedPeer, incoming: IncomingStream): readonly Uint8Array[] {
     const { store, fetching, mode } = this.config;
-    this.admitted = { peer, incoming };
     if (peer.version < FIRST_VERSION_FOR_TEAMS) return [];
     this.vouches.expectAnswer();
     if (fetching === undefined || !this.wantsOffers(peer.hello.mode)) return [];
@@ -85,10 +78,8 @@ export class CommitRouting {
     this.sources?.noteArrival(hello.device, runs);
   }
 
-  vouchIfDue(): readonly SyncEffect[] {
-    if (this.admitted === null) return [];
-    const { peer, incoming } = this.admitted;
-    const { mode, device } = peer.hello;
+  vouchIfDue({ hello }: AdmittedPeer, incoming: IncomingStream): readonly SyncEffect[] {
+    const { mode, device } = hello;
     return mode === 'follow'
       ? this.vouches.effectsLive(device)
       : this.vouches.effects(device, incoming);

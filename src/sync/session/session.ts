@@ -434,22 +434,21 @@ export class SyncSession {
   /** Returns the next steps. Ends the session once both sides have confirmed everything. */
   private advance(): readonly SyncEffect[] {
     const { halves, live, out, strong, routing } = this;
+    if (halves === null) return sends(out.frames());
+    const { peer, incoming } = halves;
     if (live !== null) {
       const stored = live.isReadyForEntries ? strong.storeArrived(false) : [];
-      const moved = [...stored, ...live.effects(), ...routing.vouchIfDue()];
+      const moved = [...stored, ...live.effects(), ...routing.vouchIfDue(peer, incoming)];
       return [...moved, ...strong.effects(live.coveredStrongIndex)];
     }
     const { compared } = this.opening;
-    const effects: SyncEffect[] = [...sends(out.frames())];
-    if (halves === null) return effects;
-    const { peer, incoming } = halves;
-    effects.push(...incoming.effects(peer.greetings));
+    const effects = [...sends(out.frames()), ...incoming.effects(peer.greetings)];
     if (incoming.end !== null && incoming.quiet)
       effects.push(...strong.storeArrived(!peer.receiving || incoming.rejected.length > 0));
     effects.push(...strong.effects(null, !incoming.done));
-    if (compared !== null)
-      effects.push(...sends(routing.fetcher?.frames() ?? []), ...routing.vouchIfDue());
-    if (compared !== null && !this.endSent && out.drained && !routing.awaitsFetch) {
+    if (compared === null) return effects;
+    effects.push(...sends(routing.fetcher?.frames() ?? []), ...routing.vouchIfDue(peer, incoming));
+    if (!this.endSent && out.drained && !routing.awaitsFetch) {
       this.endSent = true;
       const { satisfied } = incoming;
       const digest = digestWithGreetings(peer.greetings, out.digest);
@@ -457,10 +456,11 @@ export class SyncSession {
       effects.push(...this.damage.due(), end);
     }
     const isThrough = this.endSent && incoming.done && this.acknowledged(incoming);
-    if (compared !== null && isThrough && strong.done && routing.isDone) {
+    const follows = peer.hello.mode === 'follow';
+    if (isThrough && strong.done && (follows || routing.vouches.isDone)) {
       if (peer.isUnproven) checkProvenByNow(this.config.store, peer.hello);
       effects.push(...this.remember(halves, compared));
-      if (peer.hello.mode === 'follow') effects.push(...this.stay(halves, compared));
+      if (follows) effects.push(...this.stay(halves, compared));
       else effects.push(this.end(strong.forkError));
     }
     return effects;

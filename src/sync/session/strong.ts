@@ -70,7 +70,7 @@ export class StrongLogTransfer {
   /** True if records arrived and the peer waits for the new index. */
   private owesIndex = false;
   /** The peer's last index; null before it was received. */
-  private peerIndex: number | null = null;
+  peerIndex: number | null = null;
   /** The recoveries of the peer's group. */
   private successions: readonly Succession[] = [];
   /** Index up to which the peer is expected to send records. */
@@ -112,11 +112,6 @@ export class StrongLogTransfer {
   /** Ends the session instead of sending records. A member that this copy can't place is ahead of it. */
   withhold(): void {
     this.isWithheld = true;
-  }
-
-  /** The peer's last entry, as far as known. */
-  get peerHolds(): number | null {
-    return this.peerIndex;
   }
 
   /** True while the store is reading or writing strong log records for this session. */
