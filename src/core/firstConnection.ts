@@ -34,13 +34,13 @@ export async function firstConnection<Connection, Attempt>(
   const stopOthers = (): void => {
     for (const run of runs.filter((each) => each !== winner)) {
       run.unwanted.abort();
-      run.headStart.abort();
+      run.headStart.abort('over');
     }
   };
   const startNext = (): void => {
     const left = runs.filter(({ error }) => error === null);
     const leastMs = Math.min(...left.map(({ attempt }) => attempt.delayMs));
-    for (const run of left) if (run.attempt.delayMs === leastMs) run.headStart.abort();
+    for (const run of left) if (run.attempt.delayMs === leastMs) run.headStart.abort('over');
   };
   const dial = async (run: Run): Promise<Connection> => {
     const { attempt, unwanted } = run;

@@ -41,8 +41,8 @@ export class AppendOnlyTree {
   /** One for each depth, since a node is built while its children are. */
   readonly #builders: NodeBuilder[] = [];
 
-  /** `read` throws unless the bytes have the pointer's checksum. */
-  constructor(private readonly read: (pointer: Pointer) => Buffer) {}
+  /** `read` throws unless the bytes have the pointer's checksum. It may put them into `spare`. */
+  constructor(private readonly read: (pointer: Pointer, spare?: Buffer) => Buffer) {}
 
   get(root: Pointer | null, key: Uint8Array): Uint8Array | undefined {
     for (let node = this.#node(root); ;) {
@@ -102,11 +102,15 @@ export class AppendOnlyTree {
       if (node.count > 0)
         appendSplit(node, leaves, outputFor([node.key(0), node.key(node.count - 1)], false));
     };
-    const visit = (pointer: Pointer): void => {
-      const stored = this.read(pointer);
+    // One buffer for each depth. New ones would make V8 collect the whole heap during each large copy.
+    const spares: Buffer[] = [];
+    const read = (pointer: Pointer, depth: number): Buffer =>
+      this.read(pointer, (spares[depth] ??= Buffer.allocUnsafeSlow(2 * NODE_BYTES_MAX)));
+    const visit = (pointer: Pointer, depth: number): void => {
+      const stored = read(pointer, depth);
       const node = new TreeNode(pointer.isCompressed ? decompress(stored) : stored);
       if (!node.isLeaf) {
-        for (let child = 0; child < node.count; child++) visit(node.pointer(child));
+        for (let child = 0; child < node.count; child++) visit(node.pointer(child), depth + 1);
         return;
       }
       if (pointer.isCompressed && !hasLargeValues(node)) {
@@ -120,14 +124,14 @@ export class AppendOnlyTree {
         leaf.addEntries(node, from, entry);
         const value = node.pointer(entry);
         const moved = value.isCompressed
-          ? output.append(this.read(value), true)
-          : outputFor([node.key(entry)], true).append(this.read(value));
+          ? output.append(read(value, depth + 1), true)
+          : outputFor([node.key(entry)], true).append(read(value, depth + 1));
         leaf.addPointer(node.key(entry), TAG.largeValue, moved);
         from = entry + 1;
       }
       leaf.addEntries(node, from, node.count);
     };
-    if (root !== null) visit(root);
+    if (root !== null) visit(root, 0);
     endLeaf();
     return this.#finishRoot(output);
   }

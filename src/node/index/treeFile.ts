@@ -34,7 +34,7 @@ const EMPTY = { root: null, end: TREE_HEADER_BYTES, checksum: 0, liveBytes: 0 };
 export class TreeFile {
   /** No new file can get the inode while this one is open. */
   readonly inode: bigint;
-  readonly tree = new AppendOnlyTree((pointer) => this.#read(pointer));
+  readonly tree = new AppendOnlyTree((pointer, spare) => this.#read(pointer, spare));
   isDamaged = false;
   readonly #fd: number;
   #newest: TreeHeader | null = null;
@@ -104,8 +104,9 @@ export class TreeFile {
     fs.closeSync(this.#fd);
   }
 
-  #read({ offset, length, checksum }: Pointer): Buffer {
-    const bytes = this.#fill(Buffer.allocUnsafe(length), offset);
+  #read({ offset, length, checksum }: Pointer, spare?: Buffer): Buffer {
+    const fits = spare !== undefined && length <= spare.length;
+    const bytes = this.#fill(fits ? spare.subarray(0, length) : Buffer.allocUnsafe(length), offset);
     if (crc32(bytes) !== checksum) throw this.noteDamage();
     return bytes;
   }

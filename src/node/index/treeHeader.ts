@@ -43,10 +43,15 @@ export function writeTreeHeader(fd: number, header: TreeHeader): void {
   fs.writeSync(fd, encodeTreeHeader(header), 0, TREE_HEADER_BYTES, 0);
 }
 
+/** A server reads the header for each message, to notice the writes of other processes. */
+let last: { readonly checksum: number; readonly text: string; readonly header: TreeHeader } | undefined;
+
 export function decodeTreeHeader(bytes: Buffer): TreeHeader | null {
-  const text = bytes.toString('latin1', CHECKSUM_BYTES);
-  if (!text.startsWith(MAGIC) || bytes.readUInt32LE() !== crc32(text)) return null;
-  return JSON.parse(text.slice(MAGIC.length)) as TreeHeader;
+  const [checksum, text] = [bytes.readUInt32LE(), bytes.toString('latin1', CHECKSUM_BYTES)];
+  if (last?.checksum === checksum && last.text === text) return last.header;
+  if (!text.startsWith(MAGIC) || checksum !== crc32(text)) return null;
+  last = { checksum, text, header: JSON.parse(text.slice(MAGIC.length)) as TreeHeader };
+  return last.header;
 }
 
 export function encodeTreeHeader(header: TreeHeader): Buffer {
