@@ -3,6 +3,7 @@
  * start again from their records on the next one, and the worker doesn't notice.
  */
 import { WnError } from '../../../core/errors.js';
+import { whenAborted } from '../../../core/listeners.js';
 import type { Rng, SecureChannel } from '../../../core/ports.js';
 import { retry } from '../../../core/retry.js';
 import {
@@ -68,15 +69,8 @@ export class RemoteEngine implements Engine {
   async start(start: ExecutionInput, signal?: AbortSignal): Promise<Execution> {
     this.count += 1;
     const execution = new RemoteExecution(this, this.count, start);
-    signal?.addEventListener('abort', () => execution.interrupt(), { once: true });
-    if (signal?.aborted === true) execution.interrupt();
-    const first = await execution.begin();
-    return {
-      first,
-      next: (records) => execution.next(records),
-      snapshot: () => execution.snapshot(),
-      close: () => execution.close(),
-    };
+    whenAborted(signal, () => execution.interrupt());
+    return Object.assign(execution, { first: await execution.begin() });
   }
 
   async close(): Promise<void> {
@@ -248,9 +242,10 @@ class RemoteExecution {
     }
   }
 
-  private releaseEngine(): void {
+  /** An engine has freed a script by itself if it has reported the script's end. */
+  private releaseEngine(hasEnded = false): void {
     if (this.connection === null) return;
-    this.connection.send({ id: this.id, close: true });
+    if (!hasEnded) this.connection.send({ id: this.id, close: true });
     this.connection.load -= 1;
     this.connection = null;
     this.engine.startIdleTimer();
@@ -259,7 +254,7 @@ class RemoteExecution {
   private acceptTurn(turn: EncodedExecutionState, attachment: IncomingAttachment): ExecutionState {
     this.engineCrashes = 0;
     if (turn.state !== 'waits') {
-      this.releaseEngine();
+      this.releaseEngine(true);
       this.attachment = attachment;
       try {
         return decodeExecutionState(turn, attachment);

@@ -1,5 +1,6 @@
 /** Lets a worker in another process use an engine. */
 import type { Clock, SecureChannel } from '../../../core/ports.js';
+import { every } from '../../../core/retry.js';
 import type { Scratch } from '../fileContent.js';
 import { ENGINE_HEARTBEAT_MS } from '../limits.js';
 import {
@@ -33,17 +34,9 @@ export async function serveEngine(
 ): Promise<void> {
   const messages = new MessageStream<MessageFromEngine, MessageToEngine>(channel);
   const executions = new Map<number, OpenExecution>();
-  let pendingTurns = 0;
   let takesAttachments = false;
-  let stop = (): void => undefined;
-  const report = (): void => {
-    stop = clock.after(ENGINE_HEARTBEAT_MS, () => {
-      if (pendingTurns > 0) messages.send({ alive: true }).catch(() => undefined);
-      report();
-    });
-  };
   const answer = async (id: number, turn: Promise<ExecutionState>): Promise<void> => {
-    pendingTurns += 1;
+    const stopHeartbeats: () => void = every(clock, ENGINE_HEARTBEAT_MS, () => void messages.send({ alive: true }).catch(stopHeartbeats));
     const files = new OutgoingAttachment(takesAttachments);
     const found = await turn.then(
       (known) => ({ turn: encodeExecutionState(known, files) }),
@@ -52,7 +45,7 @@ export async function serveEngine(
           ? ({ evicted: true } as const)
           : { turn: failed(error) },
     );
-    pendingTurns -= 1;
+    stopHeartbeats();
     const isOver = !('turn' in found) || found.turn.state !== 'waits';
     const ended = isOver ? executions.get(id) : undefined;
     if (isOver) executions.delete(id);
@@ -65,7 +58,6 @@ export async function serveEngine(
     const snapshot = saved == null ? null : toBase64(saved);
     await messages.send({ id, snapshot }).catch(() => undefined);
   };
-  report();
   // Shows the worker that the engine has started.
   messages.send({ alive: true, attachments: true }).catch(() => undefined);
   try {
@@ -97,7 +89,6 @@ export async function serveEngine(
       }
     }
   } finally {
-    stop();
     await Promise.all([...executions.values()].map(end));
   }
 }
