@@ -77,7 +77,7 @@ interface PendingJob {
 type Work = Pick<JobSubmission, 'run' | 'program'>;
 type Pack = (path: string, input: unknown) => Promise<PackedProgram>;
 
-/** Few, because a worker gets and checks the whole commit even if it runs only one of its jobs. */
+/** Few, because an offer of a job carries the headers of all later parts of its commit. */
 const JOBS_PER_COMMIT = 32;
 
 class OpenedWorkspace implements api.Workspace {

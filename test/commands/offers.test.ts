@@ -5,7 +5,11 @@ import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openLedger } from '../../src/app/workspace/ledger.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { findJobOrThrow } from '../../src/jobs/client/findByName.js';
-import { commandJobSpec, submitJobFile } from '../../src/jobs/client/submit.js';
+import {
+  commandJobSpec,
+  submitJobFile,
+  submitJobsInOneCommit,
+} from '../../src/jobs/client/submit.js';
 import { OfferMaker } from '../../src/jobs/dispatch/makeOffer.js';
 import { OfferChecker } from '../../src/jobs/worker/checkOffer.js';
 import type { ReceivedOffer } from '../../src/jobs/worker/leaderConnection.js';
@@ -77,6 +81,28 @@ describe('an offer', function () {
       const { found, read } = await offered(name);
       assert.deepEqual({ ...read?.job, submittedMs: 0 }, { ...found.job, submittedMs: 0 });
       assert.equal(read?.decidedAt, found.decidedAt);
+    }
+  });
+
+  it('gives each job of a commit its own command, and none under another job’s name', async () => {
+    const { context, repository } = await open(desk);
+    const { replica } = repository;
+    const names = Array.from({ length: 20 }, (_, at) => `many${at}`);
+    const terms = { isKey: false, program: null, timeoutMs: 5_000 };
+    const jobs = names.map((name) => ({
+      ...terms,
+      name,
+      run: commandJobSpec(replica, ['echo', name], {}),
+    }));
+    await submitJobsInOneCommit(context, repository, jobs);
+    const ledger = await openLedger(replica);
+    const [maker, checker] = [new OfferMaker(replica, ledger), new OfferChecker(replica)];
+    for (const name of names) {
+      const { offer, submission } = maker.make(findJobOrThrow(replica, name))!;
+      assert.deepEqual(checker.read(ledger, { ...offer, submission })?.job.command, ['echo', name]);
+      assert.ok(submission!.run.payloads[0]!.byteLength < 2_000, 'it carries all jobs');
+      const other = name === 'many0' ? 'many1' : 'many0';
+      assert.equal(checker.read(ledger, { ...offer, submission, name: other }), null);
     }
   });
 

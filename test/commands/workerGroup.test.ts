@@ -48,7 +48,11 @@ async function working(count: number) {
         TERMS,
         first,
       );
-      const recorder = new StepRecorder(group, found, claim.token, claim.entry, TERMS.timeoutMs);
+      const recorder = new StepRecorder(
+        group,
+        { ...found, ...TERMS, token: claim.token },
+        claim.entry,
+      );
       const results = async (): Promise<unknown> =>
         (await loadStepHistory(group, found)).ended.map(({ result }) => result);
       return { name, token: claim.token, recorder, results };
@@ -67,11 +71,27 @@ describe('the result of an attempt', function () {
       const found = findJobOrThrow(group.repository.replica, name);
       assert.equal((await desk.ok('job', 'cancel', name)).state, 'cancelling');
       const write = (state: string): Promise<void> =>
-        writeResultAndRelease(group, found, token, { state }, TERMS.timeoutMs);
+        writeResultAndRelease(group, { ...found, ...TERMS, token }, { state });
       for (const state of ['waiting', 'queued'])
         await assert.rejects(write(state), { code: 'conflict' });
       await write('cancelled');
       assert.equal((await desk.ok('job', 'show', name)).state, 'cancelled');
+    } finally {
+      await end();
+    }
+  });
+});
+
+describe('the ledger of a worker with a leader', function () {
+  it('is checked again only once the copy has changed', async () => {
+    const { desk, group, jobs, entries, end } = await working(1);
+    try {
+      group.direct = { isActive: true, settle: () => Promise.resolve(null) };
+      const before = await entries();
+      await desk.ok('job', 'cancel', jobs[0]!.name);
+      assert.equal(await entries(), before);
+      group.repository.replica.catchUp();
+      assert.equal(await entries(), before + 1);
     } finally {
       await end();
     }

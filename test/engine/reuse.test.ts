@@ -12,7 +12,9 @@ const MACHINES = 70;
 
 describe('the VM of an ended script', () => {
   it('is used again with the memory of a new one, also if it was spare', async () => {
-    const pool = new QuickJsPool(await WebAssembly.compile(await readFile(builtFile('quickjs.wasm'))));
+    const pool = new QuickJsPool(
+      await WebAssembly.compile(await readFile(builtFile('quickjs.wasm'))),
+    );
     const used = new Set(await Promise.all(Array.from({ length: MACHINES }, () => pool.take())));
     const fresh = [...used][0]!.bytes.slice();
     for (const machine of used) {

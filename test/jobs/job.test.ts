@@ -95,7 +95,12 @@ describe('a job without its worker', () => {
 describe('the next job', () => {
   const order = (...jobs: readonly Job[]): readonly string[] => {
     const find = (name: string): Job | null => jobs.find((one) => one.name === name) ?? null;
-    return dueJobs(jobs, find, 'default', NOW_MS).map(({ name }) => name);
+    return dueJobs(
+      jobs.map((job) => ({ job })),
+      find,
+      'default',
+      NOW_MS,
+    ).map(({ job }) => job.name);
   };
 
   it('is that of the greatest priority, then the oldest', () => {

@@ -13,6 +13,7 @@ const SCRIPTS = {
   'tree.js': `export default (job, { depth }) =>
     depth > 0 ? job.submit('tree.js', { input: { depth: depth - 1 } }) : job.run(['sleep', '600']);`,
   'late.js': `export default (job) => job.submit(['true'], { after: 'due' });`,
+  'quick.js': 'export default () => 1;',
   'step.js': `export default (job) => job.run(['sleep', '10']);`,
   'read.js': `export default async (job) => (await job.read('read.js')).path + (await job.read('nap.js')).path;`,
   'all.js': `export default async (job) => [
@@ -182,6 +183,27 @@ describe('workers of an anchor', function () {
       await ann.ok('sync');
       const { result, steps } = await ann.ok('job', 'show', 'read');
       assert.deepEqual([result, steps.length], ['read.jsnap.js', 2]);
+    }));
+
+  it('get the next job with the answer to a result, and give it back if they stop', () =>
+    inWorld(async (world) => {
+      const { ann, workers, count, submit } = await fleet(world, 1, 1);
+      const { machine } = workers[0]!;
+      await workers.pop()!.stop();
+      for (const name of ['a', 'b', 'c', 'd']) await submit(name, 'quick.js');
+      const tripMs = 400;
+      world.network.roundTripMs.set('w0', tripMs);
+      workers.push(machine.start('worker'));
+      await world.until(() => count(/succeeded/g) === 1);
+      await world.until(() => count(/running/g) === 2, 1.5 * tripMs);
+      // The result is on its way, with the request for the next job.
+      await world.advance(tripMs / 2);
+      await workers[0]!.stop();
+      assert.deepEqual([count(/\): running/g), count(/succeeded/g)], [2, 2]);
+      workers.push(machine.start('worker'));
+      await world.until(() => count(/\(1\): succeeded/g) === 4);
+      await ann.ok('sync');
+      assert.equal((await ann.ok('job', 'show', 'c')).attempt, 1);
     }));
 
   it('fetch nothing that they have skipped when they start, even if the leader is slow', () =>

@@ -26,6 +26,7 @@ import { Unfetched } from './requests/unfetched.js';
  */
 const JOB_RECORDS_TOGETHER = 64;
 const RESUBMIT: BackOff = { firstMs: 1_000, maxMs: 1_000 };
+const LEDGER_CHECK_MS = 60_000;
 
 type Transaction = Pick<Proposal, 'actions' | 'expects'>;
 
@@ -37,6 +38,8 @@ export interface DirectOutcome extends SettledEntry {
 
 /** A way to the group whose answers carry the outcomes. */
 export interface DirectRoute {
+  /** False while all requests take the usual route. */
+  readonly isActive: boolean;
   /** Returns null if the requests have to take the usual route, which may be repeating them. */
   settle(
     ledger: Ledger,
@@ -83,6 +86,23 @@ export class BatchingConsensusClient extends ConsensusClient {
   /** Renewals don't wait behind requests whose commits have to travel first. */
   private readonly renewals = newLane();
   private readonly creationSteps: CreationStepCache = new Map();
+  private checked: { ledger: Ledger; version: string; untilMs: number } | null = null;
+
+  /**
+   * Checks the ledger's files less often while the direct route is active. A copy on that route
+   * decides nothing itself, and the check would cost more than a request's signature.
+   */
+  override async ledger(): Promise<Ledger> {
+    if (this.direct?.isActive !== true) return super.ledger();
+    const { strong, catchUps, rewrites } = this.repository.replica;
+    const [version, nowMs] = [
+      `${strong.index} ${catchUps} ${rewrites}`,
+      this.context.clock.monotonicMs(),
+    ];
+    if (this.checked?.version !== version || nowMs >= this.checked.untilMs)
+      this.checked = { ledger: await super.ledger(), version, untilMs: nowMs + LEDGER_CHECK_MS };
+    return this.checked.ledger;
+  }
 
   /**
    * Signs a transaction and submits it to the group. Once the group may have accepted it, retries

@@ -29,6 +29,8 @@ import { POLL_MIN_MS } from '../remotes/pace.js';
 const REFRESH_MS = 500;
 /** The interval while nothing happens, if a notification would report a change of that list. */
 const REFRESH_IDLE_MS = 10_000;
+/** The same without a follower, whose state would have to be saved. */
+const REFRESH_UNUSED_MS = 60_000;
 
 /** A wiped anchor refuses everybody until it is added again, so its refusal isn't final. */
 const REFUSED_ANCHOR_PAUSE_MS = 60_000;
@@ -96,7 +98,8 @@ export class RemoteSupervisor {
         if (this.resting.some(({ through }) => through === null)) continue;
         // Commits that wait for their time need `settle` without any event.
         const isIdle = live.isNotified && live.repository.replica.view.waiting().pending === 0;
-        if (isIdle) await wakeUp.sleep(REFRESH_IDLE_MS);
+        if (isIdle)
+          await wakeUp.sleep(this.followers.size > 0 ? REFRESH_IDLE_MS : REFRESH_UNUSED_MS);
         else if (this.followers.size === 0) await wakeUp.sleep(POLL_MIN_MS);
       }
       // Followers leave mail when they stop. Polling first ensures that the mail includes the last

@@ -71,12 +71,13 @@ async function sendByFollowSession(
 }
 
 /**
- * Calls `refresh` now and once a second, until the workspace closes. `refresh` fetches the group's
+ * Calls `refresh` now and at intervals, until the workspace closes. `refresh` fetches the group's
  * decisions. Its failures are ignored, because decisions also arrive from remotes.
  */
 export function pollGroupDecisions(
   live: LiveWorkspace,
   refresh: () => Promise<void>,
+  intervalMs = (): number => GROUP_POLL_INTERVAL_MS,
 ): BackgroundTask {
   const { replica } = live.repository;
   return live.start(async () => {
@@ -86,7 +87,7 @@ export function pollGroupDecisions(
       live.shared.announce();
       updateFilesAfterDecision(live);
     }
-    return GROUP_POLL_INTERVAL_MS;
+    return intervalMs();
   });
 }
 

@@ -221,12 +221,19 @@ export function loadProgram(replica: Replica, node: NodeId, job: Job): Program {
   return { ...program, env: job.env, files: { ...Object.fromEntries(files), [entry]: module } };
 }
 
+/** A worker mostly runs the same script again. */
+let lastScript: { readonly hash: string; readonly unpacked: Program } | undefined;
+
 /** Unpacks a script that came with an offer. Throws `invalid` if it isn't the submitted one. */
 export function unpackScript(bytes: unknown, { program, input }: JobScriptSpec): Program {
   if (!(bytes instanceof Uint8Array) || hashOf(bytes) !== program) throw programChanged();
-  return unpackProgram(bytes, input, () => {
-    throw programChanged();
-  });
+  if (lastScript?.hash !== program) {
+    const unpacked = unpackProgram(bytes, null, () => {
+      throw programChanged();
+    });
+    lastScript = { hash: program, unpacked };
+  }
+  return { ...lastScript.unpacked, input };
 }
 
 /** Decompresses a packed program. Throws `invalid`. */

@@ -1,7 +1,6 @@
 /**
  * Reads a script's step history from the strong log, and appends to it under the worker's claim.
  */
-import type { Canonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -15,23 +14,18 @@ import {
   encodeStepHistoryChunk,
   serialiseEventsInChunks,
   parseStepHistory,
+  type StepHistoryChunk,
   type StepHistoryEvent,
   type StepHistory,
 } from '../model/record.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { recordStepsUnderClaim, writeUnderClaim } from './transitions.js';
+import { writeUnderClaim, type HeldJob } from './transitions.js';
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
 import { entryAuthorHadExecuteRight, type LoadedJob } from './load.js';
 
 /** The number of links (chunks of the step history) that fit into one request of 256 KiB. */
 const LINKS_PER_REQUEST = 4;
 const PATH = [ATTRIBUTE.record];
-
-interface JoinedLinks {
-  readonly previous: number | null;
-  readonly text: string;
-  readonly whole: boolean;
-}
 
 export interface StoredStepHistory extends StepHistory {
   /** The index of the strong log's entry that completed the latest append. */
@@ -40,17 +34,12 @@ export interface StoredStepHistory extends StepHistory {
 
 /** The write that starts an attempt's step history. The worker sends it together with its claim. */
 export function stepHistoryStartWrite(node: NodeId, beginMs: number): StrongWrite {
-  return linkWrite(
-    node,
-    encodeStepHistoryChunk({
-      previous: null,
-      part: serialiseEventsInChunks([{ beginMs }]).join(''),
-      whole: true,
-    }),
-  );
+  const part = serialiseEventsInChunks([{ beginMs }]).join('');
+  return linkWrite(node, { previous: null, part, whole: true });
 }
 
-function linkWrite(node: NodeId, value: Canonical): StrongWrite {
+function linkWrite(node: NodeId, link: StepHistoryChunk): StrongWrite {
+  const value = encodeStepHistoryChunk(link);
   return { action: 'set', node, path: PATH, type: register.number, value };
 }
 
@@ -99,7 +88,7 @@ export function readStepHistory(
     if (link === null) throw forged();
     // Skips the links of an unfinished append, whose worker died before it wrote the last one.
     if (link.whole) last ??= at;
-    if (last !== null) parts.push(link.text);
+    if (last !== null) parts.push(link.part);
     if (link.previous !== null && link.previous >= at) throw forged();
     at = link.previous;
   }
@@ -107,7 +96,7 @@ export function readStepHistory(
   return { ...parseStepHistory(parts.reverse().join('')), last };
 }
 
-function linkIn(effects: readonly Effect[], node: NodeId): JoinedLinks | null {
+function linkIn(effects: readonly Effect[], node: NodeId): StepHistoryChunk | null {
   const links = effects.flatMap((effect) =>
     effect.effect === 'set' && effect.node === node && effect.path[0] === ATTRIBUTE.record
       ? [decodeStepHistoryChunk(effect.value)]
@@ -115,8 +104,8 @@ function linkIn(effects: readonly Effect[], node: NodeId): JoinedLinks | null {
   );
   const [first] = links;
   if (first === undefined) return null;
-  const text = links.map(({ part }) => part).join('');
-  return { previous: first.previous, text, whole: links.at(-1)?.whole === true };
+  const part = links.map((link) => link.part).join('');
+  return { previous: first.previous, part, whole: links.at(-1)?.whole === true };
 }
 
 function forged(): WnError {
@@ -127,20 +116,18 @@ function forged(): WnError {
 export class StepRecorder {
   constructor(
     private readonly group: BatchingConsensusClient,
-    private readonly found: LoadedJob,
-    private readonly token: number,
+    private readonly held: HeldJob,
     private last: number,
-    private readonly timeoutMs: number,
   ) {}
 
   /** Resolves once the lines are durable. Throws `fenced` if the claim has ended. */
   async append(lines: readonly StepHistoryEvent[], otherWrites: readonly Action[]): Promise<void> {
     const links = await this.appendExceptLast(lines);
     if (links.length === 0) return;
-    // `record` only appends to the ledger. The start of a step needs the full `write`, so that
+    // A record only reaches the ledger. The start of a step must reach the replica, so that
     // every later sync and backup includes it, and no worker repeats the step.
-    const canWait = otherWrites.length === 0 && !lines.some((line) => 'begun' in line);
-    this.last = await (canWait ? this.record(links) : this.write([...links, ...otherWrites]));
+    const isRecord = otherWrites.length === 0 && !lines.some((line) => 'begun' in line);
+    this.last = await this.write([...links, ...otherWrites], isRecord);
   }
 
   /**
@@ -153,22 +140,15 @@ export class StepRecorder {
       const some = parts.slice(from, from + LINKS_PER_REQUEST);
       const whole = from + LINKS_PER_REQUEST >= parts.length;
       const links = some.map((part) =>
-        linkWrite(this.found.node, encodeStepHistoryChunk({ previous: this.last, part, whole })),
+        linkWrite(this.held.node, { previous: this.last, part, whole }),
       );
       if (whole) return links;
-      this.last = await this.record(links);
+      this.last = await this.write(links, true);
     }
   }
 
-  /** Appends links to the step history, and returns the index of their entry in the strong log. */
-  private async record(links: readonly StrongWrite[]): Promise<number> {
-    const { found, token, timeoutMs } = this;
-    return (await recordStepsUnderClaim(this.group, found, token, links, timeoutMs)).index;
-  }
-
-  /** Writes fields of the job's file, and returns the index of their entry in the strong log. */
-  async write(writes: readonly Action[]): Promise<number> {
-    const { found, token, timeoutMs } = this;
-    return (await writeUnderClaim(this.group, found, token, writes, timeoutMs)).index;
+  /** Returns the index of the entry in the strong log. */
+  write(writes: readonly Action[], isRecord = false): Promise<number> {
+    return writeUnderClaim(this.group, this.held, writes, { isRecord });
   }
 }

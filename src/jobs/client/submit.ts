@@ -190,6 +190,9 @@ export async function submitJobFile(
   return submitByGroup(context, repository, stored);
 }
 
+/** Few, because a worker gets and checks a whole part even if it runs only one of its jobs. */
+const JOBS_PER_PART = 8;
+
 /** Submits jobs without keys in one commit. Throws `exists` or `denied`. */
 export async function submitJobsInOneCommit(
   context: Context,
@@ -207,7 +210,11 @@ export async function submitJobsInOneCommit(
     (draft) => {
       draft.submitsJobs = true;
       let folder = replica.view.entry(JOBS_FOLDER)?.node;
-      for (const submission of stored) folder = addJobFile(replica, draft, folder, submission);
+      // In the order in which workers take them, so that one worker needs each part only once.
+      for (const [at, submission] of stored.sort((a, b) => (a.name < b.name ? -1 : 1)).entries()) {
+        if (at % JOBS_PER_PART === 0) draft.endPart();
+        folder = addJobFile(replica, draft, folder, submission);
+      }
     },
     { skipsCheck: true },
   );

@@ -6,7 +6,6 @@
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { Action, Expectation } from '../../consensus/strong/types.js';
 import { register } from '../../crdt/register.js';
 import type { JobFieldUpdates } from '../model/job.js';
@@ -17,6 +16,12 @@ import { effectsOrThrow } from '../../app/group/requests/refusals.js';
 import { sendStrongRequest } from '../../app/group/send.js';
 import type { LoadedJob } from './load.js';
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
+
+/** A job whose claim this worker holds, and the time that each request to the group may take. */
+export interface HeldJob extends Pick<LoadedJob, 'node' | 'path'> {
+  readonly token: number;
+  readonly timeoutMs: number;
+}
 
 /** Claims a job that hasn't changed since it was read. Throws `conflict` if it has changed. */
 export async function claimJob(
@@ -50,58 +55,44 @@ export async function claimJob(
  */
 export async function writeResultAndRelease(
   group: BatchingConsensusClient,
-  { node, path }: LoadedJob,
-  token: number,
+  held: HeldJob,
   changes: JobFieldUpdates,
-  timeoutMs: number,
   otherWrites: readonly StrongWrite[] = [],
 ): Promise<void> {
+  const { node, token } = held;
   const unclaim = { action: 'unclaim', node, token } as const;
   const writes = [...otherWrites, ...toStrongWrites(node, changes)];
   const goesOn = changes['state'] === 'queued' || changes['state'] === 'waiting';
   const notCancelled = { expect: 'value', node, path: ['state'], value: 'running' } as const;
-  const expects = goesOn ? [notCancelled] : [];
-  await writeUnderClaim(group, { node, path }, token, [...writes, unclaim], timeoutMs, expects);
+  await writeUnderClaim(group, held, [...writes, unclaim], {
+    conditions: goesOn ? [notCancelled] : [],
+  });
 }
 
 /**
- * Sends actions that apply only while the claim holds, and returns their entry of the strong log.
- * Retries while the group is unreachable. Throws `fenced` if the claim has ended.
+ * Sends actions that apply only while the claim holds, and returns the index of their entry.
+ * Retries while the group is unreachable. Throws `fenced` if the claim has ended. `isRecord`: the
+ * actions only add to the record of a script's steps, which no file shows.
  */
 export async function writeUnderClaim(
   group: BatchingConsensusClient,
-  { node, path }: Pick<LoadedJob, 'node' | 'path'>,
-  token: number,
+  { node, path, token, timeoutMs }: HeldJob,
   actions: readonly Action[],
-  timeoutMs: number,
-  conditions: readonly Expectation[] = [],
-): Promise<SettledEntry> {
-  const expects = [{ expect: 'token', node, token } as const, ...conditions];
-  const settled = await group.decide({ actions, expects }, timeoutMs, true);
-  throwIfRejected(group, settled, path);
-  return settled;
-}
-
-/** Like `writeUnderClaim`, for the record of a script's steps, which no file shows. */
-export async function recordStepsUnderClaim(
-  group: BatchingConsensusClient,
-  { node, path }: Pick<LoadedJob, 'node' | 'path'>,
-  token: number,
-  actions: readonly StrongWrite[],
-  timeoutMs: number,
-): Promise<SettledEntry> {
-  const expects = [{ expect: 'token', node, token } as const];
-  const settled = await group.record({ actions, expects }, timeoutMs);
-  throwIfRejected(group, settled, path);
-  return settled;
-}
-
-/** Deleting or purging a job ends its claim. A `conflict` would end the worker instead of the attempt. */
-function throwIfRejected(group: ConsensusClient, settled: SettledEntry, path: string): void {
-  const { outcome } = settled;
-  if (outcome.outcome !== 'rejected') return;
+  { conditions = [] as readonly Expectation[], isRecord = false } = {},
+): Promise<number> {
+  const transaction = {
+    actions,
+    expects: [{ expect: 'token', node, token } as const, ...conditions],
+  };
+  const settled = await (isRecord
+    ? group.record(transaction, timeoutMs)
+    : group.decide(transaction, timeoutMs, true));
+  const { outcome, index } = settled;
+  if (outcome.outcome !== 'rejected') return index;
+  // Deleting or purging a job ends its claim. A `conflict` would end the worker instead of the attempt.
   if (outcome.reason === 'deleted') throw new WnError('fenced', `${path} was deleted`);
   effectsOrThrow(group.repository.replica, settled, path);
+  return index;
 }
 
 /** Changes a job without claiming it. Throws `conflict` if it has changed since it was read. */

@@ -8,7 +8,6 @@ import { BackgroundTask } from '../../core/backgroundTask.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { semaphore } from '../../core/pool.js';
 import type { Clock } from '../../core/ports.js';
-import { sleep } from '../../core/retry.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { QueueGauges } from '../../node/net/metrics.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
@@ -21,6 +20,7 @@ import { OfferMaker } from './makeOffer.js';
 import { PING_MS, type Submission, type ToWorker } from './messages.js';
 import { OpenJobs } from './openJobs.js';
 import { QueueCounter } from './queueGauges.js';
+import { RequestRounds } from './requestRounds.js';
 import { TokenForecast } from './tokenForecast.js';
 
 /** If a worker hasn't claimed an offered job within this time, another worker gets it. */
@@ -38,9 +38,6 @@ const READ_PAUSE_MS_MAX = 100;
 const LONG_QUEUE_JOBS = 1_000;
 const LONG_QUEUE_SORT_MS = 1_000;
 const OFFERS_WANTED_MAX = 10_000;
-/** The time between two rounds of requests is a millisecond for so many workers, up to a limit. */
-const WORKERS_PER_ROUND_MS = 20;
-const ROUND_MS_MAX = 50;
 
 /** A worker's connection, as the dispatcher uses it. */
 export interface WorkerPort {
@@ -75,6 +72,7 @@ interface Reservation {
 
 export class Dispatcher {
   readonly tokens: TokenForecast;
+  readonly rounds: RequestRounds;
   private readonly clock: Clock;
   private readonly jobs: OpenJobs;
   private readonly files: FileVersionTracker;
@@ -99,12 +97,11 @@ export class Dispatcher {
   private nextSortMs = 0;
   private nextQueryMs = 0;
   private nextCheckMs = 0;
-  private lastRoundMs = -Infinity;
-  private round: Promise<void> | null = null;
 
   constructor(private readonly workspace: VotingWorkspace) {
     const { shared, voter, onError } = workspace;
     this.clock = shared.replica.ports.clock;
+    this.rounds = new RequestRounds(this.clock, () => this.workers.size);
     this.jobs = new OpenJobs(shared);
     this.files = new FileVersionTracker(shared, voter.ledger);
     this.offers = new OfferMaker(shared.replica, voter.ledger);
@@ -188,19 +185,6 @@ export class Dispatcher {
     this.release(name);
     // The submitter's right may have expired since the job was read.
     this.jobs.cache.read(name);
-  }
-
-  /**
-   * Resolves when a worker's requests may go to the voter. A large fleet sends single requests all
-   * the time, and each batch of the voter costs two syncs to disk and a signature, whatever its size.
-   */
-  async nextRound(): Promise<void> {
-    const { clock } = this;
-    const gapMs = Math.min(Math.floor(this.workers.size / WORKERS_PER_ROUND_MS), ROUND_MS_MAX);
-    const waitMs = this.lastRoundMs + gapMs - clock.monotonicMs();
-    if (waitMs > 0) await (this.round ??= sleep(clock, waitMs));
-    this.round = null;
-    this.lastRoundMs = clock.monotonicMs();
   }
 
   sendStatus(worker: WorkerPort): void {
@@ -316,8 +300,10 @@ export class Dispatcher {
     const { clock, jobs, reservations } = this;
     const [startMs, nowMs] = [clock.monotonicMs(), clock.wallMs()];
     for (const [name, queue] of this.queues) {
-      const free = jobs.due(name, nowMs).filter((job) => !reservations.has(job.name));
-      queue.due = free.flatMap((job) => jobs.cache.known(job.name) ?? []).reverse();
+      queue.due = jobs
+        .due(name, nowMs)
+        .filter(({ job }) => !reservations.has(job.name))
+        .reverse();
     }
     this.waitingCount = jobs.cache.waitingCount;
     this.sortedUntilMs = jobs.cache.nextDueMs(nowMs);

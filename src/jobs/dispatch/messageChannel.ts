@@ -56,7 +56,7 @@ export class MessageChannel<In, Out> {
   async *frames(): AsyncGenerator<readonly In[]> {
     for await (const frame of this.channel.frames()) {
       this.lastHeardMs = this.clock.monotonicMs();
-      yield asArray(decodeBounded(frame), 'messages').map((message) =>
+      yield asArray(decodeBounded(frame, true), 'messages').map((message) =>
         this.incoming.decode(decodeBounded(asBytes(message, 'message'))),
       );
     }
@@ -75,7 +75,7 @@ export class MessageChannel<In, Out> {
   }
 }
 
-function decodeBounded(bytes: Uint8Array): Canonical {
+function decodeBounded(bytes: Uint8Array, views = false): Canonical {
   checkCborItemCount(bytes, STRONG_RPC_CBOR_ITEMS_MAX);
-  return decodeCanonical(bytes, STRONG_FRAME_BYTES_MAX);
+  return decodeCanonical(bytes, STRONG_FRAME_BYTES_MAX, views);
 }

@@ -3,6 +3,7 @@
  * out jobs and for its metrics, and a worker to choose jobs by itself.
  */
 import { ATTRIBUTE } from '../../core/model/op.js';
+import { slicesOf } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { sleep } from '../../core/retry.js';
@@ -57,18 +58,16 @@ export class OpenJobs {
     const { shared } = this;
     const changed = await shared.read(() => this.changedNodes(finished));
     const nodes = changed === 'all' ? await shared.read(() => this.cache.allNodes()) : [...changed];
-    for (let at = 0; at < nodes.length; at += READ_AT_ONCE) {
+    for (const [at, some] of slicesOf(nodes, READ_AT_ONCE).entries()) {
       if (at > 0) await sleep(shared.replica.ports.clock, 0);
-      await shared.read(() =>
-        this.cache.readChanged(nodes.slice(at, at + READ_AT_ONCE), this.isRunning),
-      );
+      await shared.read(() => this.cache.readChanged(some, this.isRunning));
     }
     if (finished.length > 0) await shared.read(() => this.readReplaced(finished));
     return changed;
   }
 
   /** The jobs of a queue that a worker could take now, the most urgent first. */
-  due(queue: string, nowMs: number): readonly Job[] {
+  due(queue: string, nowMs: number): readonly LoadedJob[] {
     return dueJobs(this.cache.runnable(), this.cache.findRunnable, queue, nowMs);
   }
 
@@ -107,9 +106,8 @@ export class OpenJobs {
 
   private async findsFile(query: ScriptQuery): Promise<boolean> {
     const { shared } = this;
-    for (let at = 0; at < query.candidates.length; at += READ_AT_ONCE) {
+    for (const [at, some] of slicesOf(query.candidates, READ_AT_ONCE).entries()) {
       if (at > 0) await sleep(shared.replica.ports.clock, 0);
-      const some = query.candidates.slice(at, at + READ_AT_ONCE);
       if ((await shared.read(() => query.matching(some))).length > 0) return true;
     }
     return false;
@@ -189,9 +187,7 @@ export class OpenJobCache {
   }
 
   get waitingCount(): number {
-    let count = 0;
-    for (const { state } of this.runnable()) if (state === 'waiting') count += 1;
-    return count;
+    return this.runnable().filter(({ job }) => job.state === 'waiting').length;
   }
 
   get isEmpty(): boolean {
@@ -223,9 +219,9 @@ export class OpenJobCache {
     return next;
   }
 
-  /** Yields the jobs that workers may run. */
-  *runnable(): Generator<Job> {
-    for (const { job, refusal } of this.jobs.values()) if (refusal === null) yield job;
+  /** The jobs that workers may run. */
+  runnable(): readonly LoadedJob[] {
+    return [...this.jobs.values()].filter(({ refusal }) => refusal === null);
   }
 
   /** Finds jobs that have ended, too. Null for one that workers may not run. */

@@ -14,7 +14,7 @@ export class QueueCounter {
     const empty = (queue: string) => ({ queue, due: 0, running: 0, oldestDueMs: 0 });
     const queues = new Map([[DEFAULT_QUEUE, empty(DEFAULT_QUEUE)]]);
     const dueSince = new Map<string, number>();
-    for (const job of [...jobs.runnable()]) {
+    for (const { job } of jobs.runnable()) {
       if (isFinished(job)) continue;
       const gauges = queues.get(job.queue) ?? empty(job.queue);
       queues.set(job.queue, gauges);

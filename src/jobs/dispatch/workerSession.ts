@@ -36,7 +36,10 @@ export class WorkerSession {
       for await (const messages of channel.frames()) {
         cancel();
         if (!(await this.call.mayAsk())) return;
-        for (const message of messages) await this.handle(message);
+        for (const [at, message] of messages.entries()) {
+          if (message.say !== 'want' || messages[at - 1]?.say !== 'submit')
+            await this.handle(message, messages[at + 1]);
+        }
         // A worker that doesn't read must not fill the anchor's memory.
         await channel.sent();
       }
@@ -47,7 +50,7 @@ export class WorkerSession {
     }
   }
 
-  private async handle(message: ToLeader): Promise<void> {
+  private async handle(message: ToLeader, next: ToLeader | undefined): Promise<void> {
     const { port, dispatcher, calls } = this;
     const { shared } = this.workspace;
     if (port === null && message.say === 'serve') return this.join(message.queue);
@@ -66,7 +69,8 @@ export class WorkerSession {
       case 'submit': {
         while (calls.size >= OPEN_CALLS_MAX) await Promise.race(calls);
         const reply = message.say === 'store' ? this.store(message) : this.submit(message);
-        const answered = this.answer(port, message.call, reply).finally(() =>
+        const wanted = message.say === 'submit' && next?.say === 'want' ? next.count : 0;
+        const answered = this.answer(port, message.call, reply, wanted).finally(() =>
           calls.delete(answered),
         );
         calls.add(answered);
@@ -85,16 +89,31 @@ export class WorkerSession {
     return this.dispatcher.join(this.port);
   }
 
-  private async answer(port: WorkerPort, call: number, reply: Promise<ToWorker>): Promise<void> {
-    try {
-      this.channel.send(await reply);
-      // This shares the reply's frame, and saves the worker its next ping.
-      this.dispatcher.sendStatus(port);
-    } catch (error) {
-      if (!(error instanceof WnError)) this.workspace.onError(error);
-      const code = error instanceof WnError ? error.code : 'unknown_outcome';
-      this.channel.send({ say: 'failed', call, code });
-    }
+  /** The status and the `wanted` offers share the reply's frame. The status saves the worker a ping. */
+  private async answer(
+    port: WorkerPort,
+    call: number,
+    work: Promise<ToWorker>,
+    wanted: number,
+  ): Promise<void> {
+    const { channel, dispatcher } = this;
+    const { shared, onError } = this.workspace;
+    const reply = await work.catch((error: unknown): ToWorker => {
+      if (!(error instanceof WnError)) onError(error);
+      return {
+        say: 'failed',
+        call,
+        code: error instanceof WnError ? error.code : 'unknown_outcome',
+      };
+    });
+    const send = (): void => {
+      channel.send(reply);
+      dispatcher.want(port, wanted);
+      dispatcher.sendStatus(port);
+    };
+    if (wanted === 0) return send();
+    // The worker must not wait for an offer that will never come.
+    await shared.read(send).catch((error: unknown) => (onError(error), channel.close()));
   }
 
   /** Fails unless all commits show here. The worker then sends them in a sync session. */
@@ -108,7 +127,7 @@ export class WorkerSession {
     const { call, requests, wantsProofs, isRecord } = message;
     const { voter, shared } = this.workspace;
     let outcomes: readonly SettledEntry[] = [];
-    await this.dispatcher.nextRound();
+    await this.dispatcher.rounds.next();
     const index = await this.call.decider.submit(requests, {
       ...{ timeoutMs: Math.min(message.timeoutMs, STRONG_RPC_TIMEOUT_MS_MAX), hops: 0 },
       onOutcomes: (settled) => (outcomes = settled),

@@ -34,16 +34,12 @@ export interface StepRequest {
 export interface BegunStep extends StepRequest {
   /** For a sleep, the time at which it ends. */
   readonly dueMs?: number;
-  /** True once the question was shown. */
-  readonly shown?: true;
 }
 
 export interface EndedStep extends StepRequest {
   readonly timeMs: number;
   readonly result?: unknown;
   readonly error?: StepError;
-  /** The part of the job's output that the step printed. */
-  readonly printed?: string;
 }
 
 export type StepHistoryEvent =

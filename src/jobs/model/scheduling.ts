@@ -54,21 +54,20 @@ export function* waitReasons(
 }
 
 /** Jobs of a queue that a worker can take now, by priority and then by age. */
-export function dueJobs(
-  jobs: Iterable<Job>,
+export function dueJobs<T extends { readonly job: Job }>(
+  jobs: readonly T[],
   find: (name: string) => Job | null,
   queue: string,
   nowMs: number,
-): readonly Job[] {
-  const due: Job[] = [];
-  for (const job of jobs) {
-    if (!isFinished(job) && job.queue === queue && waitReason(job, find, nowMs) === null)
-      due.push(job);
-  }
-  return due.sort(
-    (a, b) =>
-      b.priority - a.priority || a.submittedMs - b.submittedMs || (a.name < b.name ? -1 : 1),
-  );
+): readonly T[] {
+  return jobs
+    .filter(
+      ({ job }) => job.queue === queue && !isFinished(job) && waitReason(job, find, nowMs) === null,
+    )
+    .sort(
+      ({ job: a }, { job: b }) =>
+        b.priority - a.priority || a.submittedMs - b.submittedMs || (a.name < b.name ? -1 : 1),
+    );
 }
 
 /**

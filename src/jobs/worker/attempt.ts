@@ -71,18 +71,21 @@ export interface JobEnvAndOutput {
   /** Environment variables that tell a command about its job. */
   readonly env: Readonly<Record<string, string>>;
   readonly print: (bytes: Uint8Array) => void;
+  /** Stops the attempt after this time, as one that took too long. Returns a function that cancels that. */
+  readonly limitTime: (ms: number) => () => void;
   /** Call this before a command starts, because it may read the file at `WN_TASK`. */
   readonly writeJobFile: () => Promise<unknown>;
 }
 
 export class Attempt {
+  /** True once the command or script has ended, also before the result is written. */
+  hasEnded = false;
   private stopReason: StopReason | null = null;
   private readonly jobRun: JobRunner;
   private readonly output = new BoundedOutput();
   private storedText = '';
   private outputNode: NodeId | null = null;
   private cancelStore: () => void = () => undefined;
-  private hasEnded = false;
 
   constructor(
     private readonly worker: WorkerContext,
@@ -98,7 +101,12 @@ export class Attempt {
     let written: Promise<unknown> | undefined;
     const writeJobFile = (): Promise<unknown> =>
       (written ??= writeOwnJobFile(worker, claimedJob).catch(rethrowIfBug));
-    this.jobRun = createRun({ env, print: (bytes) => this.output.add(bytes), writeJobFile });
+    this.jobRun = createRun({
+      env,
+      writeJobFile,
+      print: (bytes) => this.output.add(bytes),
+      limitTime: (ms) => this.limitTime(ms),
+    });
   }
 
   get job(): Job {
@@ -141,6 +149,7 @@ export class Attempt {
   private async writeResult(): Promise<JobFieldUpdates> {
     const { context, group } = this.worker;
     const { found, claim } = this.claimedJob;
+    const { token } = claim.claim;
     const { timeoutMs } = this.options;
     const { changes, more } = await this.jobRun.changes(this.stopReason, this.storedText.length);
     const write = async (result: JobFieldUpdates): Promise<JobFieldUpdates> => {
@@ -151,7 +160,7 @@ export class Attempt {
         await this.worker.catchUp().catch(rethrowIfBug);
         await cancelDescendants(group, this.job, reason, timeoutMs).catch(rethrowIfBug);
       }
-      await writeResultAndRelease(group, found, claim.claim.token, result, timeoutMs, more);
+      await writeResultAndRelease(group, { ...found, token, timeoutMs }, result, more);
       return result;
     };
     return write(changes).catch((error: unknown) => {
@@ -160,10 +169,18 @@ export class Attempt {
     });
   }
 
-  /** Stops the command or script. If it is called again, the first reason is kept. */
+  /** Stops the command or script. The first reason is kept, except that a cancellation replaces a time-out. */
   stop(stopReason: StopReason, withinMs = CLAIM_COMMAND_STOP_GRACE_MS): void {
-    this.stopReason ??= stopReason;
+    if (this.stopReason === null || (this.stopReason === 'timeout' && stopReason === 'cancelled'))
+      this.stopReason = stopReason;
     this.jobRun.stop(withinMs);
+  }
+
+  /** Uses a timer, because a program that computes never gives control back. */
+  private limitTime(ms: number): () => void {
+    const expire = (): void => this.stop('timeout');
+    if (ms <= 0) expire();
+    return ms > 0 && ms < Infinity ? this.worker.context.clock.after(ms, expire) : () => undefined;
   }
 
   private async runToEnd(): Promise<void> {

@@ -4,28 +4,25 @@
  * offer the worker fetches the history, and `client/load.ts` decides.
  */
 import { findCap, verifyChain, withExtraCaps } from '../../caps/attenuate.js';
-import type { EncodedSignedCap } from '../../caps/cap.js';
 import { capPermits, whyHolderMayNotUse } from '../../caps/verdict.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { decodeCapsOrNull } from '../../consensus/strong/authority.js';
+import { decodeCapsOrNull, type CitedCap } from '../../consensus/strong/authority.js';
 import { decodeEntryData } from '../../consensus/strong/entry.js';
 import { createdNodeId, parseSignedRequest } from '../../consensus/strong/request.js';
-import type {
-  Action,
-  CreationStep,
-  Effect,
-  Expectation,
-  Proof,
-  Request,
-} from '../../consensus/strong/types.js';
-import { getOrInsert } from '../../core/collections.js';
+import type { Action, Effect, Expectation, Proof, Request } from '../../consensus/strong/types.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { asValue, type Value } from '../../core/encoding/value.js';
 import { orNull, WnError } from '../../core/errors.js';
-import { checkCommit, stampedOps, verifyCommit, type Commit } from '../../core/model/commit.js';
+import {
+  checkCommit,
+  stampedOps,
+  verifyCommit,
+  type Commit,
+  type StampedOp,
+} from '../../core/model/commit.js';
 import { decodePayload } from '../../core/model/frame.js';
 import { hlcMs } from '../../core/model/hlc.js';
-import type { CapId, DeviceId, NodeId } from '../../core/model/ids.js';
+import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath } from '../../core/model/op.js';
 import { register } from '../../crdt/register.js';
 import { nodeAffectedByOp } from '../../repo/fold/api.js';
@@ -36,6 +33,7 @@ import {
   isJobsFolder,
   jobFromFields,
   jobPath,
+  JOB_EXTENSION,
   JOB_SPEC_FIELD,
   PROGRESS_FIELDS,
   type LoadedJob,
@@ -66,19 +64,12 @@ export interface JobToStart extends LoadedJob {
   readonly offered?: OfferedParts;
 }
 
-/** A signer, with the capability that it cited. */
-interface Author {
-  readonly device: DeviceId;
-  readonly cap: CapId;
-  readonly caps: readonly EncodedSignedCap[];
-}
-
 type FieldKey = FieldPath[number];
 
 /** A job's file as its submitter created it. */
 interface Creation extends UnfetchedNode {
   readonly name: string;
-  readonly author: Author;
+  readonly author: CitedCap;
   readonly timeMs: number;
   readonly fields: Map<FieldKey, Canonical | undefined>;
 }
@@ -89,8 +80,19 @@ interface SignedEntry {
   readonly request: Request;
 }
 
+/** The commit of a submission, whose signature is valid. */
+interface SignedCommit {
+  readonly commit: Commit;
+  readonly author: CitedCap;
+  readonly ops: readonly StampedOp[];
+}
+
 export class OfferChecker {
-  private readonly submissions = new WeakMap<Submission, ReadonlyMap<NodeId, Creation>>();
+  /**
+   * A commit is kept from its second use on. In a fleet, a worker gets only one job of each, and the
+   * others would burden the garbage collector for as long as that job runs.
+   */
+  private readonly commits = new WeakMap<Submission, SignedCommit | null>();
 
   constructor(private readonly replica: Replica) {}
 
@@ -109,7 +111,7 @@ export class OfferChecker {
       .sort((a, b) => a.index - b.index);
     const creation =
       (entries[0] && creationInEntry(entries[0], node)) ??
-      (submission && this.creationsIn(submission).get(node));
+      (submission && creationInCommit(this.commitOf(submission), node, name));
     check(creation != null && `${JOBS_FOLDER}/${creation.name}` === jobPath(name));
     check(isJobsFolder(replica, creation.parent));
     const chain = [replica.root, creation.parent, node];
@@ -151,10 +153,10 @@ export class OfferChecker {
     };
   }
 
-  private creationsIn(submission: Submission): ReadonlyMap<NodeId, Creation> {
-    return getOrInsert(this.submissions, submission, () =>
-      creationsInCommit(this.replica, submission),
-    );
+  private commitOf(submission: Submission): SignedCommit {
+    const signed = this.commits.get(submission) ?? signedCommit(this.replica, submission);
+    this.commits.set(submission, this.commits.has(submission) ? signed : null);
+    return signed;
   }
 }
 
@@ -171,7 +173,7 @@ function check(holds: boolean): asserts holds {
 
 function mayExecute(
   { authority }: Replica,
-  { device, cap, caps }: Author,
+  { device, cap, caps }: CitedCap,
   creationChain: readonly NodeId[],
   atMs: number,
 ): boolean {
@@ -183,42 +185,46 @@ function mayExecute(
   return capPermits(leaf.cap, 'execute', creationChain);
 }
 
-function creationsInCommit(
-  { ws }: Replica,
-  { run, caps }: Submission,
-): ReadonlyMap<NodeId, Creation> {
+function signedCommit({ ws }: Replica, { run, caps }: Submission): SignedCommit {
   const { dev, epoch, firstSeq, payloads } = run;
   const commits: Commit[] = [];
   for (const [at, payload] of payloads.entries()) {
     const before = commits.at(-1);
-    const place = before === undefined ? run : { prev: before.id, cap: before.header.cap };
-    commits.push(
-      decodePayload(payload, {
-        ws,
-        dev,
-        epoch,
-        seq: firstSeq + at,
-        prev: place.prev,
-        cap: place.cap,
-      }),
-    );
+    const { prev, cap } = before === undefined ? run : { prev: before.id, cap: before.header.cap };
+    commits.push(decodePayload(payload, { ws, dev, epoch, seq: firstSeq + at, prev, cap }));
   }
   const [commit] = commits;
   check(commit?.header.cap != null && commit.header.ws === ws && verifyCommit(commits.at(-1)!));
   const author = { device: dev, cap: commit.header.cap, caps };
-  const basis = new Map([[commit.log, firstSeq]]);
-  const creations = new Map<NodeId, Creation>();
-  for (const stamped of stampedOps(commit, checkCommit(commit))) {
+  return { commit, author, ops: stampedOps(commit, checkCommit(commit)) };
+}
+
+function creationInCommit(
+  { commit, author, ops }: SignedCommit,
+  node: NodeId,
+  job: string,
+): Creation | null {
+  let creation: Creation | null = null;
+  for (const stamped of ops) {
     const { op, salt, index, time } = stamped;
     if (op.op === 'create' && op.type === 'file') {
-      const step: CreationStep = { device: dev, salt, index };
-      const made = { name: op.name, parent: op.parent, step, basis, author, timeMs: hlcMs(time) };
-      creations.set(nodeAffectedByOp(commit, stamped)!, { ...made, fields: new Map() });
-    } else if (op.op === 'field' && op.type === register.number && op.path.length === 1) {
-      creations.get(op.node)?.fields.set(op.path[0]!, register.decode(op.arg, commit.log).value);
+      // The name comes first, because an id costs a hash.
+      if (op.name !== job + JOB_EXTENSION || nodeAffectedByOp(commit, stamped) !== node) continue;
+      creation = {
+        ...{ name: op.name, parent: op.parent, author, timeMs: hlcMs(time), fields: new Map() },
+        step: { device: author.device, salt, index },
+        basis: new Map([[commit.log, commit.header.seq]]),
+      };
+    } else if (
+      op.op === 'field' &&
+      op.node === node &&
+      op.type === register.number &&
+      op.path.length === 1
+    ) {
+      creation?.fields.set(op.path[0]!, register.decode(op.arg, commit.log).value);
     }
   }
-  return creations;
+  return creation;
 }
 
 /** The values come from the request that its author signed, never from the voters' outcome. */
@@ -232,7 +238,7 @@ function signedEntry(ledger: Ledger, proof: Proof, node: NodeId): SignedEntry {
   return { index: entry.index, timeMs, request };
 }
 
-function authorOf({ author, cap, caps }: Request): Author {
+function authorOf({ author, cap, caps }: Request): CitedCap {
   return { device: author, cap, caps };
 }
 

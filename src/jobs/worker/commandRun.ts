@@ -2,14 +2,13 @@
 import { WnError } from '../../core/errors.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { changesForCommandEnd, type Job, type StopReason } from '../model/job.js';
-import { GuardedCommand } from '../../app/workspace/guardedCommand.js';
+import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { JobEnvAndOutput, JobRunner } from './attempt.js';
 import type { WorkerContext } from './workerContext.js';
 
 export class CommandRun implements JobRunner {
   private command: GuardedCommand | null = null;
   private isStopped = false;
-  private hasTimedOut = false;
   /** Null if the command couldn't be started. */
   private exit: number | null = null;
 
@@ -20,19 +19,10 @@ export class CommandRun implements JobRunner {
   ) {}
 
   async run(): Promise<void> {
-    const { job, environment } = this;
-    const { context, repository, confine } = this.worker;
-    const { env, print, writeJobFile } = environment;
+    const { env, print, writeJobFile, limitTime } = this.environment;
     await writeJobFile();
-    const inWorkspace = { ...context, cwd: repository.location.root };
-    const command = new GuardedCommand(inWorkspace, confine(job.command), env, print);
-    this.command = command;
-    const expire = (): void => {
-      this.hasTimedOut = !this.isStopped;
-      command.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
-    };
-    const cancelTimeout =
-      job.timeoutMs === null ? () => undefined : context.clock.after(job.timeoutMs, expire);
+    const command = (this.command = this.worker.startCommand(this.job.command, env, print));
+    const cancelTimeout = limitTime(this.job.timeoutMs ?? Infinity);
     try {
       if (this.isStopped) command.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
       this.exit = await command.ended();
@@ -50,13 +40,11 @@ export class CommandRun implements JobRunner {
   }
 
   changes(stop: StopReason | null, printed: number): ReturnType<JobRunner['changes']> {
-    const { exit, hasTimedOut, job } = this;
-    const ending = {
-      exit,
-      stop: hasTimedOut && stop !== 'cancelled' ? ('timeout' as const) : stop,
-      printed,
-    };
+    const { exit, job } = this;
     const nowMs = this.worker.context.clock.wallMs();
-    return Promise.resolve({ changes: changesForCommandEnd(job, ending, nowMs), more: [] });
+    return Promise.resolve({
+      changes: changesForCommandEnd(job, { exit, stop, printed }, nowMs),
+      more: [],
+    });
   }
 }

@@ -4,8 +4,9 @@
  */
 import type { Context } from '../../app/workspace/context.js';
 import { tryOr } from '../../core/errors.js';
+import { onAbort } from '../../core/listeners.js';
 import type { Environment } from '../../core/ports.js';
-import type { WebResponse, WebClient } from '../../node/net/webClient.js';
+import type { WebClient, WebRequest, WebResponse } from '../../node/net/webClient.js';
 import { JOB_HTTP_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
 import { resolveSecretHeaders, type SecretHeader } from './secrets.js';
 import {
@@ -16,12 +17,7 @@ import {
   expectText,
 } from './stepArguments.js';
 
-interface Request {
-  readonly method: string;
-  readonly url: URL;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array;
-  readonly signal?: AbortSignal;
+interface Request extends Pick<WebRequest, 'method' | 'url' | 'headers' | 'body' | 'signal'> {
   /** The names of secrets, by header. */
   readonly secret: Readonly<Record<string, unknown>>;
 }
@@ -43,8 +39,9 @@ export async function runHttpStep(
   );
   const client = await network.webClient();
   const stopped = new AbortController();
-  const stop = (): void => stopped.abort();
-  signal.addEventListener('abort', stop);
+  // Without a reason, Node would make an error with a stack for each request.
+  const stop = (): void => stopped.abort('ended');
+  const forgetSignal = onAbort(signal, stop);
   let cancelTimeout = (): void => undefined;
   // An aborted request fails only once it has a connection, which can take longer than `timeout`.
   const timedOut = new Promise<never>((_, reject) => {
@@ -57,13 +54,13 @@ export async function runHttpStep(
   try {
     signal.throwIfAborted();
     const sent = sendWithRedirects(client, { ...request, signal: stopped.signal }, env);
-    const { status, headers, body } = await Promise.race([sent, timedOut]);
-    const response = { status, headers, body };
+    const response = await Promise.race([sent, timedOut]);
+    const { status } = response;
     if (check === false || (status >= 200 && status < 300)) return response;
     const message = `${request.method} ${request.url.host} was answered with ${status}`;
     throw new StepFailure({ name: 'HttpError', message, ...response });
   } finally {
-    signal.removeEventListener('abort', stop);
+    forgetSignal();
     cancelTimeout();
     stop();
     client.close();

@@ -44,8 +44,6 @@ export class JobQueue {
   private nextSortMs = 0;
   /** Until this time, other workers probably want the same jobs. */
   private racingUntilMs = 0;
-  /** The reason that was reported for each refused job. */
-  private readonly refused = new Map<string, string>();
 
   constructor(
     private readonly worker: WorkerContext,
@@ -111,19 +109,17 @@ export class JobQueue {
     if (this.lastDue.length > count && first.length > 0 && startedMs < this.nextSortMs) {
       return (this.lastDue = first.concat(this.lastDue.slice(count)));
     }
-    this.lastDue = this.findDueJobs(nowMs).flatMap(({ name }) =>
-      this.running.has(name) ? [] : (this.jobs.find(name) ?? []),
-    );
+    this.lastDue = this.findDueJobs(nowMs).filter(({ job }) => !this.running.has(job.name));
     // Set synchronously with the search, so that this can't overwrite the reset by a later change.
     this.quietUntilMs = this.lastDue.length > 0 ? 0 : this.jobs.nextDueMs(nowMs);
     this.nextSortMs = startedMs + (clock.monotonicMs() - startedMs) / SORT_TIME_SHARE;
     return this.lastDue;
   }
 
-  private findDueJobs(nowMs: number): readonly Job[] {
+  private findDueJobs(nowMs: number): readonly LoadedJob[] {
     const { queue, job: only } = this.selection;
     const named = only === undefined ? null : this.jobs.findRunnable(only);
-    return this.open.due(named?.queue ?? queue, nowMs).filter((job) => this.isSelected(job));
+    return this.open.due(named?.queue ?? queue, nowMs).filter(({ job }) => this.isSelected(job));
   }
 
   private isSelected({ name, queue }: Job): boolean {
@@ -202,15 +198,12 @@ export class JobQueue {
     this.isStale = true;
   }
 
-  /** The jobs that this worker refuses to run. Yields each once for each reason. */
-  *newlyRefused(): Generator<readonly [found: LoadedJob, reason: string]> {
+  /** The jobs that were read since the last call, and that this worker refuses to run. */
+  *refusedChanges(): Generator<readonly [job: Job, reason: string]> {
     for (const found of this.jobs.takeChanged()) {
-      const { name } = found.job;
       if (isFinished(found.job) || !this.isSelected(found.job)) continue;
       const refusal = whyNotRunnableHere(this.worker.repository.replica, found);
-      if (refusal === null || this.refused.get(name) === refusal) continue;
-      this.refused.set(name, refusal);
-      yield [found, refusal];
+      if (refusal !== null) yield [found.job, refusal];
     }
   }
 }

@@ -36,15 +36,14 @@ export class LeaderConnection {
   /** The entries that made the claims on jobs that were cancelled. */
   readonly cancelled = new Set<number>();
   /** The offers that the worker has asked for and not got. */
-  wanted = 0;
+  private wanted = 0;
   isOpen = true;
-  /** True once the worker has said that it takes no more jobs. */
-  isResting = false;
   /** Resolves when the connection has ended, for whatever reason. */
   readonly ended: Promise<void>;
   onNews: () => void = () => undefined;
   private readonly channel: MessageChannel<ToWorker, ToLeader>;
   private readonly calls = new Map<number, (reply: Reply | null) => void>();
+  private isResting = false;
   private lastCall = 0;
   private submission: Submission | null = null;
 
@@ -62,6 +61,21 @@ export class LeaderConnection {
 
   send(message: ToLeader): void {
     if (this.isOpen) this.channel.send(message);
+  }
+
+  /** Asks for offers until there is one for each of so many slots. */
+  askFor(slots: number): void {
+    const count = slots - this.wanted - this.offers.length;
+    if (count <= 0 || this.isResting) return;
+    this.wanted += count;
+    this.send({ say: 'want', count });
+  }
+
+  /** Gives back the offers for `forMs`, and asks for no more. */
+  rest(forMs: number): void {
+    if (!this.isResting) this.send({ say: 'rest' });
+    this.isResting = true;
+    for (const { name } of this.offers.splice(0)) this.send({ say: 'pass', name, forMs });
   }
 
   /** Returns null if the connection ends first. Ends it if the reply is long overdue. */
@@ -88,10 +102,10 @@ export class LeaderConnection {
 
   private async read(): Promise<void> {
     let unansweredPings = 0;
-    let needsPing = true;
+    let sparedPings = 0;
     // Counts pings instead of time, because this process may have been stopped for a while.
     const stopPings = every(this.clock, PING_MS, () => {
-      if (!needsPing) return void (needsPing = true);
+      if (sparedPings > 0) return void (sparedPings -= 1);
       if (++unansweredPings > 2) this.close();
       this.send({ say: 'ping' });
     });
@@ -100,8 +114,9 @@ export class LeaderConnection {
         unansweredPings = 0;
         for (const message of messages) this.take(message);
         const has = (say: ToWorker['say']): boolean => messages.some((one) => one.say === say);
-        // Leaders of earlier versions send their status only after a ping.
-        if (has('answers') && has('status')) needsPing = false;
+        // Leaders of earlier versions send their status only after a ping. A full worker can wait
+        // longer, because its renewals also notice a leader that is gone.
+        if (has('answers') && has('status')) sparedPings = this.wanted > 0 ? 1 : 2;
         if (messages.some((one) => !('call' in one) && one.say !== 'status')) this.onNews();
       }
     } catch (error) {

@@ -6,6 +6,7 @@
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { WnError } from '../../core/errors.js';
+import { whenAborted } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { backOffMs, isOverloaded, isRetryable, sleep, waitAtMost } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -189,11 +190,9 @@ export class LeaderLink {
     const unattended = { ...context, interactive: false };
     const channel = await connectToMember(unattended, repository.replica, member, 'jobs', options);
     const connection = new LeaderConnection(channel, context.clock, anchor, this.queue);
-    const close = (): void => connection.close();
-    signal.addEventListener('abort', close);
-    if (signal.aborted) close();
+    const forgetSignal = whenAborted(signal, () => connection.close());
     if (connection.isOpen) await new Promise<void>((resolve) => (connection.onNews = resolve));
-    signal.removeEventListener('abort', close);
+    forgetSignal();
     return connection;
   }
 }

@@ -26,7 +26,13 @@ export class LeaderRequests implements DirectRoute {
   constructor(
     private readonly link: LeaderLink,
     private readonly copy: LaggingCopy,
+    /** The number of slots that only wait for their result to be written. */
+    private readonly countEnding: () => number,
   ) {}
+
+  get isActive(): boolean {
+    return this.link.isActive;
+  }
 
   async settle(
     ledger: Ledger,
@@ -67,7 +73,10 @@ export class LeaderRequests implements DirectRoute {
       ({ device }) => device !== connection.leader.device,
     );
     const terms = { timeoutMs: Math.max(0, Math.ceil(timeoutMs)), wantsProofs, isRecord, requests };
-    const reply = await connection.call((call) => ({ say: 'submit', call, ...terms }), timeoutMs);
+    const replied = connection.call((call) => ({ say: 'submit', call, ...terms }), timeoutMs);
+    // The next job then comes with the answer to a result, which saves a round trip.
+    connection.askFor(this.countEnding());
+    const reply = await replied;
     if (reply === null) throw unknownOutcomeError(new WnError('unreachable', 'the leader is gone'));
     if (reply.say === 'failed' && ['unknown_outcome', 'no_quorum', 'busy'].includes(reply.code))
       throw unknownOutcomeError(new WnError('no_quorum', 'no majority has answered in time'));

@@ -2,7 +2,7 @@
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { findJob, jobPath, runnableJob } from '../client/load.js';
+import { findJob, runnableJob } from '../client/load.js';
 import { outputCharsAtStart } from '../dispatch/makeOffer.js';
 import { isFinished, shouldResumeLastAttempt, type Job } from '../model/job.js';
 import { waitReason } from '../model/scheduling.js';
@@ -10,23 +10,14 @@ import { OfferChecker, type JobToStart } from './checkOffer.js';
 import { whyNotRunnableHere } from './jobQueue.js';
 import type { LaggingCopy } from './laggingCopy.js';
 import type { LeaderConnection, ReceivedOffer } from './leaderConnection.js';
-import { needsOtherJobFiles } from './jobFiles.js';
+import { needsOtherJobFiles } from './steps.js';
 
 /** The times for which a worker gives back a job that it may not run, or that isn't due here. */
-const REFUSED_MS = 60_000;
+export const REFUSED_MS = 60_000;
 const NOT_DUE_MS = 250;
-
-export interface RefusedJob {
-  readonly name: string;
-  readonly path: string;
-  readonly attempt: number;
-  readonly reason: string;
-}
 
 export class OfferedJobs {
   private readonly checker: OfferChecker;
-  /** The reason that was reported for each refused job. */
-  private readonly reported = new Map<string, string>();
 
   constructor(
     private readonly live: LiveWorkspace,
@@ -41,11 +32,7 @@ export class OfferedJobs {
   /** Asks for as many offers as there are free slots, and returns the jobs that can start now. */
   async take(connection: LeaderConnection, free: number): Promise<readonly JobToStart[]> {
     await this.copy.prepareForJobs(connection);
-    const count = free - connection.wanted - connection.offers.length;
-    if (count > 0) {
-      connection.wanted += count;
-      connection.send({ say: 'want', count });
-    }
+    connection.askFor(free);
     if (connection.offers.length === 0 || free <= 0) return [];
     const offers = connection.offers.splice(0, free);
     // The leader announces the files that a job needs before it offers the job.
@@ -70,23 +57,6 @@ export class OfferedJobs {
         return [];
       }),
     );
-  }
-
-  /** Gives back the offers, and asks for no more. */
-  rest(connection: LeaderConnection): void {
-    if (!connection.isResting) connection.send({ say: 'rest' });
-    connection.isResting = true;
-    for (const { name } of connection.offers.splice(0))
-      connection.send({ say: 'pass', name, forMs: REFUSED_MS });
-  }
-
-  /** Yields each refused job once for each reason. */
-  *newlyRefused({ refusals }: LeaderConnection): Generator<RefusedJob> {
-    for (const { name, attempt, reason } of refusals.splice(0)) {
-      if (this.reported.get(name) === reason) continue;
-      this.reported.set(name, reason);
-      yield { name, path: jobPath(name), attempt, reason };
-    }
   }
 
   /** Null if the job needs a copy that is up to date. */

@@ -6,7 +6,6 @@ import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { asValue } from '../../core/encoding/value.js';
 import { WnError } from '../../core/errors.js';
-import type { StrongWrite } from '../../core/model/strong.js';
 import {
   isWasmPath,
   type Engine,
@@ -18,7 +17,6 @@ import {
 } from '../engine/engine.js';
 import {
   changesForScriptEnd,
-  type JobFieldUpdates,
   type Job,
   type ScriptRunOutcome,
   type StopReason,
@@ -89,8 +87,7 @@ export class ScriptRun implements JobRunner {
   /** The question that the job's file shows. */
   private question: string | null;
   private lost: number;
-  private hasTimedOut = false;
-  private end: ScriptRunOutcome | null = null;
+  private end = HANDED_OVER;
   private readonly wakeUp: WakeableSleep;
 
   constructor(
@@ -131,44 +128,37 @@ export class ScriptRun implements JobRunner {
     }
   }
 
-  async changes(
-    stop: StopReason | null,
-    printed: number,
-  ): Promise<{ readonly changes: JobFieldUpdates; readonly more: readonly StrongWrite[] }> {
+  async changes(stop: StopReason | null, printed: number): ReturnType<JobRunner['changes']> {
     const { job } = this;
     const wake = { question: this.question, files: [], jobs: {}, ...job.wake };
     const withQuestion = { ...job, wake: { ...wake, question: this.question } };
-    const end = this.end ?? { end: 'waits', dueMs: null, wake: NOTHING };
-    const why = this.hasTimedOut && stop !== 'cancelled' ? 'timeout' : stop;
-    const changes = changesForScriptEnd(withQuestion, end, { stop: why, printed }, this.nowMs());
+    const changes = changesForScriptEnd(withQuestion, this.end, { stop, printed }, this.nowMs());
     return { changes, more: (await this.recorder?.appendExceptLast(this.unwritten)) ?? [] };
   }
 
   private async runToEnd(): Promise<ScriptRunOutcome> {
-    const { group, repository, context, live } = this.worker;
+    const { group, repository, live } = this.worker;
     const { found, claim, isFresh, sinceWallMs } = this.claimedJob;
     const { replica } = repository;
     const { token, entry } = claim.claim;
     const record = isFresh
       ? emptyStepHistory(sinceWallMs, entry)
       : (found.offered?.record ?? (await loadStepHistory(group, found)));
-    this.recorder = new StepRecorder(group, found, token, record.last, this.options.timeoutMs);
-    this.hasTimedOut = this.deadlineMs(record) <= this.nowMs();
-    if (this.hasTimedOut) return HANDED_OVER;
-    const program = found.offered?.program ?? loadProgram(replica, found.node, this.job);
-    this.program = program;
-    const start = {
-      ...{ program, seed: `${this.job.id}/${this.job.attempt}` },
-      ...{ startMs: record.beginMs, records: record.ended },
-    };
-    const cancelTimeout = this.startTimeout(record);
+    const { timeoutMs, limitTime, engine } = this.options;
+    this.recorder = new StepRecorder(group, { ...found, token, timeoutMs }, record.last);
+    const cancelTimeout = limitTime(this.deadlineMs(record) - this.nowMs());
     const unsubscribe = live.subscribe(() => {
       if (this.waiting.size > 0) this.wakeUp.ring();
     });
     let execution: Execution | null = null;
     try {
-      execution = await this.options.engine.start(start, this.stopping.signal);
-      return await this.turns(execution, record, context.interruption.signal);
+      if (this.stopping.signal.aborted) return HANDED_OVER;
+      const program = found.offered?.program ?? loadProgram(replica, found.node, this.job);
+      this.program = program;
+      const seed = `${this.job.id}/${this.job.attempt}`;
+      const start = { program, seed, startMs: record.beginMs, records: record.ended };
+      execution = await engine.start(start, this.stopping.signal);
+      return await this.turns(execution, record);
     } finally {
       cancelTimeout();
       unsubscribe();
@@ -184,23 +174,8 @@ export class ScriptRun implements JobRunner {
     return beginMs + (this.job.timeoutMs ?? Infinity);
   }
 
-  /** Uses a timer, because a program that computes never gives control back to this class. */
-  private startTimeout(record: StepHistory): () => void {
-    const leftMs = this.deadlineMs(record) - this.nowMs();
-    const expire = (): void => {
-      this.hasTimedOut = !this.stopping.signal.aborted;
-      this.stop(CLAIM_COMMAND_STOP_GRACE_MS);
-    };
-    return leftMs === Infinity
-      ? () => undefined
-      : this.worker.context.clock.after(Math.max(0, leftMs), expire);
-  }
-
-  private async turns(
-    execution: Execution,
-    record: StepHistory,
-    draining: AbortSignal,
-  ): Promise<ScriptRunOutcome> {
+  private async turns(execution: Execution, record: StepHistory): Promise<ScriptRunOutcome> {
+    const draining = this.worker.context.interruption.signal;
     let turn = execution.first;
     for (;;) {
       if (turn.state !== 'waits') return this.endOf(turn);

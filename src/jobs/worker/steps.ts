@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { whenAborted } from '../../core/listeners.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { StepRequest, StepError } from '../model/record.js';
 import { JOB_STEP_OUTPUT_CHARS_MAX } from '../model/limits.js';
@@ -18,7 +19,6 @@ import { bodyText } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { prepareScriptQuery } from '../client/query.js';
 import { listItemResult } from '../../app/results/listing.js';
-import { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import { toWnError } from '../../app/workspace/failure.js';
 import type { WorkerContext } from './workerContext.js';
 import { runHttpStep } from './httpStep.js';
@@ -31,7 +31,6 @@ import {
   expectText,
 } from './stepArguments.js';
 import { SYSTEM } from '../../node/system/current.js';
-import { needsOtherJobFiles, type JobVariables } from './jobFiles.js';
 import { JOBS_FOLDER } from '../model/job.js';
 
 /** The worker and the job for which a step runs. */
@@ -88,6 +87,17 @@ export function isStepSafeToRepeat({ call, args }: Pick<StepRequest, 'call' | 'a
   return isReadingStep({ call, args }) || readOption(args[2], 'repeat') === true;
 }
 
+type JobVariables = Readonly<Record<string, unknown>>;
+
+/**
+ * Any command may read the files of other jobs, so its worker first fetches the jobs that it has
+ * skipped. That costs as much as following the log, so a job or a worker can opt out. The first of
+ * `sources` that sets WN_JOB_FILES decides.
+ */
+export function needsOtherJobFiles(sources: readonly JobVariables[]): boolean {
+  return sources.map((env) => env['WN_JOB_FILES']).find((value) => value !== undefined) !== 'own';
+}
+
 /** True if a step may read the files of jobs or claims, which the worker's copy may lack. */
 export function needsCurrentCopy(
   { call, args: [first, options] }: StepRequest,
@@ -136,28 +146,23 @@ async function runCommand(
   const variables: Record<string, string> = {};
   for (const [name, value] of Object.entries(expectObject(env, 'env')))
     variables[name] = toTextOrJson(value);
-  const { context, repository } = scope.worker;
+  const { context, startCommand } = scope.worker;
   const decoder = new TextDecoder();
   let output = '';
   const onOutput = (bytes: Uint8Array): void => {
     scope.print(bytes);
     output = (output + decoder.decode(bytes, { stream: true })).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
   };
-  const child = new GuardedCommand(
-    { ...context, cwd: repository.location.root },
-    scope.worker.confine(words),
-    { ...scope.env, ...variables },
-    onOutput,
-  );
+  const child = startCommand(words, { ...scope.env, ...variables }, onOutput);
   let hasTimedOut = false;
-  const stop = (): void => child.stop('SIGTERM', scope.signal.reason as number);
   const expire = (): void => {
     hasTimedOut = true;
     child.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
   };
   const cancel = timeoutMs === null ? () => undefined : context.clock.after(timeoutMs, expire);
-  scope.signal.addEventListener('abort', stop);
-  if (scope.signal.aborted) stop();
+  const forgetSignal = whenAborted(scope.signal, () =>
+    child.stop('SIGTERM', scope.signal.reason as number),
+  );
   try {
     const exit = await child.ended();
     if (!hasTimedOut && (exit === 0 || check === false)) return { exit, output };
@@ -166,7 +171,7 @@ async function runCommand(
     throw new StepFailure({ name: 'CommandFailed', message, exit, output });
   } finally {
     cancel();
-    scope.signal.removeEventListener('abort', stop);
+    forgetSignal();
   }
 }
 

@@ -5,6 +5,8 @@
  * If an anchor leads the group, that anchor offers the jobs (`offeredJobs.ts`). Otherwise the worker
  * follows the log and chooses them itself (`jobQueue.ts`). Either way it claims each job.
  */
+import type { BackgroundTask } from '../../core/backgroundTask.js';
+import { onAbort } from '../../core/listeners.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
@@ -21,6 +23,7 @@ import { countByCheck } from '../../app/findings/finding.js';
 import { liveFindings } from '../../app/findings/listFindings.js';
 import type { Context } from '../../app/workspace/context.js';
 import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { releaseClaim, type LeaseOptions } from '../../app/claims/claims.js';
 import { Attempt, type JobEnvAndOutput, type ClaimedJob, type JobRunner } from './attempt.js';
@@ -34,9 +37,9 @@ import { LaggingCopy } from './laggingCopy.js';
 import { LeaderLink } from './leaderLink.js';
 import { LeaderRequests } from './leaderRequests.js';
 import { LeaseRenewer } from './leaseRenewer.js';
-import { OfferedJobs } from './offeredJobs.js';
+import { OfferedJobs, REFUSED_MS } from './offeredJobs.js';
 import { markSkippedJobs } from '../client/skippedJobs.js';
-import { readJobField, type LoadedJob } from '../client/load.js';
+import { jobPath, readJobField, type LoadedJob } from '../client/load.js';
 import { stepHistoryStartWrite } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
@@ -113,6 +116,7 @@ export class Worker {
   private readonly problems = new ProblemDeduplicator();
   /** Why no job can be taken now. Null while the worker is ready. */
   private notReady: string | null = null;
+  private polling: BackgroundTask | null = null;
   private lastRefreshMs = -Infinity;
   private claims: WorkerClaimRegistry | null = null;
   private jobsEnded = 0;
@@ -137,15 +141,22 @@ export class Worker {
     const link = new LeaderLink(live, options.queue, () => this.noteNews());
     const copy = new LaggingCopy(live, group, link, options.timeoutMs);
     [this.link, this.copy] = [link, copy];
-    group.direct = new LeaderRequests(link, copy);
+    group.direct = new LeaderRequests(
+      link,
+      copy,
+      () => [...this.attempts.values()].filter(({ attempt }) => attempt.hasEnded).length,
+    );
     this.offered = new OfferedJobs(live, group, copy, options.queue, (name) =>
       this.attempts.has(name),
     );
     this.remotes = new BackgroundRemoteSync(live, warn, {
       isPaused: (remote) => link.replaces(remote),
     });
+    const inWorkspace = { ...context, cwd: repository.location.root };
     this.forJobs = {
-      ...{ context, repository, live, group, confine },
+      ...{ context, repository, live, group },
+      startCommand: (words, env, onOutput) =>
+        new GuardedCommand(inWorkspace, confine(words), env, onOutput),
       catchUp: (maxAgeMs) => copy.catchUp(maxAgeMs),
       leases: new LeaseRenewer(group, options.leaseMs),
     };
@@ -186,14 +197,13 @@ export class Worker {
       this.engine = chooseEngine(this.context, this.options.engine);
     const { signal } = interruption;
     const removeCleanUp = interruption.onInterrupt(() => this.giveBack(), JOB_DRAIN_MS_MAX);
-    const wake = (): void => {
+    const stopWaking = onAbort(signal, () => {
       this.wakeUp.ring();
       if (this.attempts.size > 0)
         void this.warn(
           'finishing the running jobs; a second signal stops them and gives them back',
         );
-    };
-    signal.addEventListener('abort', wake);
+    });
     const { live, options, remotes } = this;
     const claims = await WorkerClaimRegistry.open(live.repository.replica);
     this.claims = claims;
@@ -211,7 +221,10 @@ export class Worker {
         await remotes.exchangeOnce('sync');
       remotes.start();
     }
-    await pollGroupDecisions(live, () => this.refreshGroup()).drain();
+    const intervalMs = (): number =>
+      this.link.isActive ? IDLE_REFRESH_MS : GROUP_POLL_INTERVAL_MS;
+    this.polling = pollGroupDecisions(live, () => this.refreshGroup(), intervalMs);
+    await this.polling.drain();
     const isMyTurn = (): boolean =>
       !this.link.isActive || this.link.connection?.status.isFirst === true;
     const clearing = startClearingJobs(this.forJobs, options.timeoutMs, this.warn, isMyTurn);
@@ -227,7 +240,7 @@ export class Worker {
       const isStopped = signal.aborted || live.signal.aborted || this.fatalError !== null;
       takesMore = wantsMore && !isStopped && this.idleLeftMs > 0;
     }
-    signal.removeEventListener('abort', wake);
+    stopWaking();
     await live.close().catch((error: unknown) => (this.fatalError ??= error as Error));
     unsubscribe();
     await this.engine?.close();
@@ -271,6 +284,7 @@ export class Worker {
     if (isLinked !== this.wasLinked) {
       await markSkippedJobs(this.live.repository.replica.ports.storage, isLinked);
       this.remotes.notePauses();
+      this.polling?.schedule(GROUP_POLL_INTERVAL_MS);
       this.wasLinked = isLinked;
     }
     if (!isLinked) await this.readChanges();
@@ -315,20 +329,14 @@ export class Worker {
   private async takeOffers(takesMore: boolean): Promise<boolean> {
     const { link, offered, options } = this;
     if (!takesMore) {
-      if (link.connection !== null) offered.rest(link.connection);
+      link.connection?.rest(REFUSED_MS);
       return false;
     }
     const connection = await link.connected(LEADER_WAIT_MS);
     if (connection === null) return false;
     const jobs = await offered.take(connection, options.slots - this.attempts.size);
-    for (const { name: job, ...refused } of offered.newlyRefused(connection))
-      await this.report({
-        job,
-        path: refused.path,
-        attempt: refused.attempt,
-        state: 'refused',
-        reason: refused.reason,
-      });
+    for (const { name, attempt, reason } of connection.refusals.splice(0))
+      await this.reportRefusal(name, attempt, reason);
     await this.startAll(jobs, (found) => this.startJob(found));
     return jobs.length > 0;
   }
@@ -381,9 +389,8 @@ export class Worker {
     for (const some of this.queue.batches(due, free)) {
       if (await this.startAll(some, (found) => this.startChosenJob(found))) return true;
     }
-    for (const [found, reason] of this.queue.newlyRefused()) {
-      await this.reportJob(found, { state: 'refused', reason });
-    }
+    for (const [{ name, attempt }, reason] of this.queue.refusedChanges())
+      await this.reportRefusal(name, attempt, reason);
     return false;
   }
 
@@ -491,6 +498,13 @@ export class Worker {
       ...(typeof exit === 'number' && { exit }),
       ...(typeof reason === 'string' && { reason }),
     });
+  }
+
+  /** Reports a job again only if the reason has changed. */
+  private async reportRefusal(job: string, attempt: number, reason: string): Promise<void> {
+    const path = jobPath(job);
+    if (this.problems.isChange(path, reason))
+      await this.report({ job, path, attempt, state: 'refused', reason });
   }
 
   /** Sleeps until something changes or a job becomes due. */

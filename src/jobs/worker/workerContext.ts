@@ -2,16 +2,21 @@
 import type { sharedConsensusClient } from '../../app/live/liveGroup.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Context } from '../../app/workspace/context.js';
+import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { LeaseRenewer } from './leaseRenewer.js';
-import type { SandboxWrapper } from './sandbox.js';
 
 export interface WorkerContext {
   readonly context: Context;
   readonly repository: Repository;
   readonly live: LiveWorkspace;
   readonly group: ReturnType<typeof sharedConsensusClient>;
-  readonly confine: SandboxWrapper;
+  /** Starts a job's command in the workspace's root, and in the sandbox if there is one. */
+  readonly startCommand: (
+    words: readonly string[],
+    env: Readonly<Record<string, string>>,
+    onOutput: (bytes: Uint8Array) => void,
+  ) => GuardedCommand;
   /**
    * Call this before reading jobs or claims from the replica, which may lack them until then. It does
    * nothing if the last catch-up began within `maxAgeMs`.

@@ -36,7 +36,11 @@ export async function serveEngine(
   const executions = new Map<number, OpenExecution>();
   let takesAttachments = false;
   const answer = async (id: number, turn: Promise<ExecutionState>): Promise<void> => {
-    const stopHeartbeats: () => void = every(clock, ENGINE_HEARTBEAT_MS, () => void messages.send({ alive: true }).catch(stopHeartbeats));
+    const stopHeartbeats: () => void = every(
+      clock,
+      ENGINE_HEARTBEAT_MS,
+      () => void messages.send({ alive: true }).catch(stopHeartbeats),
+    );
     const files = new OutgoingAttachment(takesAttachments);
     const found = await turn.then(
       (known) => ({ turn: encodeExecutionState(known, files) }),
