@@ -150,14 +150,14 @@ function operated(anchors: number, ...changes: Change[]): Pick<KnownFault, 'shap
 export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
   'anchors that don’t follow each other': {
     file: 'app/servers/anchorPeers.ts',
-    pattern: 'follower.wake();',
-    replacement: '',
+    pattern: 'peer)).wake();',
+    replacement: 'peer));',
     symptom: /property 9/,
     ...operated(1, 'addAnchor'),
   },
   'a removal that leaves last copies behind': {
     file: 'app/anchors/lastCopies.ts',
-    pattern: 'const { repository } = group;',
+    pattern: 'const { context, repository } = group;',
     replacement: 'if (group) return null; $&',
     symptom: /property 9: the old version/,
     ...operated(3, 'replaceAnchor'),
