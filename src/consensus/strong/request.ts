@@ -297,7 +297,11 @@ export const SIGNED_REQUEST_CODEC: Codec<SignedRequest> = validated(
     bytes: bytes('request'),
     leaf: uint('place of a request'),
     leaves: uint('count of requests'),
-    siblings: list('siblings', bytes('sibling', HASH_BYTES), SIBLINGS_MAX),
+    siblings: validated(
+      list('siblings', bytes('sibling', HASH_BYTES)),
+      (siblings) => siblings.length <= SIBLINGS_MAX,
+      'a request whose inclusion path is too long',
+    ),
     sig: bytes('signature', 64),
   }),
   ({ leaf, leaves }) => leaf < leaves && leaves <= STRONG_SIGNED_TOGETHER_MAX,
