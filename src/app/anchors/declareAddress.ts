@@ -9,7 +9,7 @@ import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
 import { slotWriterName, workspaceFolderName } from '../../sync/storage/names.js';
 import { EMPTY_SEGMENT, sealSegment } from '../../sync/storage/segment.js';
-import { ConsensusClient } from '../group/client.js';
+import type { ConsensusClient } from '../group/client.js';
 import { entitledSigner } from '../group/requests/rights.js';
 import { completeAddress } from '../remotes/changeAddress.js';
 import { openStorage } from '../remotes/connect/openStorage.js';

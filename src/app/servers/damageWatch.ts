@@ -7,7 +7,7 @@ import { hasCode } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { metricLabel, type DamageGauges } from '../../node/net/metrics.js';
 import { readScrubState, SCRUB_INTERVAL_MS } from '../../repo/upkeep/api.js';
-import { SharedReplica } from '../../sync/shared.js';
+import type { SharedReplica } from '../../sync/shared.js';
 import { damageOfCopy, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../workspace/failure.js';

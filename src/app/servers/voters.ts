@@ -17,7 +17,7 @@ import { finishPurges, hasUnfinishedPurges, isLedgerDue } from '../../repo/upkee
 import type { Replica } from '../../repo/replica.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { Member } from '../../consensus/strong/types.js';
-import { SharedReplica } from '../../sync/shared.js';
+import type { SharedReplica } from '../../sync/shared.js';
 import { connectToMember, syncWithMember } from '../group/callMember.js';
 import { readMemberGreeting, type IncomingMemberConnection } from '../../consensus/driver/links.js';
 import { openLedger } from '../workspace/ledger.js';

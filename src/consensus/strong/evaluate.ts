@@ -41,23 +41,23 @@ import { recordsOfRosterRequest } from './rosterRequest.js';
 import { NodeStates } from './nodes.js';
 import { Trie } from './trie.js';
 import type { StrongState } from './state.js';
-import {
-  type Member,
-  type Winner,
-  type Configuration,
-  type Effect,
-  type EntryOutcome,
-  type GroupId,
-  type GroupIdentity,
-  type MembershipChange,
-  type RefusedTransaction,
-  type RejectionReason,
-  type Request,
-  type RequestId,
-  type SignedRequest,
-  type StrongEntry,
-  type StrongEntryType,
-  type TransactionSize,
+import type {
+  Configuration,
+  Effect,
+  EntryOutcome,
+  GroupId,
+  GroupIdentity,
+  Member,
+  MembershipChange,
+  RefusedTransaction,
+  RejectionReason,
+  Request,
+  RequestId,
+  SignedRequest,
+  StrongEntry,
+  StrongEntryType,
+  TransactionSize,
+  Winner,
 } from './types.js';
 import {
   applyCreate,

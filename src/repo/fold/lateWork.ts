@@ -18,14 +18,14 @@ import {
   type ClaimMark,
   type ClaimMarkKind,
 } from '../../core/model/claimMark.js';
-import { type Commit } from '../../core/model/commit.js';
+import type { Commit } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { commitsOfChange } from '../history/change.js';
 import { commitKey, type CommitRef, type History } from '../history/history.js';
 import { key, type Tables } from '../index/tables.js';
 import { CLAIM_KEY, keyOfClaim, type ClaimHistory, type ClaimRecord } from './claimHistory.js';
-import { type OpGroupCache } from './ops.js';
+import type { OpGroupCache } from './ops.js';
 
 const CLAIM_KEYS = list('claims', CLAIM_KEY);
 

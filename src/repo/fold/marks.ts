@@ -5,7 +5,7 @@
  * treat them like any other write (docs/design/consensus.md).
  */
 import { fromHex } from '../../core/bytes.js';
-import { type Canonical } from '../../core/encoding/canonical.js';
+import type { Canonical } from '../../core/encoding/canonical.js';
 import { hex, list, record, uint } from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';

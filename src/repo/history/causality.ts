@@ -6,7 +6,7 @@ import type { LogId } from '../../core/model/ids.js';
 import { DepIndex } from '../index/deps.js';
 import type { CommitRefByLogNumber } from '../index/ids.js';
 import { PastIndex, type CommitPast } from '../index/pasts.js';
-import { type LogNumber } from '../index/records.js';
+import type { LogNumber } from '../index/records.js';
 import { key, type Tables } from '../index/tables.js';
 import { TipIndex } from '../index/tips.js';
 import type { CommitRef, History } from './history.js';

@@ -9,7 +9,7 @@ import type { Commit } from '../../core/model/commit.js';
 import type { LogId } from '../../core/model/ids.js';
 import type { CommitRef, History } from './history.js';
 import type { RejectedRun } from './transfer.js';
-import { type LogRecord } from '../index/records.js';
+import type { LogRecord } from '../index/records.js';
 import { key } from '../index/tables.js';
 
 /** Few copies ever have such a commit. Looking for this key spares the others a search in each log. */

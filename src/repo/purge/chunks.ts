@@ -10,7 +10,7 @@ import { record } from '../../core/encoding/codec.js';
 import type { Commit } from '../../core/model/commit.js';
 import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { type BlobRef } from '../blobs/blobs.js';
+import type { BlobRef } from '../blobs/blobs.js';
 import { CHUNK_HASHES, decodeChunkList, hashesInList } from '../blobs/chunkLists.js';
 import { blobRefsInOps, blobWritesInStrongChange, chunkHashesOfBlobs } from '../blobs/wanted.js';
 import type { History } from '../history/history.js';

@@ -4,7 +4,7 @@
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import { getOrInsert, RecentCache } from '../../core/collections.js';
-import { type Canonical } from '../../core/encoding/canonical.js';
+import type { Canonical } from '../../core/encoding/canonical.js';
 import { hex, id, list, record, uint, type Codec } from '../../core/encoding/codec.js';
 import { assert } from '../../core/errors.js';
 import { HLC_CODEC } from '../../core/model/commit.js';
