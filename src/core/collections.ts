@@ -37,6 +37,11 @@ export function internKey<K>(key: K, numbers: Map<K, number>): number {
   return getOrInsert(numbers, key, () => numbers.size);
 }
 
+/** Orders by code units, so that the result doesn't depend on a machine's language. */
+export function compareStrings(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
 /** In a sorted list of `length` items, the index of the first one that isn't before a value. */
 export function lowerBound(length: number, isBefore: (at: number) => boolean): number {
   let low = 0;

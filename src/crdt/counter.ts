@@ -22,8 +22,11 @@ export interface CounterState {
 const EMPTY: CounterState = { sum: 0n, newest: null };
 
 /** Throws `invalid` if the step isn't an exact integer. */
-export function counterIncrementArg(delta: number): number {
-  return asDelta(delta);
+export function counterIncrementArg(value: Canonical): number {
+  if (typeof value !== 'number' || !Number.isSafeInteger(value)) {
+    throw new WnError('invalid', 'a counter changes by an integer below 2^53; nothing was changed');
+  }
+  return value;
 }
 
 /** The value is a number if that is exact, else decimal text. */
@@ -31,7 +34,7 @@ export const counter: FieldType<CounterState, number, number | string> = {
   name: 'counter',
   number: 2,
   empty: () => EMPTY,
-  decode: (arg) => asDelta(arg),
+  decode: counterIncrementArg,
   encode: (delta) => delta,
   restamp: (delta) => delta,
 
@@ -50,9 +53,7 @@ export const counter: FieldType<CounterState, number, number | string> = {
   newest: (state) => state.newest,
   isEmpty: (state) => state.sum === 0n,
 
-  check(_state, delta) {
-    asDelta(delta);
-  },
+  check: (_state, delta) => void counterIncrementArg(delta),
 
   encodeState: ({ sum, newest }) => [newest === null ? null : encodeStamp(newest), String(sum)],
 
@@ -64,10 +65,3 @@ export const counter: FieldType<CounterState, number, number | string> = {
     return { sum: BigInt(digits), newest: newest === null ? null : decodeStamp(newest) };
   },
 };
-
-function asDelta(value: Canonical): number {
-  if (typeof value !== 'number' || !Number.isSafeInteger(value)) {
-    throw new WnError('invalid', 'a counter changes by an integer below 2^53; nothing was changed');
-  }
-  return value;
-}

@@ -10,7 +10,7 @@
  * Callers handle the restrictions of file systems (case, Unicode forms, device names).
  */
 import { utf8 } from '../core/bytes.js';
-import { groupBy } from '../core/collections.js';
+import { groupBy, compareStrings } from '../core/collections.js';
 import type { Stamp } from '../core/model/hlc.js';
 import { showId, type NodeId } from '../core/model/ids.js';
 import { NAME_BYTES_MAX } from '../core/limits.js';
@@ -58,7 +58,7 @@ export function displayNames<Named extends Pick<Sibling, 'node' | 'name' | 'type
       shown.set(name, { name, type, node, united: [node] });
       continue;
     }
-    const units = unite(describe(group)).sort(byPrecedence);
+    const units = [...groupBy(describe(group), identity).values()].map(toUnit).sort(byPrecedence);
     const keeper = isPathPart(name) ? units.shift() : undefined;
     if (keeper !== undefined) shown.set(name, show(keeper, name));
     others.push(...units);
@@ -89,11 +89,6 @@ function show({ type, node, united }: Unit, name: string): ShownSibling {
   return { name, type, node, united };
 }
 
-/** Combines siblings with the same name. */
-function unite(group: readonly Sibling[]): Unit[] {
-  return [...groupBy(group, identity).values()].map(toUnit);
-}
-
 /** Siblings with the same name and the same identity are shown as one. */
 function identity({ type, contentKey, node }: Sibling): string {
   if (type === 'folder') return type;
@@ -102,7 +97,7 @@ function identity({ type, contentKey, node }: Sibling): string {
 
 function toUnit(group: readonly Sibling[]): Unit {
   const oldestFirst = group.toSorted(
-    (a, b) => order(a.createdAt, b.createdAt) || order(a.node, b.node),
+    (a, b) => compareStrings(a.createdAt, b.createdAt) || compareStrings(a.node, b.node),
   );
   const { name, type, node } = oldestFirst[0] as Sibling;
   return {
@@ -119,11 +114,7 @@ function toUnit(group: readonly Sibling[]): Unit {
 function byPrecedence(a: Unit, b: Unit): number {
   if (a.fixed !== b.fixed) return a.fixed ? -1 : 1;
   if ((a.type === 'folder') !== (b.type === 'folder')) return a.type === 'folder' ? -1 : 1;
-  return order(a.namedAt, b.namedAt) || order(a.node, b.node);
-}
-
-function order(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  return compareStrings(a.namedAt, b.namedAt) || compareStrings(a.node, b.node);
 }
 
 /**

@@ -11,6 +11,7 @@
  *
  * Format: `[replaces, value]`, or `[replaces]` to unset the field.
  */
+import { compareStrings } from '../core/collections.js';
 import { asArray, type Canonical } from '../core/encoding/canonical.js';
 import type { Stamp } from '../core/model/hlc.js';
 import type { FieldType } from './types.js';
@@ -127,18 +128,13 @@ function insert(entries: readonly RegisterEntry[], fresh: RegisterEntry): readon
   if (entries.length === 0) return [fresh];
   let index = 0;
   for (const entry of entries) {
-    const order = compare(entry, fresh);
+    const order =
+      compareStrings(fresh.at, entry.at) || compareStrings(contentKey(fresh), contentKey(entry));
     if (order === 0) return entries;
     if (order > 0) break;
     index++;
   }
   return entries.toSpliced(index, 0, fresh);
-}
-
-function compare(a: RegisterEntry, b: RegisterEntry): number {
-  if (a.at !== b.at) return a.at > b.at ? -1 : 1;
-  const [left, right] = [contentKey(a), contentKey(b)];
-  return left === right ? 0 : left > right ? -1 : 1;
 }
 
 /** No value has an empty key, so an unset only equals another unset. */

@@ -14,7 +14,7 @@ import { register, type RegisterState } from './register.js';
 import { set } from './set.js';
 import type { FieldType, Loser } from './types.js';
 import type { Value } from './value.js';
-import { memoize } from '../core/collections.js';
+import { memoize, compareStrings } from '../core/collections.js';
 
 /** A type whose state only its own functions can read. */
 export type AnyFieldType = FieldType<unknown, unknown>;
@@ -226,7 +226,7 @@ function hiddenValues({ type, state, at }: Written): readonly FieldLoser[] {
 }
 
 function newestFirst(a: { readonly at: Stamp }, b: { readonly at: Stamp }): number {
-  return a.at > b.at ? -1 : a.at < b.at ? 1 : 0;
+  return compareStrings(b.at, a.at);
 }
 
 /** Index encoding: a list of `[path key, type number, state]`, in order. */

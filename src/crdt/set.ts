@@ -10,6 +10,7 @@
  *
  * Format: `[adds, removes]`, with values to add and `[value, tags]` to remove.
  */
+import { compareStrings } from '../core/collections.js';
 import { asArray, encodeCanonical, type Canonical } from '../core/encoding/canonical.js';
 import { WnError } from '../core/errors.js';
 import { type Stamp } from '../core/model/hlc.js';
@@ -185,9 +186,8 @@ function present(state: SetState): readonly Element[] {
 
 /** Sorts text by code units, as people expect of labels, and other values by their bytes. */
 function byValue(a: Value, b: Value): number {
-  if (typeof a === 'string' && typeof b === 'string') return a < b ? -1 : a > b ? 1 : 0;
-  const [left, right] = [valueKey(a), valueKey(b)];
-  return left < right ? -1 : left > right ? 1 : 0;
+  if (typeof a === 'string' && typeof b === 'string') return compareStrings(a, b);
+  return compareStrings(valueKey(a), valueKey(b));
 }
 
 function checkCount(state: SetState, { adds, removes }: SetArg): void {

@@ -320,6 +320,6 @@ async function valueToWrite(
 
 /** Whether `text` has the edit from `base` to `edited`. */
 function hasEdit(path: string, base: string, edited: string, text: string): boolean {
-  const merged = mergeByUnits(path, base, text, edited);
+  const merged = mergeByUnits(path, { base, earlier: text, later: edited });
   return merged.clashes.length === 0 && merged.text === text;
 }

@@ -20,13 +20,8 @@ export function countCodePoints(text: string): number {
 /** Undefined for text with a lone surrogate, which UTF-8 can't represent. */
 export function countCodePointsIfWellFormed(text: string): number | undefined {
   if (!SURROGATE.test(text)) return text.length;
-  let count = 0;
-  for (let i = 0; i < text.length; i += 1) {
-    if (isPair(text, i)) i += 1;
-    else if (isSurrogate(text.charCodeAt(i))) return undefined;
-    count += 1;
-  }
-  return count;
+  // With the flag `u`, the halves of a pair don't match.
+  return /[\ud800-\udfff]/u.test(text) ? undefined : countCodePoints(text);
 }
 
 /**
@@ -108,8 +103,4 @@ function isPair(text: string, at: number): boolean {
   if (unit < 0xd800 || unit > 0xdbff) return false;
   const next = text.charCodeAt(at + 1);
   return next >= 0xdc00 && next <= 0xdfff;
-}
-
-function isSurrogate(unit: number): boolean {
-  return unit >= 0xd800 && unit <= 0xdfff;
 }

@@ -28,36 +28,27 @@ import { LineComparison } from './outline/comparison.js';
  * Notes and lists merge in this way, and so did all files under `MERGE_RULES.checked`. It also suits
  * repeating an edit, where a change on the next line must not get in the way.
  */
-export function mergeByUnits(
-  path: string,
-  base: string,
-  earlier: string,
-  later: string,
-): TextMergeResult {
-  const trivial = trivialMerge(base, earlier, later);
+export function mergeByUnits(path: string, texts: ThreeWay<string>): TextMergeResult {
+  const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
-  const versions = [dataNameOf(path, { base, earlier, later }), base, earlier, later] as const;
+  const name = dataNameOf(path, texts);
   return (
-    mergeValues(...versions) ??
-    mergeFrontMatter(...versions, mergeBody, mergeValues) ??
-    mergeBody(...versions)
+    mergeValues(name, texts) ??
+    mergeFrontMatter(name, texts, mergeBody, mergeValues) ??
+    mergeBody(name, texts)
   );
 }
 
 /** Null if the versions are no data, or have to merge by lines. */
 export function mergeValues(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
+  saved: ThreeWay<string>,
   align?: ItemAligner,
   repair = mergeCoarsely,
 ): TextMergeResult | null {
   if (!isDataFile(path)) return null;
-  const saved = { base, earlier, later };
   const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
-  const merge = (texts: ThreeWay<string>): TextMergeResult | null =>
-    mergeData(path, texts.base, texts.earlier, texts.later, align);
+  const merge = (texts: ThreeWay<string>): TextMergeResult | null => mergeData(path, texts, align);
   // In YAML and TOML, a hidden line could change the meaning of the others.
   const merged = isJsonFile(path) ? mergeAbridged(comparison, merge) : merge(comparison.texts);
   if (merged === null) return null;
@@ -67,16 +58,13 @@ export function mergeValues(
 
 export function mergeBody(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
+  saved: ThreeWay<string>,
   merge = mergeAndCheck,
 ): TextMergeResult {
-  const saved = { base, earlier, later };
   const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
-  const merged = trivialMerge(base, earlier, later) ?? withMergedEnding(merge(comparison), saved);
+  const merged = trivialMerge(saved) ?? withMergedEnding(merge(comparison), saved);
   if (merged.clashes.length === 0) return merged;
-  const reason = exceededDataLimit(path, later) ?? exceededDataLimit(path, earlier);
+  const reason = exceededDataLimit(path, saved.later) ?? exceededDataLimit(path, saved.earlier);
   return reason === undefined
     ? merged
     : { ...merged, clashes: merged.clashes.map((clash) => ({ ...clash, reason })) };

@@ -2,6 +2,7 @@
  * Merges a file that `wn.yaml` declares a log. Each added line is an event of its own there, so two
  * equal payments both stay. Other files keep equal additions once.
  */
+import { Counts } from '../../core/counts.js';
 import { diffByLine, linesOf, withFinalNewline } from '../diff/lines.js';
 import { checkMerge } from './check/checkMerge.js';
 import {
@@ -31,8 +32,7 @@ export function mergeLog(
 ): TextMergeResult | null {
   const counts = mapVersions(saved, countLines);
   const lines = [...new Set(Object.values(counts).flatMap((each) => [...each.keys()]))];
-  const gain = (of: LineCounts, line: string): number =>
-    (of.get(line) ?? 0) - (counts.base.get(line) ?? 0);
+  const gain = (counted: Counts, line: string): number => counted.of(line) - counts.base.of(line);
   const gains = (line: string): number[] => MERGE_SIDES.map((side) => gain(counts[side], line));
   const added = (line: string): number => gains(line).reduce((sum, n) => sum + Math.max(0, n), 0);
   const texts = mapVersions(saved, withFinalNewline);
@@ -54,16 +54,9 @@ export function mergeLog(
   return { text: saved.later, clashes: [{ range: [0, saved.later.length], lost: saved.earlier }] };
 }
 
-type LineCounts = ReadonlyMap<string, number>;
-
 /** Ignores a comma at the end, which the last element of a JSON array gets with the next one. */
-function countLines(text: string): LineCounts {
-  const counts = new Map<string, number>();
-  for (const line of linesOf(text)) {
-    const entry = line.trimEnd().replace(/,$/, '');
-    counts.set(entry, (counts.get(entry) ?? 0) + 1);
-  }
-  return counts;
+function countLines(text: string): Counts {
+  return new Counts().addAll(Array.from(linesOf(text), (line) => line.trimEnd().replace(/,$/, '')));
 }
 
 interface SideChange extends TextReplacement {

@@ -60,8 +60,7 @@ function mergeByBlocks(texts: ThreeWay<string>, comparison: LineComparison): Tex
     keysOfAdditions: (added) => keysOfAdditions(added, comparison.versions.base),
     mergeEmbedded: (aligned) => [...mergeMarkdownTables(aligned), ...mergeFencedData(aligned)],
     mergeByLines,
-    mergeBlockText: (_, base, earlier, later) =>
-      trivialMerge(base, earlier, later) ?? mergeByLines({ base, earlier, later }),
+    mergeBlockText: (_, versions) => trivialMerge(versions) ?? mergeByLines(versions),
   });
 }
 

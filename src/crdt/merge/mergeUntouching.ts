@@ -57,8 +57,7 @@ export function mergeUntouching(
  * don't. Then Git's result counts, if the merge by units arrives at it, too.
  */
 function mergeAgreedWithGit(comparison: LineComparison): TextMergeResult | null {
-  const { base, earlier, later } = comparison.texts;
-  const text = mergeLines(base, earlier, later);
+  const text = mergeLines(comparison.texts);
   const merged = text === null ? null : mergeAndCheck(comparison);
   return merged?.text === text && merged.clashes.length === 0 ? merged : null;
 }

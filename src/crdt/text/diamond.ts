@@ -71,10 +71,6 @@ export class DiamondEngine implements MergeEngine {
     return text;
   }
 
-  fullText(version: Version): string {
-    return this.text(version);
-  }
-
   fullLength(version: Version): number {
     return countCodePoints(this.text(version));
   }

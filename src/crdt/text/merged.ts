@@ -38,12 +38,8 @@ import { EgWalker } from './walker.js';
 
 /** Merges ops that are based on different versions. */
 export interface MergeEngine {
-  /** Adds the op that the graph received last. Its runs fit the text at its parents. */
-  append(change: TextOp): void;
   /** The visible text at a version. */
   text(version: Version): string;
-  /** The text that positions refer to, including void ops. */
-  fullText(version: Version): string;
   /** Length of the full text in code points. */
   fullLength(version: Version): number;
 }
@@ -125,9 +121,7 @@ export class ConcurrentText {
       {
         graph: this.#graph,
         letters: (version) => this.#letters(version),
-        know: (version, text) => {
-          this.#keep(version.join(), text);
-        },
+        know: (version, text) => this.#keep(version.join(), text),
         timeOf: (op) => this.#times[op]!,
         markOf: (op) => this.#byUnits.get(op) ?? NO_MARK,
         runsOf: (op) => (this.hasDead ? null : (this.#runs[op] ?? null)),
@@ -279,7 +273,7 @@ export class ConcurrentText {
   }
 
   fullText(): string {
-    return this.#engineFor(this.#graph.heads).fullText(this.#graph.heads);
+    return this.#walker.fullText(this.#graph.heads);
   }
 
   /** Throws `not_found` for a head that isn't in this document. */

@@ -4,7 +4,7 @@
  * place in which the newer merge differs becomes a clash.
  */
 import { editsBetween } from '../diff/diff.js';
-import { diffByLine } from '../diff/lines.js';
+import { lineReplacements } from '../merge/common/merged.js';
 import {
   clashName,
   movedByEdits,
@@ -82,10 +82,8 @@ interface DifferingPlace {
 
 /** The changed lines and the clashes, joined where they touch. In ascending order. */
 function placesOf({ text, clashes }: TextWithClashes, older: string): readonly DifferingPlace[] {
-  const { edits, aStarts, bStarts } = diffByLine(text, older);
-  const parts = edits.map(({ aStart, aEnd, bStart, bEnd }): DifferingPlace => {
-    const [start, end] = [aStarts[aStart]!, aStarts[aEnd]!];
-    return { start, end, growth: bStarts[bEnd]! - bStarts[bStart]! - (end - start), clashes: [] };
+  const parts = lineReplacements(text, older).map(({ range: [start, end], by }): DifferingPlace => {
+    return { start, end, growth: by.length - (end - start), clashes: [] };
   });
   for (const clash of clashes) {
     parts.push({ start: clash.range[0], end: clash.range[1], growth: 0, clashes: [clash] });

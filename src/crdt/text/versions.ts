@@ -249,15 +249,10 @@ export class TextVersions {
       return { text: letters(version), clashes: [], base };
     }
     const isCautious = rules >= MERGE_RULES.cautious && !isLog;
+    const texts = { base: base.text, earlier, later };
     const merged =
-      (isLog ? mergeLog(path, { base: base.text, earlier, later }, letters(version)) : null) ??
-      mergeFile(
-        path,
-        base.text,
-        earlier,
-        later,
-        isCautious ? rules : Math.min(rules, MERGE_RULES.checked),
-      );
+      (isLog ? mergeLog(path, texts, letters(version)) : null) ??
+      mergeFile(path, texts, isCautious ? rules : Math.min(rules, MERGE_RULES.checked));
     const hasReplaced: ReplacementTest =
       isCautious && !isNote(path)
         ? (piece, range, ops) =>

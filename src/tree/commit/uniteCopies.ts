@@ -4,8 +4,9 @@
  * are left to people. Earlier versions of the file show which lines are merely out of date.
  */
 import { ATTRIBUTE } from '../../core/model/op.js';
-import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
+import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { lineSimilarity } from '../../crdt/diff/diff.js';
+import { lineReplacements, applyTextReplacements } from '../../crdt/merge/common/merged.js';
 import { hasWords } from '../../crdt/merge/outline/syntax.js';
 import { register } from '../../crdt/register.js';
 import { applyRuns } from '../../crdt/text/buffer.js';
@@ -58,7 +59,9 @@ function mergeTexts(
   const earlier = nearestVersion(replica, node, path, here.text);
   // Lines that changed in the workspace since this copy was made aren't the copy's own.
   const mine =
-    earlier === null ? here.text : mergeByUnits(path, earlier, there.text, here.text).text;
+    earlier === null
+      ? here.text
+      : mergeByUnits(path, { base: earlier, earlier: there.text, later: here.text }).text;
   const text = unionText(there.text, mine);
   if (text === null) return null;
   // Only in prose do additions from both sides make sense together.
@@ -154,22 +157,13 @@ function* earlierTexts({ view, fold }: Replica, node: string): Iterable<string> 
 /** The lines of both texts; null if they differ in the same place, or if a line was moved. */
 function unionText(one: string, other: string): string | null {
   const [a, b] = [withFinalNewline(one), withFinalNewline(other)];
-  const { edits, aStarts, bStarts } = diffByLine(a, b);
-  const isChoice = edits.some((edit) => edit.aStart < edit.aEnd && edit.bStart < edit.bEnd);
-  const onlyA = new Set(
-    edits.flatMap((edit) => linesWithWords(a.slice(aStarts[edit.aStart], aStarts[edit.aEnd]))),
-  );
-  const onlyB = edits.flatMap((edit) =>
-    linesWithWords(b.slice(bStarts[edit.bStart], bStarts[edit.bEnd])),
-  );
+  const edits = lineReplacements(a, b);
+  const added = edits.filter(({ by }) => by !== '');
+  const isChoice = added.some(({ range }) => range[0] < range[1]);
+  const onlyA = new Set(edits.flatMap(({ range }) => linesWithWords(a.slice(...range))));
+  const onlyB = added.flatMap(({ by }) => linesWithWords(by));
   if (isChoice || onlyB.some((line) => onlyA.has(line))) return null;
-  let united = '';
-  let from = 0;
-  for (const { aEnd, bStart, bEnd } of edits) {
-    united += a.slice(aStarts[from], aStarts[aEnd]) + b.slice(bStarts[bStart], bStarts[bEnd]);
-    from = aEnd;
-  }
-  united += a.slice(aStarts[from]);
+  const united = applyTextReplacements(a, added);
   // If neither text ended its last line, the result doesn't, either.
   return one === a || other === b ? united : united.slice(0, -1);
 }

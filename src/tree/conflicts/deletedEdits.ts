@@ -32,12 +32,6 @@ export function settleLostEdits(
   node: NodeId,
   restore: boolean,
 ): void {
-  // The group knows nothing of this conflict, so only an ordinary commit can end it.
-  if (draft.afterwards === undefined) addSettlingOps(replica, draft, node, restore);
-  else draft.afterwards((later) => addSettlingOps(replica, later, node, restore));
-}
-
-function addSettlingOps(replica: Replica, draft: OpSink, node: NodeId, restore: boolean): void {
   const { view, fold } = replica;
   const { placed, fields, document } = view.record(node);
   draft.add({ op: 'delete', node });

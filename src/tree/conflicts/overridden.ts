@@ -110,9 +110,8 @@ function lastWorkOn(replica: Replica, node: NodeId, before: CommitRef): Stamp | 
     .filter(([log]) => log !== before.log)
     .map(([log, seq]) => ({ log, seq }))
     .filter((ref) => !history.inPast(ref, before));
-  return (
-    others.map((ref) => replica.history.stampOf(ref)).reduce((a, b) => (a > b ? a : b), '') || null
-  );
+  const stamps = others.map((ref) => history.stampOf(ref));
+  return stamps.sort().at(-1) ?? null;
 }
 
 function pathOf({ view }: Replica, { parent, name }: Placement): string {

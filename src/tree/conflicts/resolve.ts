@@ -118,19 +118,19 @@ export async function resolveConflicts(
     if (conflicts.length === 0) {
       const { take } = choice;
       if (take !== 'mine' && take !== 'theirs') throw noValue('late work');
-      const settle = (sink: OpSink): void => {
+      inOrdinaryCommit(draft, (sink) => {
         const late = matching().filter((conflict) => conflict.kind === 'late');
         notUndone = settleLateWork(replica, sink, late, take);
-      };
-      if (draft.afterwards === undefined) settle(draft);
-      else draft.afterwards(settle);
+      });
     }
     // Conflicts in one text are settled in one edit, since each moves the text after it.
     // A text that the group has decided has no such conflicts.
     for (const op of textOpsOf(replica, conflicts, choice)) draft.add(op);
     for (const conflict of conflicts) {
       if (conflict.kind === 'edit')
-        settleLostEdits(replica, draft, conflict.node, takesOtherSide(choice));
+        inOrdinaryCommit(draft, (sink) =>
+          settleLostEdits(replica, sink, conflict.node, takesOtherSide(choice)),
+        );
       for (const copy of choice.take === 'both' ? losingVersions(work, conflict) : [])
         addFileBeside(replica, draft, copy.node, baseName(copy.path), copy.value);
       const ops = resolutionOps(work, conflict, choice, path);
@@ -147,6 +147,12 @@ export async function resolveConflicts(
     return { ...(await resolveConflicts(work, options, by, ordinary, rounds - 1)), resolved };
   }
   return { ...committed, resolved, remaining: listConflicts(replica).length, notUndone };
+}
+
+/** For conflicts of which the group knows nothing, so that only an ordinary commit can end them. */
+function inOrdinaryCommit(draft: OpSink, fill: (draft: OpSink) => void): void {
+  if (draft.afterwards === undefined) fill(draft);
+  else draft.afterwards(fill);
 }
 
 function isSide(choice: ConflictChoice): choice is { readonly take: SideName } {

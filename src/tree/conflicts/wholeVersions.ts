@@ -7,8 +7,8 @@ import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
-import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
-import { applyTextReplacements } from '../../crdt/merge/common/merged.js';
+import { withFinalNewline } from '../../crdt/diff/lines.js';
+import { applyTextReplacements, lineReplacements } from '../../crdt/merge/common/merged.js';
 import { rangesOverlap } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp } from '../../repo/history/api.js';
@@ -134,12 +134,9 @@ export function countConflictMarkers(bytes: Uint8Array): number {
 export function withConflictMarkers(mine: Uint8Array, theirs: Uint8Array): Uint8Array | null {
   const [ours, others] = [decodeText(mine), decodeText(theirs)];
   if (!ours.ok || !others.ok) return null;
-  const { edits, aStarts, bStarts } = diffByLine(ours.text, others.text);
-  const marked = edits.map(({ aStart, aEnd, bStart, bEnd }) => {
-    const range = [aStarts[aStart] ?? 0, aStarts[aEnd] ?? 0] as const;
-    const [a, b] = [ours.text.slice(...range), others.text.slice(bStarts[bStart], bStarts[bEnd])];
-    const by = `<<<<<<< mine\n${withFinalNewline(a)}=======\n${withFinalNewline(b)}>>>>>>> theirs\n`;
-    return { range, by };
+  const marked = lineReplacements(ours.text, others.text).map(({ range, by }) => {
+    const [a, b] = [ours.text.slice(...range), by].map(withFinalNewline);
+    return { range, by: `<<<<<<< mine\n${a}=======\n${b}>>>>>>> theirs\n` };
   });
   return encodeText(applyTextReplacements(ours.text, marked), ours);
 }

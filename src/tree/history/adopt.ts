@@ -255,8 +255,9 @@ function textChange(adopting: AdoptionContext, node: NodeId): readonly Op[] {
   // Others who typed since didn't see the adopted text, and may have typed it again.
   const isNewest = done.every((head) => heads.some((other) => sameTextOpId(head, other)));
   const at = isNewest ? undefined : done;
-  const [was, is, now] = [textOf(before, node, at), textOf(after, node, at), textOf(replica, node)];
-  const { text, clashes } = mergeByUnits(lastKnownPath(replica.view, node), was, is, now);
+  const now = textOf(replica, node);
+  const texts = { base: textOf(before, node, at), earlier: textOf(after, node, at), later: now };
+  const { text, clashes } = mergeByUnits(lastKnownPath(replica.view, node), texts);
   if (clashes.length > 0) adopting.notUndone.report(node, 'changed since');
   return text === now ? [] : textOps(replica, node, heads, diffToTextRuns(now, text));
 }

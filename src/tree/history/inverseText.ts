@@ -6,9 +6,14 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { diffByLine } from '../../crdt/diff/lines.js';
-import type { DiffEdit } from '../../crdt/diff/myers.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
-import type { Clash, TextMerge, TextMergeResult } from '../../crdt/merge/common/merged.js';
+import {
+  type Clash,
+  type TextMerge,
+  type TextMergeResult,
+  lineReplacements,
+  applyTextReplacements,
+} from '../../crdt/merge/common/merged.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { OpenClash } from '../../crdt/text/clashes.js';
@@ -165,7 +170,8 @@ interface Texts {
 }
 
 function mergeBackwards(merge: TextMerge, path: string, texts: Texts): TextMergeResult {
-  const plain = merge(path, texts.after, texts.before, texts.now);
+  const asMerge = ({ before, after, now }: Texts) => ({ base: after, earlier: before, later: now });
+  const plain = merge(path, asMerge(texts));
   if (texts.after === texts.now) return plain;
   if (plain.clashes.length > 0) {
     const cleaned = isNote(path) ? withoutLinesGoneAlready(texts) : texts.after;
@@ -176,12 +182,9 @@ function mergeBackwards(merge: TextMerge, path: string, texts: Texts): TextMerge
   const lostMatter = [texts.after, texts.now].some(frontMatterOf)
     ? ''
     : frontMatterOf(texts.before);
-  const { before, after, now } = withBlocksRestored({
-    ...texts,
-    before: texts.before.slice(lostMatter.length),
-  });
-  if (lostMatter === '' && after === texts.after) return plain;
-  const { text, clashes } = merge(path, after, before, now);
+  const restored = withBlocksRestored({ ...texts, before: texts.before.slice(lostMatter.length) });
+  if (lostMatter === '' && restored.after === texts.after) return plain;
+  const { text, clashes } = merge(path, asMerge(restored));
   // Only the order of lines may differ, so this never merges what a sync wouldn't.
   const isSame = clashes.length === 0 && sortedLines(lostMatter + text) === sortedLines(plain.text);
   return isSame ? { text: lostMatter + text, clashes } : plain;
@@ -189,17 +192,14 @@ function mergeBackwards(merge: TextMerge, path: string, texts: Texts): TextMerge
 
 /** Somebody may have removed some of the added lines by hand. That is no reason to keep the others. */
 function withoutLinesGoneAlready({ before, after, now }: Texts): string {
-  const isDeletion = ({ bStart, bEnd }: DiffEdit): boolean => bStart === bEnd;
-  const added = diffByLine(after, before).edits.filter(isDeletion);
-  const { edits, aStarts } = diffByLine(after, now);
-  let [text, done, next] = ['', 0, 0];
-  for (const { aStart, aEnd } of edits.filter(isDeletion)) {
-    while ((added[next]?.aEnd ?? Infinity) < aEnd) next += 1;
-    if ((added[next]?.aStart ?? Infinity) > aStart) continue;
-    text += after.slice(done, aStarts[aStart]);
-    done = aStarts[aEnd]!;
-  }
-  return text + after.slice(done);
+  const missingIn = (text: string) => lineReplacements(after, text).filter(({ by }) => by === '');
+  const added = missingIn(before);
+  let next = 0;
+  const gone = missingIn(now).filter(({ range: [start, end] }) => {
+    while ((added[next]?.range[1] ?? Infinity) < end) next += 1;
+    return (added[next]?.range[0] ?? Infinity) <= start;
+  });
+  return applyTextReplacements(after, gone);
 }
 
 /** Empty if the text has none. */

@@ -78,24 +78,7 @@ export function withoutDeletes(
   const kept = new Set<string>();
   for (const { path } of staying) for (let at = path; at !== ''; at = parentPath(at)) kept.add(at);
   const entries = gone.filter(({ path }) => kept.has(path));
-  // The next scan must list the folders again, to find the same.
-  return keepEntries({ found: { ...found, listed: [] }, moves }, entries, pathsAfter(moves));
-}
-
-/** Returns a function that gives a recorded path's place after the moves. */
-export function pathsAfter({ moved }: DetectedMoves): (path: string) => string {
-  const movedTo = new Map([...moved].map(([to, { path }]) => [path, to]));
-  const pathAfterMoves = (path: string): string =>
-    path && (movedTo.get(path) ?? joinPath(pathAfterMoves(parentPath(path)), baseName(path)));
-  return pathAfterMoves;
-}
-
-/** An entry whose folder has moved goes along unchanged. The others stay as they are. */
-function keepEntries(
-  { found, moves }: Findings,
-  entries: readonly TreeEntry[],
-  pathAfterMoves: (path: string) => string,
-): Findings {
+  const pathAfterMoves = pathsAfter(moves);
   const taken = new Set(entries.map(({ path }) => pathAfterMoves(path)));
   const added = found.added.filter(({ path }) => !isAtOrBelow(path, taken));
   const vanished = new Set(found.vanished);
@@ -104,6 +87,7 @@ function keepEntries(
     if (isAtOrBelow(path, taken)) vanished.delete(entry);
     else moved.set(path, entry);
   }
+  // An entry whose folder has moved goes along unchanged. The others stay as they are.
   for (const entry of entries) {
     const path = pathAfterMoves(entry.path);
     if (path === entry.path) vanished.delete(entry);
@@ -112,7 +96,17 @@ function keepEntries(
       added.push(unchangedItem(entry, path));
     }
   }
-  return { found: { ...found, added, vanished: [...vanished] }, moves: { ...moves, moved } };
+  // The next scan must list the folders again, to find the same.
+  const rest = { ...found, listed: [], added, vanished: [...vanished] };
+  return { found: rest, moves: { ...moves, moved } };
+}
+
+/** Returns a function that gives a recorded path's place after the moves. */
+export function pathsAfter({ moved }: DetectedMoves): (path: string) => string {
+  const movedTo = new Map([...moved].map(([to, { path }]) => [path, to]));
+  const pathAfterMoves = (path: string): string =>
+    path && (movedTo.get(path) ?? joinPath(pathAfterMoves(parentPath(path)), baseName(path)));
+  return pathAfterMoves;
 }
 
 const NO_STAMP = { size: 0, ctimeMs: 0, birthtimeMs: 0, ino: 0, executable: false };

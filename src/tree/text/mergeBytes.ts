@@ -56,7 +56,7 @@ export function mergeBytes(
   // Equal lines of a log may be two entries, or the same merge that two devices have committed.
   if (schema.isLog(path) && mergeLog(path, texts) !== null) return null;
   const merge = schema.isLog(path) ? mergeByUnits : mergeFile;
-  const { text, clashes } = merge(path, base.text, earlier.text, later.text);
+  const { text, clashes } = merge(path, texts);
   if (clashes.length > 0) return null;
   const form = mergeEolAndBom(base, later, earlier);
   const lines = Buffer.from(encodeText(text, { ...form, bom: false })).toString('utf8');

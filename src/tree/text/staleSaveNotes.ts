@@ -169,7 +169,8 @@ export function bytesAsSaved(
   const now = textOfEntry(replica, entry);
   if (now === null) return null;
   const textOf = (version: string): string => textOfVersion(replica, entry, fromHex(version));
-  const { text, clashes } = mergeByUnits(entry.path, textOf(note.merged), now, textOf(note.saved));
+  const texts = { base: textOf(note.merged), earlier: now, later: textOf(note.saved) };
+  const { text, clashes } = mergeByUnits(entry.path, texts);
   return clashes.length > 0 ? null : encodeText(text, currentBase(replica, entry.node).form);
 }
 

@@ -80,8 +80,8 @@ export function mergeEdits(
   const shown = replica.view.text(node);
   const versions = { base: docText, earlier: shown, later: saved.docText };
   const merged = schema.isLog(path)
-    ? (mergeLog(path, versions) ?? mergeByUnits(path, docText, shown, saved.docText))
-    : mergeFile(path, docText, shown, saved.docText);
+    ? (mergeLog(path, versions) ?? mergeByUnits(path, versions))
+    : mergeFile(path, versions);
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
   const now = currentBase(replica, node);
   const fields = new Map(fieldsOver(replica, entry, known, named));

@@ -1,6 +1,6 @@
 /** Shows merge results in tests. */
 import assert from 'node:assert/strict';
-import { mergeData } from '../../../src/crdt/merge/data/mergeData.js';
+import { mergeData } from './inOrder.js';
 
 /** Merges, and shows each clash in the text as `[later|earlier]`. */
 export function mergeOf(path: string) {

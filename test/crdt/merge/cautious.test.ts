@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict';
 import { applyTextReplacements } from '../../../src/crdt/merge/common/merged.js';
 import { isProse } from '../../../src/crdt/merge/common/units.js';
-import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { Seeded } from '../../sim/random.js';
 import { ENTRY_FORMATS, newEntries, printEntries, withAdditions, withChange } from './entries.js';
+import { mergeByUnits, mergeFile } from './inOrder.js';
 
 /** A `¶` stands for a line end. Without a result, the changes must be one side's or the other's. */
 type Example = readonly [path: string, base: string, one: string, other: string, result?: string];

@@ -1,11 +1,9 @@
 /** Examples of merges that a guess would get wrong, and of results that the check must refuse. */
 import assert from 'node:assert/strict';
 import { checkMerge } from '../../../src/crdt/merge/check/checkMerge.js';
-import type { TextMerge } from '../../../src/crdt/merge/common/merged.js';
-import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { LineComparison } from '../../../src/crdt/merge/outline/comparison.js';
 import { assertMeasured } from '../../support/measured.js';
+import { mergeByUnits, mergeFile, type TextMerge } from './inOrder.js';
 
 /** A `¶` stands for a line end, and `«shown¦other»` for a conflict. */
 type Example = readonly [

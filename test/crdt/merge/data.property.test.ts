@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
 import { parse as parseYaml, stringify } from 'yaml';
-import { mergeData } from '../../../src/crdt/merge/data/mergeData.js';
 import type { Clash, TextMergeResult } from '../../../src/crdt/merge/common/merged.js';
 import { printToml } from './printToml.js';
 import { textsIn, unordered, versions, type Data } from './data.js';
 import { rounds } from '../../support/seed.js';
+import { mergeData } from './inOrder.js';
 
 const RUNS = {
   seed: Number(process.env['SEED'] ?? 7),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
+import { mergeFile } from './inOrder.js';
 
 /** A note with front matter, or without any if `matter` is null. */
 function note(matter: string | null, body = 'One.\n\nTwo.\n\nThree.\n'): string {

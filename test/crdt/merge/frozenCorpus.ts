@@ -1,6 +1,5 @@
 /** Seeded merges in all formats, and one hash of their results. */
 import { createHash } from 'node:crypto';
-import type { TextMerge } from '../../../src/crdt/merge/common/merged.js';
 import { Seeded } from '../../sim/random.js';
 import {
   ENTRY_FORMATS,
@@ -10,6 +9,7 @@ import {
   withChange,
   type EntryFormat,
 } from './entries.js';
+import type { TextMerge } from './inOrder.js';
 
 const FORMATS: readonly EntryFormat[] = [
   ...ENTRY_FORMATS,

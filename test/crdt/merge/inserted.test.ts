@@ -1,7 +1,7 @@
 /** Two people add something at the same place, and parts of both are equal. */
 import assert from 'node:assert/strict';
-import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
 import { lines } from './cases.js';
+import { mergeByUnits } from './inOrder.js';
 
 /** Merges what two add to a first line. A clash shows as `[later|earlier]`. */
 function added(path: string, earlier: string, later: string): string {

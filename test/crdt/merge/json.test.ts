@@ -5,8 +5,9 @@ import {
   DATA_DEPTH_MAX,
   DATA_VALUES_MAX,
 } from '../../../src/core/limits.js';
-import { isValidData, mergeData } from '../../../src/crdt/merge/data/mergeData.js';
+import { isValidData } from '../../../src/crdt/merge/data/mergeData.js';
 import { lines, mergeOf } from './cases.js';
+import { mergeData } from './inOrder.js';
 
 const merge = mergeOf('a.json');
 

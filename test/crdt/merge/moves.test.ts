@@ -1,7 +1,7 @@
 /** One person sorts or rearranges a list while another edits its items. */
 import assert from 'node:assert/strict';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { lines } from './cases.js';
+import { mergeFile } from './inOrder.js';
 
 const TASKS = [4, 12, 7, 1, 9, 3, 10, 2, 8, 5, 11, 6].map((n) => `- [ ] Release ${n}: write notes`);
 const ORDERS: Readonly<Record<string, (tasks: readonly string[]) => readonly string[]>> = {

@@ -1,9 +1,9 @@
 /** Two people add sentences and paragraphs to the same prose, and split its paragraphs. */
 import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { PAIRING_WORD_LIST } from '../../../src/sync/pairing/words.js';
 import { Seeded } from '../../sim/random.js';
+import { mergeFile } from './inOrder.js';
 
 type Paragraphs = readonly (readonly string[])[];
 

@@ -4,8 +4,8 @@
  * conflict. MERGE_RUNS=1000 runs more merges of each kind.
  */
 import assert from 'node:assert/strict';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { Seeded } from '../../sim/random.js';
+import { mergeFile } from './inOrder.js';
 
 const RUNS = Number(process.env['MERGE_RUNS'] ?? 100);
 const WORDS = 'buy call fix Ann Bo tea the rent door milk plan trip ask send old new'.split(' ');

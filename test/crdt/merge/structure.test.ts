@@ -1,10 +1,9 @@
 /** Examples of merges that keep a text's structure: parents of additions, and cells of tables. */
 import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
-import { mergeByUnits } from '../../../src/crdt/merge/mergeByUnits.js';
-import { mergeFile } from '../../../src/crdt/merge/mergeFile.js';
 import { assertMeasured, IS_ALONE } from '../../support/measured.js';
 import { lines } from './cases.js';
+import { mergeByUnits, mergeFile } from './inOrder.js';
 
 /** Merges, and shows each clash in the text as `[shown|other]`. */
 function merged(path: string, base: string, earlier: string, later: string): string {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { DATA_DEPTH_MAX, DATA_YAML_CHARS_MAX } from '../../../src/core/limits.js';
-import { isValidData, mergeData } from '../../../src/crdt/merge/data/mergeData.js';
+import { isValidData } from '../../../src/crdt/merge/data/mergeData.js';
 import { lines, mergeOf } from './cases.js';
+import { mergeData } from './inOrder.js';
 
 const merge = mergeOf('a.yml');
 

@@ -4,6 +4,7 @@
  * its parent.
  */
 import { groupBy, internKey } from '../../../core/collections.js';
+import { Counts } from '../../../core/counts.js';
 import { withFinalNewline } from '../../diff/lines.js';
 import { MERGE_SIDES, type TextMergeResult } from '../common/merged.js';
 import {
@@ -79,14 +80,12 @@ function linesIn(blocks: Blocks, places: Map<string, number>): readonly Line[] {
 
 /** Checks for a line that `found` has too often under one parent, and too rarely under another. */
 function differInParents(found: readonly Line[], wanted: readonly Line[]): boolean {
-  const surplus = new Map<string, number>();
   const nameOf = ({ place, text }: Line): string => `${place} ${text}`;
-  for (const line of found) surplus.set(nameOf(line), (surplus.get(nameOf(line)) ?? 0) + 1);
-  for (const line of wanted) surplus.set(nameOf(line), (surplus.get(nameOf(line)) ?? 0) - 1);
+  const surplus = new Counts().addAll(found.map(nameOf)).addAll(wanted.map(nameOf), -1);
   const missing = new Set(
-    wanted.flatMap((line) => (surplus.get(nameOf(line))! < 0 ? line.text : [])),
+    wanted.flatMap((line) => (surplus.of(nameOf(line)) < 0 ? line.text : [])),
   );
-  return found.some((line) => surplus.get(nameOf(line))! > 0 && missing.has(line.text));
+  return found.some((line) => surplus.of(nameOf(line)) > 0 && missing.has(line.text));
 }
 
 /**

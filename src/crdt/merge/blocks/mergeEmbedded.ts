@@ -72,7 +72,7 @@ export function mergeFencedData({ versions, mergedOf }: AlignedBlocks): readonly
       return [];
     const data = mapVersions(blocks, ({ text }) => text.slice(open.length, -close.length));
     const name = dataNameOf(`block.${/\w+/.exec(open)?.[0] ?? ''}`, data);
-    const merged = mergeData(name, data.base, data.earlier, data.later);
+    const merged = mergeData(name, data);
     if (merged === null) return [];
     const clashes = shiftClashes(merged.clashes, open.length);
     return [{ blocks, merged: { text: open + merged.text + close, clashes } }];

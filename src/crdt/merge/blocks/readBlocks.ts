@@ -4,7 +4,7 @@
  * line such as `Fruit:` that introduces it.
  */
 import { linesOf } from '../../diff/lines.js';
-import { headingPatternOf, HEADINGS, ITEM } from '../outline/syntax.js';
+import { headingPatternOf, HEADINGS, ITEM, isBlank } from '../outline/syntax.js';
 import { isLineOfDashes } from '../tables/readMarkdownTable.js';
 import { collapseWhitespace, WRAPPED_CHARS } from '../common/units.js';
 
@@ -98,10 +98,6 @@ function plainLine(line: string): string {
 function keyOf(kind: Block['kind'], lines: readonly string[], heading: RegExp): string {
   if (kind === 'item') return lines[0]!.replace(CHECK_BOX, '');
   return kind === 'heading' ? `#${lines[0]!.replace(heading, '').trim()}` : lines.join(' ');
-}
-
-function isBlank(line: string): boolean {
-  return line.trim() === '';
 }
 
 function indentOf(line: string): string {

@@ -103,7 +103,7 @@ class BlockWriter {
     );
     const text = (later ?? earlier)!;
     if (earlier === undefined || later === undefined) return { text, clashes: [] };
-    if (base !== undefined) return this.mergeText(this.path, base, earlier, later);
+    if (base !== undefined) return this.mergeText(this.path, { base, earlier, later });
     const isSame = contentOf(block.earlier!) === contentOf(block.later!);
     return { text, clashes: isSame ? [] : [{ range: [0, text.length], lost: earlier }] };
   }

@@ -3,11 +3,25 @@
  * independent: two new records with one name, a replaced record that the other side has edited, an
  * addition beside items that got a new parent, and two additions at one place of an ordered list.
  */
-import { MERGE_SIDES, otherSide, type MergeSide, type ThreeWay } from '../common/merged.js';
+import {
+  MERGE_SIDES,
+  otherSide,
+  type MergeSide,
+  type ThreeWay,
+  mapVersions,
+} from '../common/merged.js';
 import { IDENTIFIER } from '../common/records.js';
 import { alignCollection, ARGUMENTS_KEY, isFlag, STEPS_KEY } from '../data/alignCollection.js';
 import { latestVersionOfItem, type AlignedItem, type ItemAligner } from '../data/alignItems.js';
-import type { CollectionNode, DataItem, DataNode } from '../data/dataTree.js';
+import {
+  type CollectionNode,
+  type DataItem,
+  type DataNode,
+  scalarIn,
+  fieldsOf,
+  unquoted,
+  valueIn,
+} from '../data/dataTree.js';
 import { mergeLines } from '../data/mergeData.js';
 import { namingFields, recordsByName } from './names.js';
 
@@ -56,7 +70,7 @@ function disputedIfNewTwice(unit: AlignedItem): AlignedItem {
  * field `id` or `name` may also be an ordinary setting, so there the changes must touch.
  */
 function isReplacedAndEdited(versions: ThreeWay<CollectionNode>, key: string | undefined): boolean {
-  const { base, earlier, later } = versions;
+  const { base } = versions;
   const isRenamed = (nameOf: (map: DataNode) => string): boolean =>
     nameOf(base) !== '' &&
     MERGE_SIDES.some((side) => {
@@ -68,25 +82,23 @@ function isReplacedAndEdited(versions: ThreeWay<CollectionNode>, key: string | u
   const field = base.items.find((item) => IDENTIFIER.test(item.key ?? ''))?.key;
   // The name at the top of `package.json` names no record, and a list finds its own replaced objects.
   if (field === undefined && key === undefined) return false;
-  return (
-    isRenamed((map) => scalarIn(map, field ?? 'name')) &&
-    mergeLines(base.text, earlier.text, later.text) === null
-  );
+  return isRenamed((map) => scalarIn(map, field ?? 'name')) && doChangesTouch(versions);
+}
+
+function doChangesTouch(versions: ThreeWay<CollectionNode>): boolean {
+  return mergeLines(mapVersions(versions, ({ text }) => text)) === null;
 }
 
 /**
  * Checks for items that one side has moved into a new item, as by indenting them below a new key,
  * while the other side added an item beside them. Nothing says whether that belongs inside, too.
  */
-function isWrappedAndExtended(
-  units: Units,
-  { base, earlier, later }: ThreeWay<CollectionNode>,
-): boolean {
+function isWrappedAndExtended(units: Units, versions: ThreeWay<CollectionNode>): boolean {
   const addedBy = (side: MergeSide): Units => units.filter((unit) => onlySideOf(unit) === side);
   const labelOf = ({ key = '', value }: DataItem): string => `${key} ${value.id}`;
   const isWrappedBy = (side: MergeSide): boolean => {
-    const kept = new Set({ earlier, later }[side].items.map(labelOf));
-    const gone = new Set(base.items.map(labelOf).filter((label) => !kept.has(label)));
+    const kept = new Set(versions[side].items.map(labelOf));
+    const gone = new Set(versions.base.items.map(labelOf).filter((label) => !kept.has(label)));
     const hasGone = (node: DataNode): boolean =>
       node.kind !== 'scalar' &&
       node.items.some((item) => gone.has(labelOf(item)) || hasGone(item.value));
@@ -95,7 +107,7 @@ function isWrappedAndExtended(
   return (
     MERGE_SIDES.every((side) => addedBy(side).length > 0) &&
     MERGE_SIDES.some(isWrappedBy) &&
-    mergeLines(base.text, earlier.text, later.text) === null
+    doChangesTouch(versions)
   );
 }
 
@@ -128,10 +140,8 @@ function withNamesakesPaired(units: Units, versions: ThreeWay<CollectionNode>): 
 
 function namerOf({ earlier, later }: ThreeWay<CollectionNode>): NamesOf {
   const keys = new Set<string>();
-  for (const { value } of [...later.items, ...earlier.items]) {
-    for (const { key = '', value: field } of value.kind === 'map' ? value.items : [])
-      if (field.kind === 'scalar' && keys.size < FIELDS_MAX) keys.add(key);
-  }
+  for (const { key = '', value } of [...later.items, ...earlier.items].flatMap(fieldsOf))
+    if (value.kind === 'scalar' && keys.size < FIELDS_MAX) keys.add(key);
   const fields = namingFields([...keys], (field) =>
     [earlier, later].map(({ items }) => items.map(({ value }) => scalarIn(value, field))),
   );
@@ -153,19 +163,6 @@ function resourceNameOf(node: DataNode): string {
   const metadata = valueIn(node, 'metadata');
   const name = scalarIn(metadata, 'name');
   return name === '' ? '' : [scalarIn(node, 'kind'), scalarIn(metadata, 'namespace'), name].join();
-}
-
-function valueIn(node: DataNode | undefined, field: string): DataNode | undefined {
-  return node?.kind === 'map' ? node.items.find(({ key }) => key === field)?.value : undefined;
-}
-
-function scalarIn(node: DataNode | undefined, field: string): string {
-  const value = valueIn(node, field);
-  return value?.kind === 'scalar' ? unquoted(value) : '';
-}
-
-function unquoted({ text }: DataNode): string {
-  return text.trim().replace(/^["']|["']$/g, '');
 }
 
 /** The side that has added an item, unless both have. */

@@ -217,12 +217,10 @@ class NamedBlocks {
     if (!UNNAMED_HEAD.test(line)) return [line];
     return this.text.lines
       .slice(at + 1, this.ends[at])
-      .filter((each, index) => NAMING_LINE.test(each) && this.headOf(at + 1 + index) === at)
+      .filter(
+        (each, index) => NAMING_LINE.test(each) && enclosingLine(this.text, at + 1 + index) === at,
+      )
       .map((each) => `${line} ${withoutComment(each)}`);
-  }
-
-  headOf(at: number): number {
-    return enclosingLine(this.text, at);
   }
 }
 
@@ -250,7 +248,7 @@ function newNamesOf({ side, added, edits }: LineChanges): ReadonlyMap<string, nu
   };
   const [found, seen] = [new Map<string, number>(), new Set<string>()];
   for (const at of side.lines.keys()) {
-    const head = blocks.headOf(at);
+    const head = enclosingLine(side, at);
     if (added.has(head)) continue;
     for (const name of blocks.namesOf(at).map((each) => `${inBase(head)} ${each}`)) {
       const edit = added.get(at);

@@ -3,14 +3,15 @@
  * whichever rules made that result.
  */
 import { groupBy, internKey } from '../../../core/collections.js';
+import { Counts } from '../../../core/counts.js';
 import { linesOf, withFinalNewline } from '../../diff/lines.js';
 import { withoutCommonEnds } from '../../diff/myers.js';
 import {
-  applyTextReplacements,
   mapVersions,
   MERGE_SIDES,
   type Clash,
   type TextMergeResult,
+  textIfLost,
 } from '../common/merged.js';
 import { countShared, wordsOf } from '../common/units.js';
 import { isValidData } from '../data/mergeData.js';
@@ -36,11 +37,7 @@ export function checkMerge(
   const faults = [miscountedWords(comparison, result, clashes)];
   if (kind !== 'parsed') {
     // The file must also be whole if somebody decides for the other versions.
-    const decided = applyTextReplacements(
-      text,
-      clashes.map(({ range, lost }) => ({ range, by: lost })),
-    );
-    for (const each of new Set([text, decided]))
+    for (const each of new Set([text, textIfLost(merged)]))
       faults.push(brokenNesting(comparison, each), brokenData(comparison, each));
     faults.push(miscountedLines(comparison, result, clashes));
     if (kind === 'log') faults.push(doubledLabels(comparison, result, labelsDefinedBy));
@@ -53,17 +50,6 @@ export function checkMerge(
 // Checks that each word and line appears as often as the changes of the two sides imply: the count
 // in the base, plus both changes. Only a change that both sides made may count once.
 
-class Counts extends Map<string, number> {
-  of(key: string): number {
-    return this.get(key) ?? 0;
-  }
-
-  add(keys: Iterable<string>, by = 1): this {
-    for (const key of keys) this.set(key, this.of(key) + by);
-    return this;
-  }
-}
-
 /** Words can be counted also where cells, values or sentences of one line were merged. */
 function miscountedWords(
   { versions, changes }: LineComparison,
@@ -72,18 +58,20 @@ function miscountedWords(
 ): MergeFault | null {
   const [before, after] = [versions.base.lines, result.lines];
   const { aStart, aEnd, bEnd } = withoutCommonEnds(before, after);
-  const lines = new Counts().add(after.slice(aStart, bEnd)).add(before.slice(aStart, aEnd), -1);
+  const lines = new Counts()
+    .addAll(after.slice(aStart, bEnd))
+    .addAll(before.slice(aStart, aEnd), -1);
   for (const side of MERGE_SIDES)
-    lines.add(changes[side].addedLines, -1).add(changes[side].removedLines);
+    lines.addAll(changes[side].addedLines, -1).addAll(changes[side].removedLines);
   const surplus = new Counts();
   lines.forEach((count, line) => {
-    if (count !== 0) surplus.add(wordsOf(wordingOf(line)), count);
+    if (count !== 0) surplus.addAll(wordsOf(wordingOf(line)), count);
   });
   const odd = [...surplus.keys()].filter((word) => surplus.of(word) !== 0);
   if (odd.length === 0) return null;
   const wordsIn = (texts: readonly string[]): Counts =>
     texts.reduce(
-      (tally, text) => tally.add(wordsOf(text).filter((word) => surplus.of(word) !== 0)),
+      (tally, text) => tally.addAll(wordsOf(text).filter((word) => surplus.of(word) !== 0)),
       new Counts(),
     );
   const added = MERGE_SIDES.map((side) => wordsIn(changes[side].addedLines));
@@ -111,7 +99,7 @@ function miscountedLines(
     groupBy(changes[side].added.keys(), (at) => wordingOf(versions[side].lines[at]!)),
   );
   const linesIn = (texts: readonly string[]): Counts =>
-    new Counts().add(texts.flatMap((text) => Array.from(linesOf(text), wordingOf)));
+    new Counts().addAll(texts.flatMap((text) => Array.from(linesOf(text), wordingOf)));
   const lost = linesIn(clashes.map((clash) => clash.lost));
   const kept = linesIn(clashes.map(({ range }) => result.text.slice(...range)));
   const shared = [...one!.keys()].filter((wording) => wording !== '' && other!.has(wording));

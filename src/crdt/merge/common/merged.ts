@@ -1,4 +1,5 @@
 /** Types for merging two versions with a common base, and the result for a text. */
+import { diffByLine } from '../../diff/lines.js';
 
 export type MergeSide = 'earlier' | 'later';
 
@@ -33,12 +34,7 @@ export interface TextMergeResult {
   readonly clashes: readonly Clash[];
 }
 
-export type TextMerge = (
-  path: string,
-  base: string,
-  earlier: string,
-  later: string,
-) => TextMergeResult;
+export type TextMerge = (path: string, texts: ThreeWay<string>) => TextMergeResult;
 
 export interface TextReplacement {
   readonly range: Clash['range'];
@@ -53,6 +49,21 @@ export function applyTextReplacements(text: string, edits: readonly TextReplacem
     [, done] = range;
   }
   return changed + text.slice(done);
+}
+
+/** The changed lines that turn one text into another, in ascending order. */
+export function lineReplacements(before: string, after: string): readonly TextReplacement[] {
+  const { edits, aStarts, bStarts } = diffByLine(before, after);
+  return edits.map(({ aStart, aEnd, bStart, bEnd }) => ({
+    range: [aStarts[aStart]!, aStarts[aEnd]!],
+    by: after.slice(bStarts[bStart], bStarts[bEnd]),
+  }));
+}
+
+/** The merged text if the other version had won every conflict. */
+export function textIfLost({ text, clashes }: TextMergeResult): string {
+  const edits = clashes.map(({ range, lost }) => ({ range, by: lost }));
+  return applyTextReplacements(text, edits);
 }
 
 export function mapVersions<From, To>(
@@ -101,7 +112,7 @@ export function withMergedEnding(
 }
 
 /** The result if at most one side changed the text, or both did the same. Otherwise null. */
-export function trivialMerge(base: string, earlier: string, later: string): TextMergeResult | null {
+export function trivialMerge({ base, earlier, later }: ThreeWay<string>): TextMergeResult | null {
   if (earlier === later || earlier === base) return { text: later, clashes: [] };
   return later === base ? { text: earlier, clashes: [] } : null;
 }

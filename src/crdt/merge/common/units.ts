@@ -2,6 +2,7 @@
  * Splits lines into units, the smallest pieces of a text that make sense alone. In prose a unit is
  * a sentence, list item, heading or table row. In other files it is a line.
  */
+import { Counts } from '../../../core/counts.js';
 
 const PROSE = /\.(?:md|markdown|mdx|txt|text|rst|adoc|asciidoc|asc|org|tex|typ|textile|wiki)$/i;
 
@@ -82,13 +83,11 @@ export function wordSimilarity(one: string, other: string): number {
 
 /** The number of values that two lists share. A repeated value counts as often as both have it. */
 export function countShared(one: readonly string[], other: readonly string[]): number {
-  const left = new Map<string, number>();
-  for (const value of one) left.set(value, (left.get(value) ?? 0) + 1);
+  const left = new Counts().addAll(one);
   let shared = 0;
   for (const value of other) {
-    const count = left.get(value) ?? 0;
-    if (count === 0) continue;
-    left.set(value, count - 1);
+    if (left.of(value) === 0) continue;
+    left.add(value, -1);
     shared += 1;
   }
   return shared;

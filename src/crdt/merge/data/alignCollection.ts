@@ -27,7 +27,13 @@ import {
   type MergedItemOrder,
   type Unaligned,
 } from './alignItems.js';
-import { fieldsOf, type CollectionNode, type DataItem, type DataNode } from './dataTree.js';
+import {
+  fieldsOf,
+  type CollectionNode,
+  type DataItem,
+  type DataNode,
+  scalarIn,
+} from './dataTree.js';
 import { identifyItems, type ItemIdentities } from './labelItems.js';
 
 const NUMBER = /^\s*(?:[-+]?\.?\d[\d_]*(?:\.\d*)?(?:e[-+]?\d+)?|true|false|null)$/i;
@@ -242,14 +248,6 @@ function isEditedByBoth(unit: AlignedItem): unit is ThreeWay<DataItem> {
 }
 
 function fieldNamed(name: string): RecordField<DataItem> {
-  const valueIn = (item: DataItem): string => {
-    const value = fieldsOf(item).find(({ key }) => key === name)?.value;
-    return value?.kind === 'scalar'
-      ? value.text
-          .trim()
-          .replace(/^["']|["']$/g, '')
-          .replace(VERSION, '')
-      : '';
-  };
+  const valueIn = ({ value }: DataItem): string => scalarIn(value, name).replace(VERSION, '');
   return { name, mayNumber: false, valueIn };
 }

@@ -3,7 +3,7 @@
  * position. If both sides add items at the same position, the later side's come first, as in most
  * manual merges. A sorted list stays sorted.
  */
-import { internKey } from '../../../core/collections.js';
+import { internKey, compareStrings } from '../../../core/collections.js';
 import { commonSubsequencePairs } from '../common/bestPairs.js';
 import type { CollectionNode, DataItem } from './dataTree.js';
 import type { ItemIdentities } from './labelItems.js';
@@ -259,7 +259,7 @@ function sortingOf(
   nameOf: (item: DataItem) => string,
 ): Compare {
   if (versions.some(({ items }) => items.length < SORTED_ITEMS_MIN)) return () => 0;
-  for (const order of [byNumber, byCharacters, byLetters]) {
+  for (const order of [byNumber, compareStrings, byLetters]) {
     const compare: Compare = (one, other) => order(nameOf(one), nameOf(other));
     if (versions.every(({ items }) => isSorted(items, compare))) return compare;
   }
@@ -274,15 +274,9 @@ function byNumber(one: string, other: string): number {
   return Number(one) - Number(other);
 }
 
-/** Compares code units, so that the result doesn't depend on a machine's language. */
-function byCharacters(one: string, other: string): number {
-  if (one === other) return 0;
-  return one < other ? -1 : 1;
-}
-
 /** Compares without regard to the case of Latin letters. */
 function byLetters(one: string, other: string): number {
-  return byCharacters(fold(one), fold(other));
+  return compareStrings(fold(one), fold(other));
 }
 
 function fold(name: string): string {

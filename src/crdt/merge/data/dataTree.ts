@@ -4,7 +4,7 @@
  * create these trees.
  */
 
-import { internKey } from '../../../core/collections.js';
+import { internKey, getOrInsert } from '../../../core/collections.js';
 
 export type DataNode = ScalarNode | CollectionNode;
 
@@ -60,6 +60,20 @@ export function fieldsOf({ value }: DataItem): readonly DataItem[] {
   return value.kind === 'map' ? value.items : [];
 }
 
+export function valueIn(node: DataNode | undefined, field: string): DataNode | undefined {
+  return node?.kind === 'map' ? node.items.find(({ key }) => key === field)?.value : undefined;
+}
+
+/** Empty if the field has no scalar. */
+export function scalarIn(node: DataNode | undefined, field: string): string {
+  const value = valueIn(node, field);
+  return value?.kind === 'scalar' ? unquoted(value) : '';
+}
+
+export function unquoted({ text }: DataNode): string {
+  return text.trim().replace(/^["']|["']$/g, '');
+}
+
 export interface DataDocument {
   /** A list of the file's values. Only YAML allows several. */
   readonly root: CollectionNode;
@@ -106,12 +120,8 @@ export class ValueInterner {
 
   /** `valueOf` returns the value as text. Only strings are in quotes. */
   scalar(text: string, valueOf: () => string): ScalarNode {
-    let scalar = this.scalars.get(text);
-    if (scalar === undefined) {
-      scalar = { kind: 'scalar', id: internKey(valueOf(), this.ids), text };
-      this.scalars.set(text, scalar);
-    }
-    return scalar;
+    const make = (): ScalarNode => ({ kind: 'scalar', id: internKey(valueOf(), this.ids), text });
+    return getOrInsert(this.scalars, text, make);
   }
 
   /** Ignores the order of a map's keys. A key may occur twice. */

@@ -3,9 +3,16 @@
  * comes from a map item's key, from the field that identifies an object in a list, or else from the
  * value.
  */
-import { internKey } from '../../../core/collections.js';
+import { internKey, getOrInsert } from '../../../core/collections.js';
+import { Counts } from '../../../core/counts.js';
 import { IDENTIFIER } from '../common/records.js';
-import type { CollectionNode, DataNode, DataItem } from './dataTree.js';
+import {
+  type CollectionNode,
+  type DataNode,
+  type DataItem,
+  fieldsOf,
+  valueIn,
+} from './dataTree.js';
 
 /** Numbers, booleans and null don't identify an object: many have the same value, or it changes. */
 const NO_NAME = /^(?:[-+.]?\d.*|true|false|null|~)?$/i;
@@ -49,7 +56,7 @@ function identifyingField(versions: readonly CollectionNode[]): string | undefin
   // A single common value may be a coincidence.
   let most = 1;
   for (const field of new Set(counted.flatMap((fields) => [...fields.keys()]))) {
-    const all = counted.map((fields): Counts => fields.get(field) ?? new Map());
+    const all = counted.map((fields) => fields.get(field) ?? new Counts<number>());
     const isUnique = all.every((counts) => [...counts.values()].every((count) => count === 1));
     if (IDENTIFIER.test(field) && isUnique) return field;
     const unique = [...all[0]!.keys()].filter((id) => all.every((counts) => counts.get(id) === 1));
@@ -58,25 +65,16 @@ function identifyingField(versions: readonly CollectionNode[]): string | undefin
   return best;
 }
 
-/** Number of occurrences by value. */
-type Counts = ReadonlyMap<number, number>;
-
 /** For each field of the objects in a list, the number of occurrences of each value. */
-function countValues({ items }: CollectionNode): Map<string, Map<number, number>> {
-  const fields = new Map<string, Map<number, number>>();
-  for (const { value } of items) {
-    for (const { key = '', value: name } of value.kind === 'map' ? value.items : []) {
-      if (!isName(name, key)) continue;
-      const counts = fields.get(key) ?? new Map<number, number>();
-      fields.set(key, counts.set(name.id, (counts.get(name.id) ?? 0) + 1));
-    }
-  }
+function countValues({ items }: CollectionNode): Map<string, Counts<number>> {
+  const fields = new Map<string, Counts<number>>();
+  for (const { key = '', value } of items.flatMap(fieldsOf))
+    if (isName(value, key)) getOrInsert(fields, key, () => new Counts<number>()).add(value.id);
   return fields;
 }
 
 function scalarOf({ value }: DataItem, field: string): DataNode | undefined {
-  if (value.kind !== 'map') return undefined;
-  const found = value.items.find(({ key }) => key === field)?.value;
+  const found = valueIn(value, field);
   return found !== undefined && isName(found, field) ? found : undefined;
 }
 

@@ -22,6 +22,9 @@ import {
   trivialMerge,
   type TextMergeResult,
   type ThreeWay,
+  textIfLost,
+  lineReplacements,
+  type TextReplacement,
 } from '../common/merged.js';
 import { alignCollection } from './alignCollection.js';
 import type { ItemAligner } from './alignItems.js';
@@ -29,7 +32,6 @@ import { mergeDataTrees } from './mergeTrees.js';
 import { readJson } from './readJson.js';
 import { readToml } from './readToml.js';
 import { readYaml } from './readYaml.js';
-import { diffByLine } from '../../diff/lines.js';
 
 interface Format {
   readonly names: RegExp;
@@ -59,11 +61,10 @@ const FORMATS: readonly Format[] = [
  */
 export function mergeData(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
+  texts: ThreeWay<string>,
   align: ItemAligner = alignCollection,
 ): TextMergeResult | null {
+  const { base, earlier, later } = texts;
   const format = formatOf(path, Math.max(base.length, earlier.length, later.length));
   if (format === undefined) return null;
   const ids = new ValueInterner();
@@ -72,7 +73,7 @@ export function mergeData(
     readOrNull(() => format.read(text, ids, files * format.valuesMax));
   const [from, one, other] = [base, earlier, later].map((text) => read(text, 1));
   if (from == null || one == null || other == null) return null;
-  const trivial = trivialMerge(base, earlier, later);
+  const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
   const merged = mergeDataTrees(
     { base: from.root, earlier: one.root, later: other.root },
@@ -86,14 +87,10 @@ export function mergeData(
     return document?.root.id === merged.id && (document.isStrict || !isStrict);
   };
   const { text, clashes } = merged;
-  const byLines = clashes.length > 0 ? null : mergeLines(base, earlier, later);
+  const byLines = clashes.length > 0 ? null : mergeLines(texts);
   if (byLines !== null && means(byLines)) return { text: byLines, clashes };
   // The text if the earlier version had won every conflict must be valid, too.
-  const withLost = applyTextReplacements(
-    text,
-    clashes.map(({ range, lost }) => ({ range, by: lost })),
-  );
-  const isSafe = clashes.length === 0 || read(withLost, 3) !== null;
+  const isSafe = clashes.length === 0 || read(textIfLost(merged), 3) !== null;
   return isSafe && means(text) ? { text, clashes } : null;
 }
 
@@ -150,40 +147,13 @@ function formatOf(path: string, length: number): Format | undefined {
 }
 
 /** An ordinary line merge, as in Git. Null if both sides changed the same or adjacent lines. */
-export function mergeLines(base: string, earlier: string, later: string): string | null {
-  const [one, other] = [changesOf(base, earlier), changesOf(base, later)];
-  const parts: string[] = [];
-  let done = 0;
-  for (let [at, otherAt] = [0, 0]; at < one.length || otherAt < other.length;) {
-    const [mine, theirs] = [one[at], other[otherAt]];
-    const isMineNext = theirs === undefined || (mine !== undefined && mine.start <= theirs.start);
-    const change = (isMineNext ? mine : theirs)!;
-    const next = isMineNext ? theirs : mine;
-    if (next !== undefined && next.start <= change.end) {
-      if (next.start !== change.start || next.end !== change.end || next.text !== change.text)
-        return null;
-      at += 1;
-      otherAt += 1;
-    } else if (isMineNext) at += 1;
-    else otherAt += 1;
-    parts.push(base.slice(done, change.start), change.text);
-    done = change.end;
+export function mergeLines({ base, earlier, later }: ThreeWay<string>): string | null {
+  const all = [earlier, later].flatMap((side) => lineReplacements(base, side));
+  const edits: TextReplacement[] = [];
+  for (const edit of all.sort((a, b) => a.range[0] - b.range[0])) {
+    const last = edits.at(-1);
+    if (last === undefined || edit.range[0] > last.range[1]) edits.push(edit);
+    else if (edit.by !== last.by || edit.range.join() !== last.range.join()) return null;
   }
-  return parts.join('') + base.slice(done);
-}
-
-interface Change {
-  /** Positions in the common version. */
-  readonly start: number;
-  readonly end: number;
-  readonly text: string;
-}
-
-function changesOf(base: string, side: string): readonly Change[] {
-  const { edits, aStarts, bStarts } = diffByLine(base, side);
-  return edits.map(({ aStart, aEnd, bStart, bEnd }) => ({
-    start: aStarts[aStart]!,
-    end: aStarts[aEnd]!,
-    text: side.slice(bStarts[bStart], bStarts[bEnd]),
-  }));
+  return applyTextReplacements(base, edits);
 }

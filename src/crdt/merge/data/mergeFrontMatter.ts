@@ -16,15 +16,14 @@ import {
   type TextMerge,
   type TextMergeResult,
   type TextReplacement,
+  type ThreeWay,
 } from '../common/merged.js';
 import { readYaml } from './readYaml.js';
 
 /** Null if a version has no valid front matter. */
 export function mergeFrontMatter(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
+  { base, earlier, later }: ThreeWay<string>,
   mergeBody: TextMerge,
   mergeData: (...versions: Parameters<TextMerge>) => TextMergeResult | null,
 ): TextMergeResult | null {
@@ -32,11 +31,11 @@ export function mergeFrontMatter(
   if (one === null || other === null || one.isToml !== other.isToml) return null;
   const from = split(base) ?? { matter: '', body: base, isToml: one.isToml };
   if (from.isToml !== one.isToml) return null;
-  const versions = [from.matter, one.matter, other.matter] as const;
-  const matters = one.isToml ? versions : comparable(path, ...versions);
-  const front = matters && mergeData(one.isToml ? 'front.toml' : 'front.yaml', ...matters);
+  const versions = { base: from.matter, earlier: one.matter, later: other.matter };
+  const matters = one.isToml ? versions : comparable(path, versions);
+  const front = matters && mergeData(one.isToml ? 'front.toml' : 'front.yaml', matters);
   if (front === null || !/(?:^|\n)$/.test(front.text)) return null;
-  const below = mergeBody(path, from.body, one.body, other.body);
+  const below = mergeBody(path, { base: from.body, earlier: one.body, later: other.body });
   const above = other.open + front.text + other.close;
   const clashes = [
     ...shiftClashes(front.clashes, other.open.length),
@@ -87,10 +86,8 @@ const WITH_FIELDS = /\.(?:md|markdown|mdx)$/i;
  */
 function comparable(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
-): readonly [string, string, string] | null {
+  { base, earlier, later }: ThreeWay<string>,
+): ThreeWay<string> | null {
   const ids = new ValueInterner();
   // `mergeData` gets `later` unchanged. If it would refuse that, the others needn't be read.
   const isShort = later.length <= DATA_YAML_CHARS_MAX;
@@ -115,7 +112,11 @@ function comparable(
       ofEarlier.push({ range: mine.range, by: theirs.node.text });
     }
   }
-  return [applyTextReplacements(base, ofBase), applyTextReplacements(earlier, ofEarlier), later];
+  return {
+    base: applyTextReplacements(base, ofBase),
+    earlier: applyTextReplacements(earlier, ofEarlier),
+    later,
+  };
 }
 
 const NOTHING = /^\s*(?:~|null)?$/i;

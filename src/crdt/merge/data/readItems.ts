@@ -1,4 +1,5 @@
 /** Decides which comments and white space of a list or map belong to which item. */
+import { Counts } from '../../../core/counts.js';
 import type { CollectionNode, DataNode, ValueInterner, DataItem } from './dataTree.js';
 
 /** The position of an item in a text. */
@@ -10,7 +11,7 @@ export interface ItemPosition {
   readonly value: DataNode;
   readonly end: number;
   /** Position of the comma after it. Undefined if there is none. */
-  readonly comma: number | undefined;
+  readonly comma?: number | undefined;
 }
 
 /** A collection without brackets and marks. */
@@ -69,8 +70,7 @@ export function buildRootCollection(
 function usualGap(items: readonly DataItem[]): string | undefined {
   const first = items[1]?.gap;
   if (items.every(({ gap }, at) => at === 0 || gap === first)) return first;
-  const counts = new Map<string | undefined, number>();
-  for (const { gap } of items.slice(1)) counts.set(gap, (counts.get(gap) ?? 0) + 1);
+  const counts = new Counts<string | undefined>().addAll(items.slice(1).map(({ gap }) => gap));
   return [...counts].reduce((one, other) => (other[1] > one[1] ? other : one))[0];
 }
 

@@ -62,7 +62,7 @@ class TomlReader {
     const tables = body.filter((node) => node.type === 'TOMLTable');
     const parts = [...entries.map((entry) => this.entry(entry)), ...this.tables(tables, 0)];
     const value = this.lines('map', 0, parts);
-    const part = { key: undefined, start: 0, valueStart: 0, comma: undefined, ...value };
+    const part = { key: undefined, start: 0, valueStart: 0, ...value };
     return {
       root: buildRootCollection(this.text, [part], this.ids),
       isStrict: true,
@@ -120,13 +120,7 @@ class TomlReader {
       at = end;
     }
     const start = elements[0]!.start;
-    return {
-      key: name,
-      start,
-      valueStart: start,
-      comma: undefined,
-      ...this.lines('list', start, elements),
-    };
+    return { key: name, start, valueStart: start, ...this.lines('list', start, elements) };
   }
 
   private table(
@@ -138,7 +132,7 @@ class TomlReader {
     const valueStart = bracket + (table.kind === 'array' ? 2 : 1);
     const parts = [...table.body.map((entry) => this.entry(entry)), ...inner];
     const value = this.lines('map', valueStart, parts);
-    return { key, start: table.range[0], valueStart, comma: undefined, ...value };
+    return { key, start: table.range[0], valueStart, ...value };
   }
 
   private entry({ key, value, range: [start] }: AST.TOMLKeyValue): ItemPosition {
@@ -148,7 +142,7 @@ class TomlReader {
 
   private part(key: string | undefined, start: number, node: AST.TOMLContentNode): ItemPosition {
     const [valueStart, end] = node.range;
-    return { key, start, valueStart, value: this.value(node), end, comma: undefined };
+    return { key, start, valueStart, value: this.value(node), end };
   }
 
   private value(node: AST.TOMLContentNode): DataNode {

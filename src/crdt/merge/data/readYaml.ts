@@ -88,7 +88,7 @@ class YamlReader {
   private nothing(): ItemPosition {
     const place = { start: 0, marks: [] };
     const value = this.scalar('null', place, this.text.trimEnd().length);
-    return { key: undefined, start: 0, valueStart: 0, comma: undefined, ...value };
+    return { key: undefined, start: 0, valueStart: 0, ...value };
   }
 
   private documentPart({ start: before, value }: CST.Document): ItemPosition {
@@ -98,7 +98,7 @@ class YamlReader {
     const start = marker?.offset ?? (value === undefined || isBlock ? 0 : startOf(before, value));
     const valueStart = marker === undefined ? start : endOf(marker);
     const place = { start: valueStart, marks: before.filter(isMark), column: -1, depth: 0 };
-    return { key: undefined, start, valueStart, comma: undefined, ...this.value(value, place) };
+    return { key: undefined, start, valueStart, ...this.value(value, place) };
   }
 
   private value(token: CST.Token | null | undefined, place: Place): Value {
@@ -199,13 +199,8 @@ class YamlReader {
       name = key.type === 'alias' ? key.source : CST.resolveAsScalar(key).value;
       if (sign === -1) valueStart = endOf(key);
     }
-    return {
-      key: name,
-      start,
-      valueStart,
-      comma: undefined,
-      ...this.value(value, { ...place, start: valueStart, marks }),
-    };
+    const read = this.value(value, { ...place, start: valueStart, marks });
+    return { key: name, start, valueStart, ...read };
   }
 
   /** `ends` has the end of the opening bracket, and the start and end of the closing one. */

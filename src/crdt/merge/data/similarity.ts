@@ -1,4 +1,5 @@
 /** Matches edited values of a list by their common content. */
+import { Counts } from '../../../core/counts.js';
 import { DATA_COMPARISONS_MAX } from '../../../core/limits.js';
 import { bestPairs, type IndexPair } from '../common/bestPairs.js';
 import type { DataNode } from './dataTree.js';
@@ -63,20 +64,15 @@ export function pairComparable(
 }
 
 /** Number of characters for each key and word in a value. */
-type Content = ReadonlyMap<string, number>;
-
-function contentOf(node: DataNode): Content {
-  const content = new Map<string, number>();
-  const add = (part: string, length: number): void => {
-    content.set(part, (content.get(part) ?? 0) + length);
-  };
+function contentOf(node: DataNode): Counts {
+  const content = new Counts();
   const addAll = (value: DataNode, key: string): void => {
     if (value.kind === 'scalar') {
-      for (const word of value.text.split(/\s+/)) add(`${key}:${word}`, word.length);
+      for (const word of value.text.split(/\s+/)) content.add(`${key}:${word}`, word.length);
       return;
     }
     for (const item of value.items) {
-      if (item.key !== undefined) add(item.key, item.key.length);
+      if (item.key !== undefined) content.add(item.key, item.key.length);
       addAll(item.value, item.key ?? '');
     }
   };
@@ -87,14 +83,12 @@ function contentOf(node: DataNode): Content {
 /**
  * The common content of two values as a share of the larger one. 0 if it is below the threshold.
  */
-function similarity(one: Content, other: Content): number {
-  let common = 0;
-  for (const [part, length] of one) common += Math.min(length, other.get(part) ?? 0);
-  const share = common / Math.max(lengthOf(one), lengthOf(other), 1);
+function similarity(one: Counts, other: Counts): number {
+  const share = one.sharedWith(other) / Math.max(lengthOf(one), lengthOf(other), 1);
   return share < LIKE ? 0 : share;
 }
 
-function lengthOf(content: Content): number {
+function lengthOf(content: Counts): number {
   let length = 0;
   for (const part of content.values()) length += part;
   return length;

@@ -15,6 +15,7 @@ import {
   type TextMerge,
   type TextMergeResult,
   type ThreeWay,
+  trivialMerge,
 } from '../common/merged.js';
 import { isValidData, mergeData } from '../data/mergeData.js';
 import { mergeFrontMatter } from '../data/mergeFrontMatter.js';
@@ -29,21 +30,18 @@ import { mergeFrozenText } from './mergeText.js';
 
 export function mergeByFrozenRules(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
+  texts: ThreeWay<string>,
   rules: number,
 ): TextMergeResult {
+  const { earlier, later } = texts;
   const bySentences = rules >= MERGE_RULES.sentences;
   const mergeBody: TextMerge =
     rules >= MERGE_RULES.structure
       ? (...versions) => mergeStructure(...versions, bySentences)
       : mergeFrozenText;
-  const data =
-    mergeSets(path, base, earlier, later) ??
-    mergeFrontMatter(path, base, earlier, later, mergeBody, mergeSets);
+  const data = mergeSets(path, texts) ?? mergeFrontMatter(path, texts, mergeBody, mergeSets);
   if (data !== null) return data;
-  const merged = mergeBody(path, base, earlier, later);
+  const merged = mergeBody(path, texts);
   const isBroken = !isValidData(path, merged.text) && isValidData(path, later);
   // If both versions parse, the result must parse, too.
   if (!isBroken || !isValidData(path, earlier)) return merged;
@@ -53,17 +51,13 @@ export function mergeByFrozenRules(
 /** `bySentences` adds the rules of `MERGE_RULES.sentences`. */
 function mergeStructure(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
+  saved: ThreeWay<string>,
   bySentences: boolean,
 ): TextMergeResult {
-  const isOneSided = earlier === later || earlier === base || later === base;
   const merge = isCsv(path) ? mergeRows : isProse(path) || isIni(path) ? mergeNote : null;
-  const saved = { base, earlier, later };
   const texts = mapVersions(saved, withFinalNewline);
-  const merged = isOneSided ? null : merge?.(texts, path, bySentences);
-  if (!merged) return mergeFrozenText(path, base, earlier, later);
+  const merged = trivialMerge(saved) ? null : merge?.(texts, path, bySentences);
+  if (!merged) return mergeFrozenText(path, saved);
   const isChecked = bySentences && isProse(path);
   return withMergedEnding(isChecked ? withoutRepeats(merged, texts, () => true) : merged, saved);
 }
@@ -85,8 +79,7 @@ function mergeNote(texts: ThreeWay<string>, path: string, bySentences: boolean):
     matchBlocks: matchSimilarBlocks,
     keysOfAdditions: () => keyOf,
     mergeEmbedded: (aligned) => mergeMarkdownTables(aligned, pairSimilarRows),
-    mergeByLines: ({ base, earlier, later }) =>
-      mergeFrozenText(path, base, earlier, later, bySentences),
+    mergeByLines: (versions) => mergeFrozenText(path, versions, bySentences),
     mergeBlockText: mergeFrozenText,
   });
 }

@@ -1,6 +1,12 @@
 /** The merge by lines and units of the marks 1 to 3. It takes inserted lines of prose for a set. */
 import { diffByLine, linesOf, withFinalNewline } from '../../diff/lines.js';
-import { withMergedEnding, type TextMergeResult, type ThreeWay } from '../common/merged.js';
+import {
+  withMergedEnding,
+  type TextMergeResult,
+  type ThreeWay,
+  trivialMerge,
+  mapVersions,
+} from '../common/merged.js';
 import { mergeUnit } from '../lines/mergeUnit.js';
 import { joinEncoded, splitEncoded } from '../common/encoded.js';
 import { joinEditsAcross, regionsOf, type LineSpan } from '../common/regions.js';
@@ -14,19 +20,14 @@ import { isProse, isSentence, collapseWhitespace, splitIntoMergeUnits } from '..
  */
 export function mergeFrozenText(
   path: string,
-  base: string,
-  earlier: string,
-  later: string,
+  texts: ThreeWay<string>,
   bySentences = false,
 ): TextMergeResult {
-  if (earlier === later || earlier === base) return { text: later, clashes: [] };
-  if (later === base) return { text: earlier, clashes: [] };
-  const [was, one, other] = [base, earlier, later].map((text) =>
-    withFinalNewline(joinEncoded(text)),
-  );
+  const trivial = trivialMerge(texts);
+  if (trivial !== null) return trivial;
   const merging = new TextMerger(path, bySentences);
-  merging.merge({ base: was!, earlier: one!, later: other! });
-  return withMergedEnding(merging.result(), { base, earlier, later });
+  merging.merge(mapVersions(texts, (text) => withFinalNewline(joinEncoded(text))));
+  return withMergedEnding(merging.result(), texts);
 }
 
 /**
@@ -100,7 +101,7 @@ class TextMerger extends UnitMerger {
   }
 
   protected writeEdits(base: Lines, earlier: string, later: string): void {
-    const merged = mergeUnit(base.join(''), earlier, later, this.prose);
+    const merged = mergeUnit({ base: base.join(''), earlier, later }, this.prose);
     if (merged === null) this.clash(later, earlier);
     else this.keep(merged);
   }
@@ -151,8 +152,9 @@ class TextMerger extends UnitMerger {
     const [one, other] = [outlineBlockText(earlier), outlineBlockText(later)];
     if (holds(other, one)) return this.keep(other);
     if (holds(one, other)) return this.keep(one);
-    if (!canMergeChildBlocks(later.unit, this.prose) || !holds(later.unit, earlier.unit))
-      return this.clash(other, one);
+    // Two blocks become one with the children of both only in prose, and for INI sections.
+    const canUnite = this.prose || SECTION.test(later.unit);
+    if (!canUnite || !holds(later.unit, earlier.unit)) return this.clash(other, one);
     this.keep(later.unit);
     this.mergeInserted(earlier.parts, later.parts);
   }
@@ -254,14 +256,6 @@ const WITHIN = 1_000;
  */
 function isOpeningFence(unit: string): boolean {
   return FENCE.test(unit) || BEGIN.test(unit);
-}
-
-/**
- * Checks whether two inserted blocks that both start with this unit may be merged into one block
- * with the children of both. True in prose, and for INI sections.
- */
-function canMergeChildBlocks(unit: string, prose: boolean): boolean {
-  return prose || SECTION.test(unit);
 }
 
 /** For each unit, the index of the unit that it belongs to; -1 if there is none. */

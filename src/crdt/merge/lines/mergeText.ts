@@ -140,7 +140,7 @@ class TextMerger extends UnitMerger {
 
   protected writeEdits(units: Units, earlier: string, later: string): void {
     const base = units.join('');
-    const merged = mergeUnit(base, earlier, later, this.syntax.prose && !this.isByLines);
+    const merged = mergeUnit({ base, earlier, later }, this.syntax.prose && !this.isByLines);
     const isOneSided = earlier === base || later === base;
     if (merged !== null && (isOneSided || !isTickOfReplacedTask({ base, earlier, later })))
       return this.keep(merged);

@@ -3,6 +3,7 @@
  * indentation, the bullet, the check box, or words that are far enough apart in a sentence.
  */
 import { diffStringLists } from '../../diff/myers.js';
+import type { ThreeWay } from '../common/merged.js';
 import { collapseWhitespace } from '../common/units.js';
 
 /** Two edits of one sentence are independent if this many unchanged words are between them. */
@@ -13,9 +14,7 @@ const PARTS = /^(\s*)((?:[-*+\u2022]|\d+[.)])\s+)?(\[[ xX]\]\s+)?([^]*)$/;
 
 /** Null for a conflict. */
 export function mergeUnit(
-  base: string,
-  earlier: string,
-  later: string,
+  { base, earlier, later }: ThreeWay<string>,
   prose: boolean,
 ): string | null {
   if (earlier === base || earlier === later) return later;

@@ -3,6 +3,7 @@
  * bracket or tag around it, the line that is indented less, the first line of its paragraph, or its
  * heading. Most merges need only the lines, so all else is computed at its first use.
  */
+import { Counts } from '../../../core/counts.js';
 import { linesOf } from '../../diff/lines.js';
 import { joinEncoded, splitEncoded } from '../common/encoded.js';
 import { delimitersIn, FENCE_NAME } from './delimiters.js';
@@ -28,7 +29,7 @@ export class Outline {
   #parents: Int32Array | undefined;
   #starts: Int32Array | undefined;
   #costs: Int32Array | undefined;
-  #counts: Map<string, number> | undefined;
+  #counts: Counts | undefined;
   #keys: ReadonlySet<string | undefined> | undefined;
 
   constructor(
@@ -50,11 +51,8 @@ export class Outline {
 
   /** The number of lines with the same wording. */
   count(line: string): number {
-    if (this.#counts === undefined) {
-      const counts = (this.#counts = new Map<string, number>());
-      for (const each of this.lines.map(wordingOf)) counts.set(each, (counts.get(each) ?? 0) + 1);
-    }
-    return this.#counts.get(wordingOf(line)) ?? 0;
+    this.#counts ??= new Counts().addAll(this.lines.map(wordingOf));
+    return this.#counts.of(wordingOf(line));
   }
 
   hasKey(key: string): boolean {

@@ -1,4 +1,5 @@
 /** Finds the columns and rows of a table's base in one side's version of it. */
+import { getOrInsert, compareStrings } from '../../../core/collections.js';
 import { Pairing, type Likeness } from '../common/pairing.js';
 import { countShared } from '../common/units.js';
 import { valueAt, type Row, type Table } from './table.js';
@@ -110,11 +111,13 @@ function columnLikeness(
   const labelled = new Map<Table, readonly (readonly [label: string, row: Row])[]>();
   const rowsOf = (table: Table, version: 0 | 1) => {
     const first = isHeaded ? [] : [table.header];
-    const all = () =>
-      [...first, ...dataRowsOf(table)].map((row) => [labelOf(row, version), row] as const);
     // Sorted, so that both versions give the same sample if one side has reordered the rows.
-    if (!labelled.has(table)) labelled.set(table, all().sort(byLabel).slice(0, SAMPLE_ROWS));
-    return labelled.get(table)!;
+    return getOrInsert(labelled, table, () =>
+      [...first, ...dataRowsOf(table)]
+        .map((row) => [labelOf(row, version), row] as const)
+        .sort(([one], [other]) => compareStrings(one, other))
+        .slice(0, SAMPLE_ROWS),
+    );
   };
   const labelOf = (row: Row, version: 0 | 1): string =>
     known.map((pair) => valueAt(row, pair[version].at)).join('\0');
@@ -131,10 +134,6 @@ function columnLikeness(
     if (before.length === 0) return base.at === side.at ? 1 : 0;
     return equal > 0 && equal >= RENAMED_SHARE_MIN * comparable ? equal / comparable : 0;
   };
-}
-
-function byLabel([one]: readonly [string, Row], [other]: readonly [string, Row]): number {
-  return one === other ? 0 : one < other ? -1 : 1;
 }
 
 export function dataRowsOf({ rows, header, isMarkdown }: Table): readonly Row[] {

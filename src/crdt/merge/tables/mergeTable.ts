@@ -294,7 +294,8 @@ class RowWriter {
     if (earlier.value === before) return taken('later');
     if (later.value === before) return taken('earlier');
     const isProse = this.tables.base.isMarkdown;
-    const value = isProse ? mergeUnit(before, earlier.value, later.value, true) : null;
+    const values = { base: before, earlier: earlier.value, later: later.value };
+    const value = isProse ? mergeUnit(values, true) : null;
     if (value === null) return taken(this.winner);
     return { cell: { text: ` ${value} `, value }, side: 'later' };
   }
