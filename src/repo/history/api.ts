@@ -7,6 +7,7 @@ export {
   commitsBeyond,
   commitsNewestFirst,
   countCommitsBeyond,
+  commonFrontier,
   frontierAtTime,
   frontierNow,
   includes,

@@ -14,8 +14,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { decodeText } from '../../core/text/textForm.js';
 import type { Value } from '../../crdt/value.js';
-import type { CommitRef, Frontier } from '../../repo/history/api.js';
-import { commonFrontier } from '../../repo/history/frontier.js';
+import { commonFrontier, type CommitRef, type Frontier } from '../../repo/history/api.js';
 import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {

@@ -2,8 +2,7 @@
 import { WnError } from '../../core/errors.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { CommitRef } from '../../repo/history/api.js';
-import { commitsOfChange } from '../../repo/history/change.js';
+import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isWriteEffect } from '../../repo/strong/api.js';
