@@ -27,8 +27,6 @@ export interface LiveProblem {
   readonly sinceMs: number;
 }
 
-/** Receives a problem that is new or has a new message, and null when one is solved. */
-
 export class LiveProblems {
   private readonly problems = new Map<string, LiveProblem>();
   private readonly listeners = new Listeners<[LiveProblem | null]>();
@@ -61,7 +59,10 @@ export class LiveProblems {
     this.listeners.notify(this.problems.get(key) ?? null);
   }
 
-  /** Returns a function that stops the calls. */
+  /**
+   * The listener gets a problem that is new or has a new message, and null when one is solved.
+   * Returns a function that stops the calls.
+   */
   readonly listen = this.listeners.add;
 }
 
