@@ -42,6 +42,23 @@ export function fromHex(hex: string): Uint8Array {
   return Buffer.from(hex, 'hex');
 }
 
+/** Like `fromHex`, into `bytes` from `start` on. For short texts, this loop is several times as fast. */
+export function writeHex(hex: string, bytes: Uint8Array, start = 0): Uint8Array {
+  for (let digit = 0, at = start; digit < hex.length; digit += 2, at++) {
+    const high = hex.charCodeAt(digit);
+    const low = hex.charCodeAt(digit + 1);
+    // Letters have bit 6 set, and 'a' ends in 1.
+    bytes[at] = (((high & 15) + 9 * (high >> 6)) << 4) | ((low & 15) + 9 * (low >> 6));
+  }
+  return bytes;
+}
+
+/** The same as `toHex(utf8(text))`, without a buffer of its own for a short text. */
+export function utf8Hex(text: string): string {
+  if (3 * text.length > shortRoom.length) return toHex(utf8(text));
+  return shortRoom.hexSlice(0, shortRoom.write(text));
+}
+
 /** With more, the ids of a large change would stay long enough to reach V8's old generation. */
 const IDS_CACHED_MAX = 512;
 

@@ -56,6 +56,8 @@ export class View {
   private readonly listed = new Map<string, readonly ShownSibling[]>();
   /** Cache of lookups by folder and name, for names that only one worknode has. */
   private readonly single = new RecentCache<string, ShownSibling>(NAMES_CACHED_MIN);
+  /** The entries of folders, which each look-up of a worknode below them needs. */
+  private readonly folders = new Map<NodeId, ViewEntry | null>();
   private shape = -1;
   private hasFormerTexts: boolean | null = null;
 
@@ -77,7 +79,7 @@ export class View {
 
   refresh(): void {
     this.hasFormerTexts = null;
-    this.listed.clear();
+    this.forgetFolders();
     this.single.clear();
   }
 
@@ -87,6 +89,7 @@ export class View {
    */
   forgetFolders(): void {
     this.listed.clear();
+    this.folders.clear();
   }
 
   /** Clears the cached folders after any folder has changed. */
@@ -196,7 +199,8 @@ export class View {
     if (node === this.root) return null;
     const { placed, shown } = this.fold.node(node);
     if (!shown || placed === null) return null;
-    const above = placed.parent === this.root ? null : this.entryOf(placed.parent);
+    this.forgetOld();
+    const above = getOrInsert(this.folders, placed.parent, () => this.entryOf(placed.parent));
     // Only a malicious op puts a worknode into a file or a link. It isn't shown anywhere.
     if (above === null ? placed.parent !== this.root : above.type !== 'folder') return null;
     const folder = above === null ? [this.root] : above.united;
@@ -213,9 +217,12 @@ export class View {
 
   /** Every entry below a folder, sorted by name, parents before children. */
   *walk(path = ''): Iterable<ViewEntry> {
-    for (const child of this.children(path) ?? []) {
-      yield child;
-      if (child.type === 'folder') yield* this.walk(child.path);
+    const waiting = this.children(path)?.toReversed() ?? [];
+    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+      yield next;
+      if (next.type !== 'folder') continue;
+      for (const shown of this.list(next.united).toReversed())
+        waiting.push(entry(next.path, shown));
     }
   }
 

@@ -109,6 +109,22 @@ describe('tree, with a change of many files', () => {
     assert.deepEqual((await ann.work.status()).changes, []);
   });
 
+  it('leaves a file alone that the user saves into a new folder between two batches', async () => {
+    const world = await World.begin(1, 2);
+    const [ann, bea] = [world.device(0), world.device(1)];
+    saveTasks(world, ann, FILES_PER_BATCH + 10, 1);
+    await ann.work.commit({ message: null });
+    const { dir } = bea.work;
+    const writeAll = dir.writeAll.bind(dir);
+    dir.writeAll = (files) => {
+      if (files.some(({ path }) => path === 'tasks/0.md')) bea.files.save('tasks/99.md', 'Mine.');
+      return writeAll(files);
+    };
+    await world.sync(bea, ann);
+    assert.deepEqual(bea.files.all(), { ...ann.files.all(), 'tasks/99.md': 'Mine.' });
+    assert.equal((await bea.work.treeState()).entries.has('tasks/99.md'), false);
+  });
+
   it('bases later edits on the large commit, also on a device that has just joined', async () => {
     const world = await World.begin(1, 2);
     const [ann, bea] = [world.device(0), world.device(1)];

@@ -16,6 +16,7 @@ import { newTextOps } from '../../src/tree/text/newText.js';
 import { parseSavedFile } from '../../src/tree/text/parseFile.js';
 import { renderDocumentAtPath } from '../../src/tree/text/renderFile.js';
 import { textOps } from '../../src/tree/text/textOps.js';
+import { lastChangeMs } from '../../src/tree/write/lastChange.js';
 import { isUpToDate } from '../../src/tree/write/upToDate.js';
 import type { Seeded } from '../sim/random.js';
 import { checkAtRest, treeOf } from '../simulation/agreement.js';
@@ -66,6 +67,7 @@ function foldedRows(replica: Replica): unknown {
   const records = nodes.map((node) => [
     node,
     toHex(encodeNode(fold.node(node))),
+    lastChangeMs(replica, node),
     opRefsOfNode(tables, node),
     [...newestOpRefsOfNode(tables, node)],
   ]);
@@ -180,6 +182,18 @@ describe('tree, with new files', () => {
           if (random.chance(0.6)) draft.add({ op: 'field', node, path, type, arg });
           else draft.add({ op: 'text', node, base: null, runs: typed, tombstones });
         }
+      }
+      // Each order of the ops that decide between a text and a whole content.
+      const contentOps = (node: string): Op[] => [
+        { op: 'field', node, path: [ATTRIBUTE.body], type: 0, arg: [[], new Uint8Array(1)] },
+        { op: 'field', node, path: [ATTRIBUTE.format], type: 0, arg: [[], 'whole'] },
+        { op: 'field', node, path: [ATTRIBUTE.format], type: 0, arg: [[], 'text'] },
+        { op: 'text', node, base: null, runs: [[0, 'Text.']], tombstones: false },
+      ];
+      for (let number = 0; number < 5 ** 3; number++) {
+        const ops = contentOps(draft.create(replica.root, `whole-${number}.md`, 'file'));
+        for (const digit of number.toString(5).padStart(3, '0'))
+          if (digit !== '4') draft.add(ops[Number(digit)]!);
       }
       const node = draft.create(replica.root, 'wide.md', 'file');
       for (let count = 0; count < 70; count++)

@@ -33,7 +33,7 @@ class CborWriter {
     this.written = 0;
     this.writeRaw(prefix);
     this.write(value);
-    const result = look(this.room.subarray(0, this.written));
+    const result = look(new Uint8Array(this.view.buffer, 0, this.written));
     if (this.room.length > CBOR_BUFFER_BYTES_KEPT) {
       this.use(Buffer.allocUnsafeSlow(CBOR_BUFFER_BYTES_KEPT));
     }
@@ -176,7 +176,12 @@ const WRITER = new CborWriter();
 const NOTHING = new Uint8Array(0);
 
 export function writeCanonical(value: Canonical): Uint8Array {
-  return WRITER.writeBehind(NOTHING, value, (bytes) => Buffer.from(bytes));
+  return WRITER.writeBehind(NOTHING, value, (bytes) => {
+    // `Buffer.from` would take longer to find out what it got, and clear large memory first.
+    const copy = Buffer.allocUnsafe(bytes.length);
+    copy.set(bytes);
+    return copy;
+  });
 }
 
 /** Encodes a value after `prefix` and passes both to `consume` without copying them. */

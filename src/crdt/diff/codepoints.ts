@@ -19,9 +19,7 @@ export function countCodePoints(text: string): number {
 
 /** Undefined for text with a lone surrogate, which UTF-8 can't represent. */
 export function countCodePointsIfWellFormed(text: string): number | undefined {
-  if (!SURROGATE.test(text)) return text.length;
-  // With the flag `u`, the halves of a pair don't match.
-  return /[\ud800-\udfff]/u.test(text) ? undefined : countCodePoints(text);
+  return text.isWellFormed() ? countCodePoints(text) : undefined;
 }
 
 /**

@@ -37,10 +37,10 @@ export async function retryWhileHeld<T>(change: () => T | Promise<T>): Promise<T
 }
 
 /** Blocks the thread while it waits. */
-export function retryWhileHeldSync<T>(change: () => T): T {
+export function retryWhileHeldSync<T>(change: (retries: number) => T): T {
   for (let retries = 0; ; retries++) {
     try {
-      return change();
+      return change(retries);
     } catch (error) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, delayAfter(error, retries));
     }

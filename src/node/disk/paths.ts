@@ -16,7 +16,8 @@ const PLAIN_NAME = /^[\w.~ -]+$/;
 export function checkRelativePath(path: string): void {
   const bad =
     NOT_INSIDE.test(path) ||
-    !isWellFormed(path) ||
+    // A lone surrogate would be written as U+FFFD, and so name another file.
+    !path.isWellFormed() ||
     (SYSTEM.files.hasDriveLetters && NOT_ON_WINDOWS.test(path));
   if (bad) throw new WnError('invalid', `not a path inside the folder: ${JSON.stringify(path)}`);
 }
@@ -25,11 +26,6 @@ export function checkRelativePath(path: string): void {
 export function checkLastPathPart(path: string, parent: string): void {
   const name = parent === '' ? path : path.slice(parent.length + 1);
   if (name.startsWith('.') || !PLAIN_NAME.test(name)) checkRelativePath(path);
-}
-
-/** False for a lone surrogate, which would be written as U+FFFD and so name another file. */
-function isWellFormed(path: string): boolean {
-  return (path as string & { isWellFormed(): boolean }).isWellFormed(); // ES2024, in Node 20
 }
 
 /** The folder that holds `path`; '' for the root itself. */

@@ -48,7 +48,8 @@ export class AppendOnlyTree {
     for (let node = this.#node(root); ;) {
       const entry = node.countBelow(key, true) - 1;
       if (entry < 0) return undefined;
-      if (node.tag(entry) === TAG.child) node = this.#node(node.pointer(entry));
+      if (node.tag(entry) === TAG.child)
+        node = node.children[entry] ??= this.#node(node.pointer(entry));
       else return node.compare(entry, key) === 0 ? this.value(node, entry) : undefined;
     }
   }

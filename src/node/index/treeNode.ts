@@ -25,6 +25,8 @@ export interface Pointer {
 
 export class TreeNode {
   readonly count: number;
+  /** The children that a search has read, by entry. */
+  readonly children: (TreeNode | undefined)[] = [];
   /** The offset of each entry, and the end of the last. */
   readonly #starts: number[] = [0];
 

@@ -443,7 +443,8 @@ class DiskWorkDir implements WorkDir {
         if (old !== null) prepareToReplace(target, path);
         const saved = old === null ? null : this.#save(target, saveAs);
         // Checks before each attempt, since the program that holds the file may be saving it.
-        return retryWhileHeldSync(() => {
+        return retryWhileHeldSync((retries) => {
+          if (old !== null || retries > 0) this.#locate(path);
           this.#expectFolder(path, folder);
           if (!isFileUnchanged(over, this.stat(path))) {
             if (saved !== null) fs.unlinkSync(saved);
@@ -540,7 +541,6 @@ class DiskWorkDir implements WorkDir {
 
   /** Throws unless the folder of `path` is still the one that got the new content. */
   #expectFolder(path: Path, folder: fs.Stats | undefined): void {
-    this.#locate(path);
     if (workfile.hasSameInode(folder, workfile.lstatIfExists(this.#absolute(parentOf(path)))))
       return;
     throw new WnError('busy', `the folder of '${path}' was replaced just now; it was left alone`, {

@@ -146,7 +146,8 @@ export class FieldSummaryWriter {
     const start = text === null ? '' : bufferOf(text).toString('latin1', 0, FRONT_MATTER_BYTES_MAX);
     const op = fields.find(({ path }) => path[0] === STATUS_PATH[0]);
     const write = op?.type === register.number ? register.decode(op.arg, stampLog(file.at)) : null;
-    this.put(id, file, namesIn(start, fields), plainStatus(write?.value));
+    const hasBody = fields.some(({ path }) => path[0] === ATTRIBUTE.body);
+    this.put(id, file, hasBody ? UNKNOWN : namesIn(start, fields), plainStatus(write?.value));
   }
 
   private put(id: NodeId, place: Placement, names: string, status: string | null): void {

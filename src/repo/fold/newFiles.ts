@@ -3,8 +3,8 @@ import { orNull } from '../../core/errors.js';
 import type { StampedOp } from '../../core/model/commit.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type Op } from '../../core/model/op.js';
+import { register } from '../../crdt/register.js';
 import { fieldTypeByNumber } from '../../crdt/registry.js';
-import { measureTextRuns } from '../../crdt/text/op.js';
 import type { NewFile, NewFileOp } from '../index/newFiles.js';
 import type { LogNumber } from '../index/records.js';
 import { RUN_TOUCHES_MAX } from '../index/touches.js';
@@ -38,6 +38,7 @@ export function firstOpsOf(
       if (text === null) break;
     } else break;
   }
+  if (mayHideContent(fields, text, own)) return { ops: [ops[start]!], text: null, fields: [] };
   return { ops: ops.slice(start, start + count), text, fields };
 }
 
@@ -57,15 +58,20 @@ export function newFileOf(
   return { at, parent, name, log, seq, offset, ops };
 }
 
-/** A whole content isn't for a short record: it may be long, and may conflict with a text. */
+/** True unless the file has only a text, or only a whole content. See `hiddenText.ts`. */
+function mayHideContent(fields: readonly FieldOp[], text: string | null, own: LogId): boolean {
+  const format = fields.find(({ path }) => path[0] === ATTRIBUTE.format);
+  if (format === undefined) return fields.some(({ path }) => path[0] === ATTRIBUTE.body);
+  if (text !== null || format.type !== register.number) return true;
+  return register.decode(format.arg, own).value !== 'whole';
+}
+
 function isFirstWrite(
   { path, type, arg }: FieldOp,
   before: readonly FieldOp[],
   own: LogId,
 ): boolean {
-  const [name] = path;
-  if (path.length > 1 || name === ATTRIBUTE.body || name === ATTRIBUTE.format) return false;
-  if (before.some((other) => other.path[0] === name)) return false;
+  if (path.length > 1 || before.some((other) => other.path[0] === path[0])) return false;
   return orNull(() => fieldTypeByNumber(type)?.decode(arg, own)) != null;
 }
 
@@ -74,5 +80,5 @@ export function insertedText(op: Op & { op: 'text' }, position: number): string 
   const { runs, tombstones, instead = [] } = op;
   const [at, what] = runs[0] ?? [];
   if (tombstones || instead.length > 0 || runs.length !== 1 || at !== position) return null;
-  return typeof what === 'string' && measureTextRuns(runs) !== undefined ? what : null;
+  return typeof what === 'string' && what !== '' && what.isWellFormed() ? what : null;
 }

@@ -85,6 +85,8 @@ export interface NodeRecord {
   readonly kids: number;
   /** State from the strong log. `fields` already includes it. */
   readonly strong: StrongNode | null;
+  /** The time of the content, if it is known without reading the ops: from a short record. */
+  readonly contentMs: number | null;
 }
 
 export const EMPTY_NODE: NodeRecord = {
@@ -102,6 +104,7 @@ export const EMPTY_NODE: NodeRecord = {
   conflict: false,
   kids: 0,
   strong: null,
+  contentMs: null,
 };
 
 /**
@@ -124,6 +127,7 @@ export function copyNodeWith(node: NodeRecord, change: Partial<NodeRecord>): Nod
     conflict: change.conflict ?? node.conflict,
     kids: change.kids ?? node.kids,
     strong: change.strong === undefined ? node.strong : change.strong,
+    contentMs: change.contentMs ?? null, // any change may outdate it
   };
 }
 
@@ -241,6 +245,7 @@ function foldNewFile({ at, parent, name, seq, offset, ops }: NewFile): NodeRecor
     document,
     updated,
     shown: true,
+    contentMs: ops.findLast((op) => op[0] !== null)?.[0] ?? null,
   });
 }
 
@@ -270,6 +275,7 @@ export function decodeNode(bytes: Uint8Array): NodeRecord {
     conflict: parts[11] === true,
     kids: asUint(parts[12], 'kids'),
     strong: STRONG_NODE.decode(parts[13]),
+    contentMs: null,
   };
 }
 

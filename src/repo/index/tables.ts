@@ -3,8 +3,8 @@
  * hex, and their first byte selects the table. This file has the key layouts. The whole index can
  * be rebuilt from the logs.
  */
-import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { getOrInsert, pushTo } from '../../core/collections.js';
+import { fromHex, toHex, utf8Hex, writeHex } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import type { Codec } from '../../core/encoding/codec.js';
 import type { ClaimKey } from '../../core/model/claimMark.js';
@@ -111,9 +111,9 @@ const uint = (value: number, bytes: number): string => {
 const SEQ_BYTES = 6;
 
 export const key = {
-  meta: (name: string): Key => TABLE.meta + toHex(utf8(name)),
+  meta: (name: string): Key => TABLE.meta + utf8Hex(name),
   /** A note about running processes. A restored copy of the index drops these. */
-  untilReboot: (name: string): Key => TABLE.meta + toHex(utf8(`boot/${name}`)),
+  untilReboot: (name: string): Key => TABLE.meta + utf8Hex(`boot/${name}`),
   log: (log: LogId): Key => TABLE.log + log,
   /** A block of commits, by its first seq. */
   commits: (log: LogNumber, seq: number): Key => TABLE.commit + uint(log, 4) + uint(seq, SEQ_BYTES),
@@ -176,13 +176,12 @@ export const key = {
   /** The same by claim; each key continues with a worknode. The zero byte completes a bucket. */
   lateNodesOf: (claim: ClaimKey): Key => `${TABLE.lateNodes}${claim}00`,
   node: (node: NodeId): Key => TABLE.node + node,
-  child: (parent: NodeId, name: string): Key => TABLE.child + parent + toHex(utf8(name)),
+  child: (parent: NodeId, name: string): Key => TABLE.child + parent + utf8Hex(name),
   children: (parent: NodeId): Key => TABLE.child + parent,
   /** `fold/fieldSummaries.ts` has the rest of these keys. */
   summariesIn: (parent: NodeId): Key => TABLE.summary + parent,
   /** A name that several visible worknodes of a folder share. */
-  namesakes: (parent: NodeId, name: string): Key =>
-    `${TABLE.namesakes}${parent}${toHex(utf8(name))}`,
+  namesakes: (parent: NodeId, name: string): Key => `${TABLE.namesakes}${parent}${utf8Hex(name)}`,
   /** A run of ops on a worknode, by the time of the first one. */
   touches: (node: NodeId, time: bigint, log: LogNumber): Key =>
     TABLE.touch + node + hlcToHex(time) + uint(log, 4),
@@ -227,8 +226,7 @@ export const key = {
   formerTexts: (node: NodeId): Key => TABLE.formerText + node,
   placesIn: (parent: NodeId): Key => TABLE.place + parent,
   /** Followed by a worknode that has had this place. */
-  placesNamed: (parent: NodeId, name: string): Key =>
-    `${TABLE.place}${parent}${toHex(utf8(name))}00`,
+  placesNamed: (parent: NodeId, name: string): Key => `${TABLE.place}${parent}${utf8Hex(name)}00`,
   /** A block of autosaves, by its first seq. */
   autosaves: (log: LogNumber, seq: number): Key =>
     TABLE.autosave + uint(log, 4) + uint(seq, SEQ_BYTES),
@@ -284,14 +282,7 @@ const keyRooms: Uint8Array[] = [];
 /** Like `fromHex`, but valid only until the next call. A new buffer costs as much as the search. */
 function briefBytesOf(at: Key): Uint8Array {
   if (at.length > 2 * INDEX_KEY_BYTES_MAX) return fromHex(at);
-  const bytes = (keyRooms[at.length >> 1] ??= new Uint8Array(at.length >> 1));
-  for (let index = 0; index < bytes.length; index++) {
-    const high = at.charCodeAt(2 * index);
-    const low = at.charCodeAt(2 * index + 1);
-    // Letters have bit 6 set, and 'a' ends in 1.
-    bytes[index] = (((high & 15) + 9 * (high >> 6)) << 4) | ((low & 15) + 9 * (low >> 6));
-  }
-  return bytes;
+  return writeHex(at, (keyRooms[at.length >> 1] ??= new Uint8Array(at.length >> 1)));
 }
 
 /** The smallest key greater than every key that starts with `prefix`. */
@@ -518,7 +509,8 @@ export class Tables {
   }
 
   private *changesOf(keys: readonly Key[]): Iterable<readonly [Uint8Array, Uint8Array | null]> {
-    for (const at of keys) yield [fromHex(at), this.changed.get(at) ?? null];
+    for (const at of keys)
+      yield [writeHex(at, Buffer.allocUnsafe(at.length >> 1)), this.changed.get(at) ?? null];
   }
 
   /**

@@ -214,7 +214,11 @@ const PACKED_RUN = record('run', {
 export const RUN_CODEC: Codec<CommitRun> = {
   encode: ({ payloads, ...run }) => {
     const lengths = payloads.map(({ byteLength }) => byteLength);
-    return PACKED_RUN.encode({ ...run, lengths, content: concat(payloads) });
+    return PACKED_RUN.encode({
+      ...run,
+      lengths,
+      content: payloads.length === 1 ? payloads[0]! : concat(payloads),
+    });
   },
   decode: (value) => {
     const { lengths, content, ...run } = PACKED_RUN.decode(value);

@@ -91,6 +91,11 @@ export interface FileSystemNameTraits {
   readonly normalises: boolean;
 }
 
+/** Whether two different names can be the same on this file system. */
+export function mayFoldNames({ caseInsensitive, normalises }: FileSystemNameTraits): boolean {
+  return caseInsensitive || normalises;
+}
+
 /**
  * A key that is equal for names which this file system may treat as the same. In doubt it is equal
  * (`ß` and `SS`): a needless `~` suffix is better than an overwritten file.
@@ -162,11 +167,13 @@ export function baseName(path: string): string {
 
 /** Why no worknode may be at this path, because of its depth or a name; null if one may. */
 export function whyUnsafePath(path: string): string | null {
-  return whyBadPath(path, whyKnownNameUnsafe);
+  const slash = path.lastIndexOf('/');
+  if (slash <= 0) return whyBadPath(path, whyUnsafeName);
+  // With a harmless name in place of the last, all files of a folder share one check.
+  return whyFolderUnsafe(`${path.slice(0, slash)}/a`) ?? whyUnsafeName(path.slice(slash + 1));
 }
 
-/** The files of a folder come one after the other, and all their paths have its name. */
-const whyKnownNameUnsafe = memoize(256, whyUnsafeName);
+const whyFolderUnsafe = memoize(256, (path: string) => whyBadPath(path, whyUnsafeName));
 
 /** Why no new worknode should be made at this path; null if one may. */
 export function whyBadPath(path: string, whyName = whyBadName): string | null {

@@ -2,7 +2,7 @@
  * A path of the working directory, as it was when the file last matched its worknode. Every command
  * reads all entries, so their packed form is made for speed. `state.ts` stores them.
  */
-import { cachedFromHex, toHex } from '../../core/bytes.js';
+import { cachedFromHex, toHex, writeHex } from '../../core/bytes.js';
 import {
   asArray,
   asUint,
@@ -96,12 +96,14 @@ export function packEntry(entry: TreeEntry): Buffer {
     (privacy?.isPrivate === true ? PACKED_FLAG_BITS.private : 0) |
     (privacy?.hasOwnMode === true ? PACKED_FLAG_BITS.ownMode : 0) |
     (entry.invalid ? PACKED_FLAG_BITS.invalid : 0);
-  bytes.write(entry.node + entry.hash, 1, 'hex');
+  writeHex(entry.node, bytes, 1);
+  writeHex(entry.hash, bytes, 17);
   if (stamp !== null) {
-    const { size, mtimeMs, ctimeMs, birthtimeMs, ino } = stamp;
-    [size, mtimeMs, ctimeMs, birthtimeMs, ino].forEach((value, index) =>
-      bytes.writeDoubleLE(value, PACKED_STAT_OFFSET + index * 8),
-    );
+    bytes.writeDoubleLE(stamp.size, PACKED_STAT_OFFSET);
+    bytes.writeDoubleLE(stamp.mtimeMs, PACKED_STAT_OFFSET + 8);
+    bytes.writeDoubleLE(stamp.ctimeMs, PACKED_STAT_OFFSET + 16);
+    bytes.writeDoubleLE(stamp.birthtimeMs, PACKED_STAT_OFFSET + 24);
+    bytes.writeDoubleLE(stamp.ino, PACKED_STAT_OFFSET + 32);
   }
   bytes.writeUInt16LE(pathBytes, PATH_LENGTH_OFFSET);
   bytes.writeUInt32LE(baseBytes, BASE_LENGTH_OFFSET);

@@ -67,8 +67,8 @@ const LARGE_ENTRY_BYTES = 250;
 const UNPACKED_ENTRIES_MAX = 4_096;
 /** A much longer record would outgrow the encoder's buffer, and leave several copies as garbage. */
 const PACKED_ENTRIES_PER_RECORD = 512;
-/** About 5,000 files. Fewer take little memory unpacked, and are found faster. */
-const LONG_WRITE_JOURNAL_BYTES = 2 * 1024 * 1024;
+/** About 15,000 files. Fewer take little memory unpacked, and are found faster. */
+const LONG_WRITE_JOURNAL_BYTES = 6 * 1024 * 1024;
 
 /** Forgets which files wn wrote, so that they can be compared with the workspace's again. */
 export async function removeTreeState(storage: Storage): Promise<void> {

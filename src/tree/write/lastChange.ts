@@ -17,7 +17,8 @@ export const MERGE_DELAY_MS = 1_000;
 /** In milliseconds since 1970. Equal on all devices that have the same commits. */
 export function lastChangeMs(replica: Replica, node: NodeId): number {
   const { history, view } = replica;
-  const { touches, strong, created } = view.record(node);
+  const { touches, strong, created, contentMs: knownMs } = view.record(node);
+  if (knownMs !== null) return knownMs;
   const sides: { readonly ref: CommitRef; readonly ms: number }[] = [];
   const isKnown = (other: CommitRef): boolean =>
     sides.some(({ ref }) =>

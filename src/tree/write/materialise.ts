@@ -44,7 +44,7 @@ import { removeFiles, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
 import { readStrongSentFiles, sentSuccessors } from '../text/strongSentFiles.js';
 import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
-import { type SkippedPath, byPath } from '../paths/names.js';
+import { byPath, mayFoldNames, parentPath, type SkippedPath } from '../paths/names.js';
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
 import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batches.js';
 import { settingOf } from '../../repo/config/api.js';
@@ -223,10 +223,15 @@ async function writeNodes(input: WritePlanInput, dirty: readonly NodeId[]): Prom
     if (dirty.length <= ITEMS_PER_STEP) return;
     await replica.progress.step('writing', outcome.written + written, dirty.length);
   };
+  // The folders that earlier batches made. If another program saves a file there first, the write
+  // refuses, and the next attempt looks at the disk.
+  const newFolders = new Set<string>();
+  const isFree = (path: string): boolean =>
+    newFolders.has(parentPath(path)) && !state.entries.has(path) && !mayFoldNames(input.dir.traits);
   for (const targets of await targetBatches(input, dirty)) {
     const modes = new PrivacyUpdate(input);
     await modes.close(targets);
-    const plan = (): WritePlan => makeWritePlan(input, targets, sent);
+    const plan = (): WritePlan => makeWritePlan({ ...input, isFree }, targets, sent);
     // The plan reads the files that it would replace.
     const isLong =
       targets.size > 2 * FILES_PER_BATCH ||
@@ -238,6 +243,8 @@ async function writeNodes(input: WritePlanInput, dirty: readonly NodeId[]): Prom
       step,
     );
     upToDate = upToDate.concat(await carryOut(pass));
+    for (const { entry, from, writes } of pass.free)
+      if (entry.type === 'folder' && from === null && writes) newFolders.add(entry.path);
     // A file that couldn't follow its moved folder needs its own mark, since the folder's is removed.
     for (const path of pass.faults.keys()) {
       const node = state.entries.get(path)?.node;

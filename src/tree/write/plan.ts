@@ -17,6 +17,7 @@ import { contentWithEditsLostByRename, mergeEdits } from './mergeEdits.js';
 import {
   whyUnsafePath,
   whyBadLinkTarget,
+  mayFoldNames,
   nameCollisionKey,
   isBelowAnyFolder,
   linkStaysInWorkspace,
@@ -56,6 +57,8 @@ export interface WritePlanInput {
   readonly beforeChange?: ((paths: readonly string[]) => Promise<void>) | undefined;
   /** If set, no edit is merged into a file, since a version may be older than the edit's base. */
   readonly isExact?: boolean;
+  /** True for a path at which the caller expects nothing, so that the plan needn't look. */
+  readonly isFree?: (path: string) => boolean;
   readonly nowMs: () => number;
   readonly replica: Replica;
   readonly dir: WorkDir;
@@ -106,6 +109,7 @@ export type WritePlan = ReturnType<typeof makeWritePlan>;
 export type PlanState = ReturnType<typeof begin>;
 
 function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFiles) {
+  const stat = (path: string) => (input.isFree?.(path) === true ? null : input.dir.stat(path));
   let replaced: ReplacedVersionsByNode | undefined;
   /** Paths that can't be read or written, and why. */
   const faults = new Map<string, string>();
@@ -118,7 +122,7 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
     targets,
     isUnsynced,
     /** Looks at each path only once. The write checks again that a new file's place is free. */
-    seenOnce: { stat: memoize(Infinity, (path: string) => input.dir.stat(path)) },
+    seenOnce: { stat: memoize(Infinity, stat) },
     omitted: new OmittedFolders(input.replica),
     /** Files to report as not syncing. */
     unsynced: unsyncedByChangedRules(input, targets, isUnsynced),
@@ -362,7 +366,7 @@ function isInvalid(path: string, shown: RenderedFile, schema: Schema): boolean {
   );
 }
 
-/** Front matter of this size is within all limits, and a plan keeps rendered texts up to a total. */
+/** Front matter of this size is within all limits, and a plan keeps rendered files up to a total. */
 const [SHORT_FIELDS_BYTES_MAX, KEPT_BYTES_MAX] = [16 * 1024, 4 * 1024 * 1024];
 
 /** Like `shown`, but may render the file again when it is written: all may not fit into memory. */
@@ -373,7 +377,7 @@ function withLazyBytes(
 ): RenderedNode {
   if (shown.type !== 'file') return shown;
   const { replica, keptBytes } = planning;
-  if (shown.base !== null && keptBytes + shown.size <= KEPT_BYTES_MAX) {
+  if (keptBytes + shown.size <= KEPT_BYTES_MAX) {
     planning.keptBytes += shown.size;
     return shown;
   }
@@ -553,7 +557,7 @@ function deferInMissingFolders(planning: PlanState): void {
 
 /** If this file system takes two names for the same, the first one gets the place. */
 function deferCaseCollisions({ dir, steps, staying }: PlanState): void {
-  if (!dir.traits.caseInsensitive && !dir.traits.normalises) return;
+  if (!mayFoldNames(dir.traits)) return;
   const taken = new Set<string>();
   for (const [node, { entry }] of [...steps]) {
     const folded = nameCollisionKey(entry.path, dir.traits);
