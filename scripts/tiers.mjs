@@ -60,7 +60,8 @@ export const TIERS = {
     files: [
       'test/system/@(attack|board|soak)/*.test.ts',
       'test/system/*.test.ts',
-      'test/system/!(attack|board|soak)/**/*.test.ts',
+      'test/system/@(schedule|copies)/*.test.ts',
+      'test/system/!(attack|board|soak|schedule|copies)/**/*.test.ts',
     ],
     moreWorkers: 2,
   },
