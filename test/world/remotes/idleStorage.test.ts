@@ -1,6 +1,6 @@
 /** The requests of real commands to a bucket. `test/live/pace.test.ts` runs the rules for whole days. */
 import assert from 'node:assert/strict';
-import { inWorld } from '../../world/load.js';
+import { inWorld } from '../load.js';
 
 const MINUTE_MS = 60_000;
 

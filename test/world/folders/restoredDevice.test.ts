@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { inWorld } from '../world/load.js';
-import type { SimMachine, SimWorld } from '../world/world.js';
-import { assertAlike, joinAt, shareFolder, WAYS, type Way } from '../world/folders/devices.js';
-import { DeviceImage } from '../world/folders/images.js';
+import { inWorld } from '../load.js';
+import type { SimMachine, SimWorld } from '../world.js';
+import { assertAlike, joinAt, shareFolder, WAYS, type Way } from './devices.js';
+import { DeviceImage } from './images.js';
 
 const SCHEMA = 'types:\n  note:\n    match: "*.md"\n    fields: { count: { type: counter } }\n';
 const note = (count: number, ...words: string[]): string =>

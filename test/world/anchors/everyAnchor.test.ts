@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { inWorld } from '../../world/load.js';
-import type { SimMachine, SimWorld } from '../../world/world.js';
+import { inWorld } from '../load.js';
+import type { SimMachine, SimWorld } from '../world.js';
 
 type Anchor = Awaited<ReturnType<SimMachine['serveAnchor']>>;
 
