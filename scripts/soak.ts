@@ -122,6 +122,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
         await runTests(tier, { SEED: `${seed}`, ALL_ROUNDS: '1', MEASURED: '' });
     },
   },
+  system: {
+    what: 'runs of the system tier with all rounds, scenarios, smoke tests and common planted bugs',
+    n: 1,
+    run: () => runTests(['--system'], { ALL_ROUNDS: '1', MEASURED: '' }),
+  },
   processes: {
     what: 'runs of the system tier in which every command is a process of the built wn',
     n: 1,

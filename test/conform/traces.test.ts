@@ -1,11 +1,12 @@
 /**
- * Replays recorded editing sessions with real repositories and compares the final text. Traces
- * added to the folder are included. Of sessions with several authors, only the beginning is
- * replayed; `npm run soak -- traces` replays them completely.
+ * Replays editing sessions with real repositories and compares the final text. `npm run soak -- seeds`
+ * adds the recorded ones, which `test/crdt/text` always replays without repositories. Of sessions with
+ * several authors, only the beginning is replayed; `npm run soak -- traces` replays them completely.
  */
 import assert from 'node:assert/strict';
 import { TextDocument } from '../../src/crdt/text/document.js';
 import { opsOf } from '../crdt/text/traceops.js';
+import { ALL_ROUNDS } from '../support/seed.js';
 import {
   GENERATED_TRACES,
   isConcurrent,
@@ -35,7 +36,7 @@ function beginningOf(trace: Trace, count: number): Trace {
 describe('editing traces through repositories', function () {
   this.timeout(REPLAY_TEST_MS);
 
-  for (const name of [...Object.keys(GENERATED_TRACES), ...traceNames()]) {
+  for (const name of [...Object.keys(GENERATED_TRACES), ...(ALL_ROUNDS ? traceNames() : [])]) {
     it(`${name} ends as recorded on every device, in view, file and a fold from scratch`, async () => {
       const whole = loadTrace(name);
       const trace = isConcurrent(whole) ? beginningOf(whole, CONCURRENT_MAX) : whole;

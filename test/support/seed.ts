@@ -9,9 +9,12 @@ export const SEED = Number(process.env['SEED'] ?? 1_000);
 
 fc.configureGlobal({ seed: SEED });
 
-/** Costly loops run a third of their rounds, and all of them in `npm run soak`. */
-export function rounds(all: number): number {
-  return process.env['ALL_ROUNDS'] === '1' ? all : Math.ceil(all / 3);
+/** True in `npm run soak -- seeds` and `npm run soak -- system`. */
+export const ALL_ROUNDS = process.env['ALL_ROUNDS'] === '1';
+
+/** Costly loops usually run only a part of their rounds, by default a third. */
+export function rounds(all: number, usual = Math.ceil(all / 3)): number {
+  return ALL_ROUNDS ? all : usual;
 }
 
 /** The same for a list of seeds. */

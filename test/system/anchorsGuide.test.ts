@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { discard, scratch } from '../support/device.js';
 import { ROOT } from '../support/program.js';
+import { rounds } from '../support/seed.js';
 import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { Network } from './support/namespaces.js';
@@ -18,7 +19,8 @@ const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/anchors.md'), 'utf8');
 const [SET_UP = '', REPLACE = ''] = GUIDE.split(/^## (?:Replace an anchor|A damaged anchor)$/m);
 const ANCHORS = ['a1', 'a2', 'a3'];
 const DEVICES = ['desk', 'lap'];
-const RACES = 20;
+/** Six races have each kind of change, with and without a pause. */
+const RACES = rounds(20, 6);
 const SYNC_WAIT_MS = 120_000;
 
 /** A comment says where a line is typed. It holds for the rest of its block, or until the next one. */

@@ -7,9 +7,12 @@ import { delimiter, dirname, join } from 'node:path';
 
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { environment, finished, ROOT } from '../support/program.js';
+import { ALL_ROUNDS } from '../support/seed.js';
 import { skip, whyNo } from '../support/skip.js';
 
 const NODE = process.env['NEWEST_NODE'] ?? '';
+/** These depend most on Node.js: signals, the loader, the addons, WebAssembly and both kinds of modules. */
+const USUAL_TESTS = '@(ctrlC|library|standalone)';
 
 describe('the newest Node.js', function () {
   this.timeout(900_000);
@@ -43,9 +46,10 @@ describe('the newest Node.js', function () {
     assert.match(warnings(), /Warning: seen/);
   });
 
-  it('passes the smoke tests without a warning', async () => {
+  it('passes smoke tests without a warning', async () => {
     // Not by `npm test`, which would build again while other tests use the build.
-    const mocha = start('node_modules/mocha/bin/mocha.js', 'test/smoke/*.test.ts');
+    const files = `test/smoke/${ALL_ROUNDS ? '*' : USUAL_TESTS}.test.ts`;
+    const mocha = start('node_modules/mocha/bin/mocha.js', files);
     const { status, stdout, stderr } = await finished(mocha);
     assert.equal(status, 0, stdout + stderr);
     assert.equal(warnings() + stderr, '');

@@ -1,18 +1,24 @@
 /**
- * Repeats scenarios with a process for each command. The other tiers run them all within one process.
- * That takes a fraction of the time, so only a third runs here, unless ALL_SCENARIOS is set.
+ * Repeats scenarios with a process for each command, which shows faults of the build. The other tiers
+ * run all scenarios within one process. `npm run soak -- system` repeats all that need no simulation.
  */
-import { crc32 } from 'node:zlib';
-
 import { runWithBuiltProgram } from '../scenarios/runner/built.js';
 import { needsSimulation, scenariosIn } from '../scenarios/runner/run.js';
+import { ALL_ROUNDS } from '../support/seed.js';
 
-/** By name, so that a new scenario doesn't change which others run. */
-const isChosen = (path: string): boolean =>
-  process.env['ALL_SCENARIOS'] !== undefined || crc32(path) % 3 === 0;
+/** Short scenarios that have many different commands between them. */
+const USUAL = [
+  'claims/tokens.txt',
+  'copies/backups.txt',
+  'copies/recovery-key.txt',
+  'history/undo.txt',
+  'rights/requests.txt',
+  'rights/tags.txt',
+  'strong/fields.txt',
+  'typing/quoted-hints.txt',
+];
 
 describe('the built program in the scenario', () => {
-  for (const path of scenariosIn('.').filter((each) => isChosen(each) && !needsSimulation(each))) {
-    it(path, () => runWithBuiltProgram(path));
-  }
+  const paths = ALL_ROUNDS ? scenariosIn('.').filter((path) => !needsSimulation(path)) : USUAL;
+  for (const path of paths) it(path, () => runWithBuiltProgram(path));
 });

@@ -7,6 +7,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { discard, scratch } from '../support/device.js';
 import { ROOT } from '../support/program.js';
+import { rounds } from '../support/seed.js';
 import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { Network } from './support/namespaces.js';
@@ -15,7 +16,8 @@ import { isRefused, isTagged, siteFiles, WebServer, whyNoNginx } from './support
 
 const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/settings.md'), 'utf8');
 const SERVERS = ['web1', 'web2', 'web3'];
-const CHANGES = 50;
+/** Every ten changes have a refused one, one without a tag, and one that all servers must serve. */
+const CHANGES = rounds(50, 20);
 
 describe('the guide to settings on servers', function () {
   this.timeout(600_000);
@@ -85,7 +87,7 @@ describe('the guide to settings on servers', function () {
     await allServe(0);
   });
 
-  it('delivers 50 changes while wn is killed, and no reader sees a mixed or refused state', async () => {
+  it(`delivers ${CHANGES} changes while wn is killed, and no reader sees a mixed or refused state`, async () => {
     for (const web of servers) {
       await web.startReader();
       if (web.host.name !== 'web2') web.host.startCron(20);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { rounds } from '../support/seed.js';
 import { inWorld } from './load.js';
 import type { SimCommand, SimMachine, SimWorld } from './world.js';
 
@@ -47,9 +48,9 @@ async function raise(runner: SimMachine, ...flags: string[]): Promise<number> {
 }
 
 describe('a claim as a lock', function () {
-  it('gives ten waiters their turn and their own number, while leaders are killed', () =>
+  it('gives each waiter its turn and its own number, while leaders are killed', () =>
     inWorld(async (world) => {
-      const { desk, anchors, startAnchor, runners } = await setUp(world, 10);
+      const { desk, anchors, startAnchor, runners } = await setUp(world, rounds(10, 5));
       const waiters = new Set(runners.map((one) => one.start('claim', 'lock.md', '--wait', '10m')));
       for (let turn = 1; waiters.size > 0; turn++) {
         const ended = (): SimCommand[] => [...waiters].filter(({ isRunning }) => !isRunning);

@@ -1,7 +1,7 @@
 /** Moves the decisions between all kinds of places, while devices draw numbers. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { firstSeeds } from '../support/seed.js';
+import { ALL_ROUNDS, firstSeeds } from '../support/seed.js';
 import { inWorld, loadWorld } from './load.js';
 import { OPERATOR_FAULTS } from './simulation/plantedFaults.js';
 import type { SimMachine, SimWorld } from './world.js';
@@ -131,7 +131,7 @@ async function checkMove(world: SimWorld, from: Kind, to: Kind): Promise<void> {
 
 describe('a move of the decisions', function () {
   for (const [from, to] of KINDS.flatMap((one) => KINDS.map((other) => [one, other] as const))) {
-    if (process.env['ALL_ROUNDS'] !== '1' && !USUAL_MOVES.includes(`${from} to ${to}`)) continue;
+    if (!ALL_ROUNDS && !USUAL_MOVES.includes(`${from} to ${to}`)) continue;
     it(`lets members, old tickets and new devices go on: ${from} to ${to}`, () =>
       inWorld((world) => checkMove(world, from, to)));
   }

@@ -19,12 +19,18 @@ import type { SimMachine, SimWorld } from './world.js';
 
 const PLACES = ['bucket', 'anchor'] as const;
 
-async function setUp(world: SimWorld, place: (typeof PLACES)[number], ownerSyncs = true) {
+async function setUp(
+  world: SimWorld,
+  place: (typeof PLACES)[number],
+  { ownerSyncs = true, isLarge = false } = {},
+) {
   const desk = world.machine('desk');
   desk.write('number.md', '---\nbuild: 0\n---\n');
   desk.write('small.bin', binaryWith('first', 40_000));
-  desk.write('large.bin', binaryWith('large', 1_200_000));
-  desk.write('long.txt', 'A text that needs several items.\n'.repeat(8_000));
+  if (isLarge) {
+    desk.write('large.bin', binaryWith('large', 1_200_000));
+    desk.write('long.txt', 'A text that needs several items.\n'.repeat(8_000));
+  }
   desk.write('private.md', 'SECRET-text\n');
   await desk.ok('init', '--no-recovery-key');
   await desk.ok('commit', '--force', '-m', 'start');
@@ -84,7 +90,7 @@ for (const place of PLACES) {
   describe(`a starting point at ${place === 'anchor' ? 'an anchor' : 'a bucket'}`, function () {
     it('gives runners the state of a full fold, and only runners', () =>
       inWorld(async (world) => {
-        const { desk, build, joined } = await setUp(world, place);
+        const { desk, build, joined } = await setUp(world, place, { isLarge: true });
         const [second, third] = [await build('second'), await build('third')];
         assert.deepEqual([second.hasSkipped, third.hasSkipped, third.number], [true, true, 3]);
         await desk.ok('sync');
@@ -103,7 +109,7 @@ for (const place of PLACES) {
 
     it('comes from wn up, too', () =>
       inWorld(async (world) => {
-        const { desk, build } = await setUp(world, place, false);
+        const { desk, build } = await setUp(world, place, { ownerSyncs: false });
         await desk.serve('up', '--foreground', '--listen', '127.0.0.1:6000');
         await world.advance(310_000);
         const { hasSkipped, number } = await build('second');
@@ -173,7 +179,7 @@ describe('a bucket whose starting points can’t be reached', () => {
 
   it('gets a starting point at the next sync', () =>
     inWorld(async (world) => {
-      const { desk, build, stored } = await setUp(world, 'bucket', false);
+      const { desk, build, stored } = await setUp(world, 'bucket', { ownerSyncs: false });
       const heal = cutOff(world);
       await desk.ok('sync');
       assert.deepEqual(stored(), []);
@@ -226,7 +232,7 @@ describe('a starting point with the owner’s signature', () => {
 describe('a runner that is killed while it loads a starting point', () => {
   it('gets the whole workspace with the same command', () =>
     inWorld(async (world) => {
-      const { desk, joined } = await setUp(world, 'anchor');
+      const { desk, joined } = await setUp(world, 'anchor', { isLarge: true });
       const runner = world.machine('second');
       const joining = runner.start('join', join(world.root, 'ci.ticket'), '.', '--as', 'ci');
       await world.until(() => runner.has('.wn/index/loading') && runner.has('.wn/logs'));

@@ -9,6 +9,7 @@ import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
 import { ConcurrentText } from '../../../src/crdt/text/merged.js';
 import type { TextOp } from '../../../src/crdt/text/op.js';
+import { ALL_ROUNDS } from '../../support/seed.js';
 import { NO_REFERENCE_DATA, skip } from '../../support/skip.js';
 import { GENERATED_TRACES, loadTrace, traceNames } from '../../support/traces.js';
 import { StoredDocument } from './storedDocument.js';
@@ -89,7 +90,7 @@ describe('editing traces', function () {
     });
   }
 
-  for (const name of ['generated-alone', 'automerge-paper', 'rustcode']) {
+  for (const name of ['generated-alone', 'automerge-paper', ...(ALL_ROUNDS ? ['rustcode'] : [])]) {
     describe(`${name}, one person`, () => {
       const trace = loadedBefore(name);
 

@@ -11,11 +11,12 @@ import { runKills } from './kill.js';
 import { runRelayKills, runTenRelayed } from './relay.js';
 import { runScriptKills } from './scripts.js';
 import { runStrongProcs } from './strongprocs.js';
-import { firstSeeds, SEED } from '../../support/seed.js';
+import { firstSeeds, rounds, SEED } from '../../support/seed.js';
 
-const KILLS = 10;
-/** The first run has a single repository as group, the second three anchors. */
-const CLAIMS = 2;
+/** With the usual seed, the first four kill a commit, a pull and a sync. */
+const KILLS = rounds(10);
+/** An even seed has three anchors as group, an odd one a single repository. */
+const CLAIMS = rounds(2);
 const RELAY_KILLS = 2;
 /** Share of all bytes and lengths to try. */
 const SHARE = 0.005;

@@ -50,6 +50,16 @@ const get = (path) => new Promise((done) => {
   }
 })();`;
 
+/** The lines that the reader prints for a version. */
+function wholeStateOf(version: number): readonly string[] {
+  const files = Object.entries(siteFiles(version)).filter(([, text]) => text !== null);
+  return [
+    `files ${JSON.stringify(files.sort())}`,
+    `http ${version} ${version} ${version}`,
+    `http ${version}`,
+  ];
+}
+
 export class WebServer {
   private readonly seen: string[] = [];
   private reader: ChildProcess | null = null;
@@ -119,13 +129,15 @@ export class WebServer {
     return this.kills;
   }
 
-  /** Waits until nginx has loaded this version, and serves its files. */
+  /** Waits until nginx has loaded this version, and serves its files, also to the reader. */
   async serves(version: number): Promise<void> {
     const expected = `${version} ${version} ${version}${version}\n`;
     const ask = `exec 3<>/dev/tcp/127.0.0.1/80; printf 'GET /conf\\r\\n' >&3; cat <&3; cat /srv/live/html/version`;
     const published = join(this.host.own('srv'), 'live/html/version');
     await this.waitFor(`to serve ${version}`, async () => {
       if (!fs.existsSync(published) || fs.readFileSync(published, 'utf8') !== `${version}\n`)
+        return false;
+      if (this.reader !== null && !wholeStateOf(version).every((line) => this.seen.includes(line)))
         return false;
       return (await this.host.attempt(ask)).stdout === expected;
     });
@@ -148,13 +160,10 @@ export class WebServer {
     assert.ok(this.seen.length >= 5, `the reader on ${name} saw only: ${this.seen.join('\n')}`);
     for (const line of this.seen) {
       const version = Number(/\d+/.exec(line)?.[0]);
-      const files = Object.entries(siteFiles(version)).filter(([, text]) => text !== null);
-      const whole = [
-        `files ${JSON.stringify(files.sort())}`,
-        `http ${version} ${version} ${version}`,
-        `http ${version}`,
-      ];
-      assert.ok(whole.includes(line), `a reader on ${name} saw a mixed state: ${line}`);
+      assert.ok(
+        wholeStateOf(version).includes(line),
+        `a reader on ${name} saw a mixed state: ${line}`,
+      );
       assert.ok(isTagged(version) && !isRefused(version), `a reader on ${name} saw ${version}`);
     }
   }

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { Answer } from '../../commands/machine.js';
 import { ROOT } from '../../support/program.js';
+import { ALL_ROUNDS } from '../../support/seed.js';
 import { loadWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
 
@@ -11,8 +12,10 @@ const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/members.md'), 'utf8');
 const ANCHORS = ['a1', 'a2', 'a3'];
 /** Besides Ann. */
 const PEOPLE = ['ben', 'cy', 'dan', 'eve', 'fay', 'gus', 'hal', 'ida', 'jo'];
-/** Each hands over to the next. */
-const OWNERS = ['ben', 'fay', 'gus', 'hal', 'ida', 'jo', 'eve', 'ben', 'fay', 'gus', 'hal'];
+/** Each hands over to the next, and Ben gets his turn again. */
+const OWNERS = ALL_ROUNDS
+  ? ['ben', 'fay', 'gus', 'hal', 'ida', 'jo', 'eve', 'ben', 'fay', 'gus', 'hal']
+  : ['ben', 'fay', 'ben', 'hal'];
 
 describe('the guide to members', () => {
   let world: SimWorld;
@@ -162,7 +165,7 @@ describe('the guide to members', () => {
     await checkService();
   });
 
-  it('hands over ten times', async () => {
+  it(`hands over ${OWNERS.length - 1} times`, async () => {
     secrets = ['../ci.ticket'];
     for (const [at, ben] of OWNERS.slice(0, -1).entries()) {
       const fay = OWNERS[at + 1]!;

@@ -12,7 +12,7 @@ export interface KnownFault extends PlantedFault {
   readonly steps?: number;
 }
 
-const QUICK: ClusterShape = { people: 3, anchors: 1, hasWorkers: false };
+export const QUICK: ClusterShape = { people: 3, anchors: 1, hasWorkers: false };
 /** For bugs that the checks at the end of a run show, whatever has happened before. */
 const AT_THE_END = { shape: { people: 3, anchors: 0, hasWorkers: true }, steps: 4 };
 

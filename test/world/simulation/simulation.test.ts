@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { rounds, SEED } from '../../support/seed.js';
+import { ALL_ROUNDS, rounds, SEED } from '../../support/seed.js';
+import { QUICK } from './plantedFaults.js';
 import { damagedShapeOf, operatedShapeOf, runApplication, upgradedShapeOf } from './run.js';
 
 describe('the simulated application', function () {
@@ -8,13 +9,17 @@ describe('the simulated application', function () {
   const shapes = [
     { people: 3, anchors: 0, hasWorkers: true },
     { people: 4, anchors: 3, hasWorkers: false },
-    { people: 6, anchors: 1, hasWorkers: false },
+    ...(ALL_ROUNDS ? [{ people: 6, anchors: 1, hasWorkers: false }] : []),
   ];
   for (const [index, shape] of shapes.entries()) {
     it(`keeps its guarantees with ${shape.people} people and ${shape.anchors} anchors`, async () => {
-      await runApplication(SEED + index, { steps: rounds(120), shape });
+      await runApplication(SEED + index, { steps: rounds(120, 15), shape });
     });
   }
+
+  it('keeps its guarantees in the run that shows the common planted faults', async () => {
+    await runApplication(0, { steps: 40, shape: QUICK });
+  });
 
   it('keeps its guarantees if a bucket decides', async () => {
     const shape = { people: 3, anchors: 0, hasWorkers: false, bucketDecides: true };
@@ -41,7 +46,7 @@ describe('the simulated application', function () {
   });
 
   it('repeats a run exactly', async () => {
-    const run = (): Promise<string> => runApplication(2, { steps: 20 });
+    const run = (): Promise<string> => runApplication(2, { steps: rounds(20) });
     assert.equal(await run(), await run());
   });
 });
