@@ -9,7 +9,6 @@ import { GuestSessions } from './cards/guests.js';
 import { BoardSession, EventFeed } from './cards/session.js';
 import { pollGroupDecisions } from '../app/live/liveGroup.js';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
-import { problemText } from '../app/live/problems.js';
 import { BackgroundRemoteSync } from '../app/live/remoteSync.js';
 import { ConflictWatch, watchTakenOut } from '../app/trouble/watchTrouble.js';
 import { autoCommitSavedFiles } from '../app/live/saves.js';
@@ -18,7 +17,7 @@ import type { GrantEnd } from '../app/results/grantEnd.js';
 import { planDelegation, type DelegationOptions } from '../app/rights/delegation.js';
 import type { Context } from '../app/workspace/context.js';
 import { deviceKey, openCurrentRepository, type Repository } from '../app/workspace/repository.js';
-import { WnError } from '../core/errors.js';
+import { WnError, messageAndHint } from '../core/errors.js';
 import { BOARD_PORT_MIN, BOARD_PORTS, GROUP_POLL_INTERVAL_MS } from '../core/limits.js';
 import { interfaceAddresses, INTERFACES_HIDDEN } from '../node/net/interfaces.js';
 import { issueGuestTicket } from './guestAddress.js';
@@ -111,7 +110,7 @@ async function keepCurrent(
     autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => {
       const { message, hint } = problem;
       news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
-      return warn(problemText(problem));
+      return warn(messageAndHint(problem));
     });
   new BackgroundRemoteSync(live, warn).start();
   pollGroupDecisions(live, async () => {

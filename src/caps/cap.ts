@@ -27,8 +27,10 @@ import {
   text,
   uint,
   validated,
+  type Codec,
+  type Decoded,
+  type DecodedFields,
 } from '../core/encoding/codec.js';
-import type { Codec, Decoded, DecodedFields } from '../core/encoding/codec.js';
 import { fromHex, utf8 } from '../core/bytes.js';
 import { ALGORITHM_SUITE_ID } from '../core/model/commit.js';
 import { whyBadPublicKey, hashHex, type Signer } from '../core/model/crypto.js';

@@ -15,8 +15,17 @@
  * A rename counts as a move. Two folders with the same name are shown as one, so a new name can add
  * entries to another member's folder.
  */
-import { logId, NO_WORKSPACE, nodeId, rootNode } from '../core/model/ids.js';
-import type { CapId, CommitId, DeviceId, NodeId, WorkspaceId } from '../core/model/ids.js';
+import {
+  logId,
+  NO_WORKSPACE,
+  nodeId,
+  rootNode,
+  type CapId,
+  type CommitId,
+  type DeviceId,
+  type NodeId,
+  type WorkspaceId,
+} from '../core/model/ids.js';
 import type { OpGroup, Header } from '../core/model/commit.js';
 import { rethrowIfBug } from '../core/errors.js';
 import { hlcMs } from '../core/model/hlc.js';

@@ -35,5 +35,5 @@ export function withoutTickets(error: WnError): WnError {
   const { code, hint, details, result } = error;
   const message = error.message.replace(/(wn-ticket-\d+\.)[\w-]{20,}/g, '$1…');
   if (message === error.message) return error;
-  return new WnError(code, message, { ...(hint !== undefined && { hint }), details, result });
+  return new WnError(code, message, { hint, details, result });
 }

@@ -7,9 +7,8 @@ import { committedFiles, type CommittedFiles } from '../app/history/committedFil
 import type { CommitCommandResult } from '../app/results/committed.js';
 import type { ResumeResult } from '../app/strong/resume.js';
 import type { SyncResult } from '../app/sync/types.js';
-import { rethrowIfBug } from '../app/workspace/failure.js';
+import { rethrowIfBug, WnError } from '../core/errors.js';
 import { Repository } from '../app/workspace/repository.js';
-import { WnError } from '../core/errors.js';
 import type { CommandContext } from './context.js';
 
 export interface TerminalDetails {

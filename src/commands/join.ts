@@ -6,7 +6,7 @@ import { joinWorkspace } from '../app/copies/adopt.js';
 import { chooseMeetingWays } from '../app/pairing/chooseWays.js';
 import { joinByWords, type PairedJoinResult } from '../app/pairing/join.js';
 import { bringUp, upText, type UpResult } from '../app/up/start.js';
-import { rethrowIfBug } from '../app/workspace/failure.js';
+import { rethrowIfBug } from '../core/errors.js';
 import { findRepository } from '../app/workspace/location.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { readJoinArgument } from '../cli/options/joinArgument.js';

@@ -113,6 +113,11 @@ export function errorText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/** A failure in one line, for places that have no line of their own for the hint. */
+export function messageAndHint(failure: { message: string; hint?: string | undefined }): string {
+  return failure.hint === undefined ? failure.message : `${failure.message}; ${failure.hint}`;
+}
+
 /** The same failure with other advice. */
 export function withHint(error: WnError, hint: string): WnError {
   return new WnError(error.code, error.message, { hint, details: error.details, cause: error });

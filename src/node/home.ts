@@ -11,8 +11,12 @@ import { hasCode, tryOr, WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
 import { createFileIfAbsent, ensureFolderDurably } from './disk/durable.js';
 import { errnoOf, toFileError, withFileErrors } from './disk/faults.js';
-import { formatOpenSshKey, parseOpenSshKey, keyPairFromSeed } from './opensshKey.js';
-import type { DeviceKeyPair } from './opensshKey.js';
+import {
+  formatOpenSshKey,
+  parseOpenSshKey,
+  keyPairFromSeed,
+  type DeviceKeyPair,
+} from './opensshKey.js';
 import type { Environment, Rng } from '../core/ports.js';
 import { nodeRng } from './rng.js';
 import { canBeHome, openTemporaryHome, temporaryHomePath } from './temporaryHome.js';

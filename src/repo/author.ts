@@ -10,7 +10,7 @@ import { decodeGroup, makeCommit, type Commit, type CommitKind } from '../core/m
 import type { Signer } from '../core/model/crypto.js';
 import { entryMarkSalt } from '../core/model/entryMark.js';
 import { assert, WnError } from '../core/errors.js';
-import { hlcFromMs, hlcMs, nextHlc, showTime } from '../core/model/hlc.js';
+import { hlcFromMs, hlcMs, nextHlc, showTime, showWallTime } from '../core/model/hlc.js';
 import { logId, type CapId, type Epoch, type LogId, type NodeId } from '../core/model/ids.js';
 import { CAP_GRANTS_PER_COMMIT_MAX, CLOCK_AHEAD_MAX_MS, DEPS_MAX } from '../core/limits.js';
 import type { Op } from '../core/model/op.js';
@@ -438,7 +438,7 @@ export class CommitAuthor {
     const hlc = nextHlc(nowMs, greatest);
     if (hlcMs(hlc) <= nowMs + CLOCK_AHEAD_MAX_MS) return hlc;
     const until = showTime(hlc - hlcFromMs(CLOCK_AHEAD_MAX_MS));
-    const now = showTime(hlcFromMs(nowMs));
+    const now = showWallTime(nowMs);
     // If the genesis commit itself is in the future, setting commits aside can't help.
     refuseFutureGenesis(this.replica, until);
     throw new WnError(

@@ -5,7 +5,7 @@
  */
 import { WnError } from '../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
-import { hlcFromMs, hlcMs, showTime } from '../core/model/hlc.js';
+import { hlcMs, showTime, showWallTime } from '../core/model/hlc.js';
 import type { ReplicaState } from './replicaState.js';
 
 type Copy = Pick<ReplicaState, 'history' | 'ports' | 'ws'>;
@@ -39,7 +39,7 @@ function madeInFuture({ history, ports, ws }: Copy): string | null {
 }
 
 function cause({ ports }: Copy, made: string): string {
-  const now = showTime(hlcFromMs(ports.clock.wallMs()));
+  const now = showWallTime(ports.clock.wallMs());
   return `this clock says ${now}, but the workspace was made at ${made}`;
 }
 

@@ -2,12 +2,11 @@
 import { STRONG_TICK_MS } from '../../consensus/limits.js';
 import { isJoint, isMajorityOf } from '../../consensus/strong/configuration.js';
 import type { Configuration, Member, MembershipChange } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { fetchStatusFromMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
 import { sendStrongRequest } from '../group/send.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 
 /** Resolves once the change is complete, including the end of the joint configuration. */
 export async function configure(

@@ -2,7 +2,7 @@
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { hasCode, WnError } from '../../core/errors.js';
+import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { FileStorage } from '../../core/ports.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
@@ -22,7 +22,6 @@ import {
 import { impatient, slotSealingInputs } from '../remotes/overStorage.js';
 import { SecondAddress, secondAddressFolder } from '../remotes/secondAddress.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { adminOf } from './votingRight.js';
 

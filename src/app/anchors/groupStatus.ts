@@ -1,5 +1,5 @@
 /** Shows the group as its members see it. Asks each member separately. */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { GroupStatus, MemberStatus } from '../../consensus/driver/decider.js';
 import {
@@ -20,7 +20,6 @@ import { ConsensusClient } from '../group/client.js';
 import { voterRemotes } from '../group/contacts.js';
 import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { openLedger } from '../workspace/ledger.js';
 import { isForked } from '../workspace/ledgerForks.js';
 import {
@@ -249,8 +248,7 @@ async function fetchStorageStatus(
     role: 'voter',
     storage: true,
   } as const;
-  const problem =
-    fault instanceof WnError ? [fault.message, fault.hint ?? []].flat().join('; ') : null;
+  const problem = fault instanceof WnError ? messageAndHint(fault) : null;
   return {
     group: showId(state.group.id),
     term: state.term,

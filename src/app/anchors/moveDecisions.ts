@@ -10,7 +10,7 @@ import { STORAGE_DEVICE } from '../../consensus/strong/configuration.js';
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
 import type { Member } from '../../consensus/strong/types.js';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
@@ -36,7 +36,6 @@ import { exchangeWithRemotes, exchangeOrThrow } from '../remotes/exchangeAll.js'
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { collectDecisions } from './collectDecisions.js';
 import { saveLastCopies } from './lastCopies.js';

@@ -5,7 +5,7 @@
  */
 import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
 import type { StrongState } from '../../consensus/strong/state.js';
@@ -23,7 +23,6 @@ import {
 } from '../group/membership.js';
 import { decidingRemoteOf, isRolledBackStorage } from '../remotes/decidingStorage.js';
 import { wasDeviceRevoked } from '../remotes/refusals.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
 import { firstUnreadableEntry, lacksEntries } from '../workspace/ledgerDamage.js';
 import { isForked, removeKeptBranches } from '../workspace/ledgerForks.js';

@@ -3,7 +3,7 @@
  * It needs no daemon: each `wn serve --stdio` there decides under the ledger's lock.
  */
 import type { Member } from '../../consensus/strong/types.js';
-import { withHint, WnError } from '../../core/errors.js';
+import { withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -17,7 +17,6 @@ import {
 } from '../group/sshVoter.js';
 import { exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import {
   announceFormat,
   gatherDecisionsHere,

@@ -6,7 +6,7 @@
  */
 import { effectsOf } from '../../consensus/strong/outcome.js';
 import { hasCode, nullOn, WnError } from '../../core/errors.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import {
   CLAIM_CANDIDATES_MAX,
@@ -351,6 +351,6 @@ export function claimResult(
     owner: device,
     ownerName: deviceName,
     token: claim.token,
-    until: showTime(hlcFromMs(sinceMs + claim.leaseMs)),
+    until: showWallTime(sinceMs + claim.leaseMs),
   };
 }

@@ -3,14 +3,13 @@
  * the claim has ended. If no task is ready here, fetches from the remotes and searches again.
  * Answers all other queries from local data.
  */
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import { LIST_READY_TIMEOUT_MS } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
 import { queryUsesReadiness, parseQuery } from '../../tree/query/query.js';
 import { hasExpiredClaim } from '../../tree/tasks/readiness.js';
 import { activeClaims } from '../group/requests/claimsHere.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { search, parsePathAndQuery, leadingPath, type FileSearch } from '../results/findFiles.js';
 import type { QueryableFile } from '../results/listing.js';

@@ -3,13 +3,12 @@
  * another. No WN_CLAIM names the token's workspace then, so the strong log has to tell.
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { assignFencingTokens } from '../../repo/strong/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { ConsensusClient } from '../group/client.js';
 import { nodeOfToken } from '../group/requests/claimsHere.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { openCurrentRepository, type Repository } from '../workspace/repository.js';
 import { tokenFromFlagOrEnv } from './token.js';
 

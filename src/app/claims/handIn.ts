@@ -1,5 +1,5 @@
 /** Hands a holder's work to the group, so that the next holder gets it. `earlierWork.ts` fetches it. */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { targetOf } from '../../core/model/op.js';
 import { commitsBeyond, frontierNow, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -8,7 +8,6 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { pushChangesOfFile } from '../remotes/catchUp.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { releaseClaim, renewClaim, requireClaimedNode } from './claims.js';
 import { skipTask } from './skippedTasks.js';

@@ -4,7 +4,7 @@
  * before anybody else can start.
  */
 import { WnError } from '../../core/errors.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Clock } from '../../core/ports.js';
 import { every } from '../../core/retry.js';
@@ -161,7 +161,7 @@ export class LeaseKeeper {
       const sinceMs = await this.kept.renew(timeoutMs);
       if (this.state !== 'held') return;
       const leftMs = sinceMs + held.leaseMs - clock.monotonicMs();
-      this.until = showTime(hlcFromMs(Math.floor(clock.wallMs() + leftMs)));
+      this.until = showWallTime(Math.floor(clock.wallMs() + leftMs));
       this.countFrom(sinceMs);
     } catch (error) {
       this.fault = toWnError(error);

@@ -1,7 +1,7 @@
 /** Checks and applies the settings with which a copy follows a tag, or publishes its states. */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { PublishedLink } from '../../node/disk/publishedLink.js';
@@ -12,7 +12,6 @@ import type { SkippedPath } from '../../tree/paths/names.js';
 import { fetchTaggedBlobs } from '../remotes/oldVersions.js';
 import { unwrittenText } from '../results/committed.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** What is left undone after the settings have changed. */
@@ -25,7 +24,7 @@ export interface Delivery {
 /** Null if all is done. */
 export function undeliveredText({ unwritten: [first], failure }: Delivery): string | null {
   if (first !== undefined) return unwrittenText(first);
-  return failure && [failure.message, failure.hint ?? []].flat().join('; ');
+  return failure && messageAndHint(failure);
 }
 
 /** Changes settings of the copy. Null restores a default. */

@@ -1,5 +1,5 @@
 /** Fills a new copy from the first of its sources that has the workspace. */
-import { assert, WnError } from '../../core/errors.js';
+import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import type { KnownStorageState } from '../../sync/storage/memory.js';
@@ -14,7 +14,7 @@ import { checkSomethingArrived } from '../results/refusedCommits.js';
 import type { Ticket } from '../../caps/ticket.js';
 import { beginAtStartingPoint } from '../remotes/startingPoints.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { dialNearest } from '../remotes/nearestAnchor.js';
 

@@ -1,7 +1,7 @@
 /** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
 import { nonEmpty } from '../../core/collections.js';
 import { logId, showId } from '../../core/model/ids.js';
-import { nullOn } from '../../core/errors.js';
+import { nullOn, rethrowIfBug } from '../../core/errors.js';
 import { FORMAT_FOR_TEAMS, FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
 import {
@@ -40,7 +40,6 @@ import { damageText, dataLosses } from '../results/damage.js';
 import { lossFindings } from '../findings/historyFindings.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { SharedReplica } from '../../sync/shared.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import {
   acceptLossInStorages,
   anchorOf,

@@ -8,8 +8,8 @@ import { capCovers } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
-import { assert, WnError } from '../../core/errors.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { readConfig, writeJoinCredentials, type JoinCredentials } from '../../repo/config/api.js';
@@ -34,7 +34,6 @@ import { gapsOfRight, withGaps, type WithGaps } from '../remotes/gaps.js';
 import { loadStorageState, saveStorageState } from '../../sync/storage/memory.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { loadMissingKeySince } from '../remotes/remotes.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { findWorkspaceInStorage } from './stored.js';
 import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
 
@@ -175,7 +174,7 @@ function showRight({ view, root }: Replica, { cap }: SignedCap): RightSummary {
   return {
     act: formatRights(cap.act),
     below: view.pathOf(cap.scope.at(-1) ?? root),
-    expires: cap.exp === null ? null : showTime(hlcFromMs(cap.exp)),
+    expires: cap.exp === null ? null : showWallTime(cap.exp),
   };
 }
 

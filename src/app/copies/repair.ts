@@ -1,7 +1,7 @@
 /** Fetches what damage has destroyed, for `wn fsck --repair`. It is a pull that writes no files. */
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { incompleteCommits } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { syncWithMember } from '../group/callMember.js';
@@ -14,7 +14,6 @@ import type { RemoteFailure } from '../remotes/oldVersions.js';
 import { AnchorFolder } from '../servers/anchorFolder.js';
 import { otherAnchors } from '../servers/anchorPeers.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { checkForDamage } from '../workspace/healing.js';
 import type { RepositoryLocation } from '../workspace/location.js';

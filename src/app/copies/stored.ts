@@ -1,5 +1,5 @@
 /** Finds a workspace in a storage, with the keys that a device or a ticket has to its files. */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { STORAGE_LISTINGS_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
@@ -7,7 +7,6 @@ import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import { OpenedStorage } from '../remotes/connect/openStorage.js';
 import type { Context } from '../workspace/context.js';
 import { damageReportOn } from '../../sync/storage/damage.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { unsealKeysFile } from '../../sync/storage/keys.js';
 import {
   EMPTY_STORAGE_STATE,

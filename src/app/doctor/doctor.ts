@@ -2,7 +2,7 @@
  * Runs `wn doctor`: takes the list of findings, and adds what only a probe can show. No check commits
  * or syncs, and one that fails stops no other.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { SharedReplica } from '../../sync/shared.js';
@@ -11,7 +11,7 @@ import { listFindings } from '../findings/listFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import { watchLedger } from '../workspace/ledgerCheck.js';
 import type { Repository } from '../workspace/repository.js';
 import { checkBeforeSync } from '../sync/healStep.js';

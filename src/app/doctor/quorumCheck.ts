@@ -1,7 +1,7 @@
 /** The check of `wn doctor` that strong commits and claims can be decided. */
 import { isMajorityOf } from '../../consensus/strong/configuration.js';
 import { RAFT_ELECTION_TICKS, STRONG_TICK_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
 import { isOverloaded, sleep } from '../../core/retry.js';
 import { isFoundersFolder } from '../../repo/strong/api.js';
@@ -19,7 +19,6 @@ import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { isForked } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import { forkFinding } from '../findings/historyFindings.js';

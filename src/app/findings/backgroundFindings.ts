@@ -1,4 +1,5 @@
 /** What `wn up`, the board and scheduled runs have come across while nobody watched. */
+import { messageAndHint } from '../../core/errors.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { LiveProblem } from '../live/problems.js';
 import { countWithNoun } from '../results/counted.js';
@@ -23,7 +24,7 @@ export function problemFinding(problem: Omit<LiveProblem, 'sinceMs'>): CopyFindi
     subject,
     message,
     repair: repairOf(problem, `to try it by hand: ${again}`),
-    line: hint === undefined ? message : `${message}; ${hint}`,
+    line: messageAndHint({ message, hint }),
   });
 }
 

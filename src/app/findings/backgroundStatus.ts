@@ -2,7 +2,7 @@
  * What `wn status` and the board show about work in the background: the other devices, and what
  * doesn't work. Reads files of this copy, and asks no process and no device.
  */
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showTime, showWallTime } from '../../core/model/hlc.js';
 import { isDiskFull } from '../../node/disk/faults.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
@@ -81,7 +81,7 @@ export async function backgroundStatus({
       subject,
       message,
       ...(hint && { hint }),
-      since: showMs(sinceMs),
+      since: showWallTime(sinceMs),
     })),
     typedOver: (await readTypedOverConflicts(replica.ports.storage)).length,
     ...(staleSaves.length > 0 && { staleSaves }),
@@ -120,14 +120,10 @@ function deviceStatuses(replica: Replica, peers: readonly PeerState[]): readonly
         ...(nearby && { nearby }),
         behind: have && countMissingCommits(replica, ours, have),
         ahead: have && countMissingCommits(replica, have, ours),
-        lastSeenAt: connected || lastSeenMs === null ? null : showMs(lastSeenMs),
+        lastSeenAt: connected || lastSeenMs === null ? null : showWallTime(lastSeenMs),
         lastCommitAt: lastCommit === undefined ? null : showTime(lastCommit),
         error,
       };
     })
     .sort((a, b) => ((a.name ?? a.device) < (b.name ?? b.device) ? -1 : 1));
-}
-
-function showMs(wallMs: number): string {
-  return showTime(hlcFromMs(wallMs));
 }

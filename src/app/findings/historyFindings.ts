@@ -3,7 +3,7 @@
  * answer. Needs no files, so an anchor has these findings, too.
  */
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
-import { hlcFromMs, hlcMs, showTime } from '../../core/model/hlc.js';
+import { hlcMs, showTime, showWallTime } from '../../core/model/hlc.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
 import type { Replica } from '../../repo/replica.js';
 import { contestedTags } from '../../repo/tags/api.js';
@@ -197,7 +197,7 @@ function clockFindings(
   if (own === null || own.folded < own.stored.seq) return [];
   if (hlcMs(own.stored.lastTime) <= nowMs + CLOCK_AHEAD_MAX_MS) return [];
   const newest = showTimeAs(showTime(own.stored.lastTime));
-  const message = `this copy’s newest commit is from ${newest}, but this clock says ${showTimeAs(showTime(hlcFromMs(nowMs)))}`;
+  const message = `this copy’s newest commit is from ${newest}, but this clock says ${showTimeAs(showWallTime(nowMs))}`;
   const repair = 'correct this clock; if it is right, run: wn commit --trust-clock && wn sync';
   return [finding('clock_behind', { message, repair })];
 }

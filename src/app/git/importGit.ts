@@ -1,7 +1,7 @@
 /** Creates a workspace from a Git repository's files and their history. */
 import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
@@ -15,7 +15,6 @@ import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { View } from '../../repo/view.js';
 import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { withRepositoryAt } from '../workspace/repository.js';
 import { checkEmpty, emptyFolder, makeWorkspace, type CreatedWorkspace } from '../copies/create.js';
 import { GitAttributes } from './gitAttributes.js';

@@ -7,7 +7,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
 import { groupBy } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { FILE_MODE, writeFully } from '../../node/disk/durable.js';
@@ -29,7 +29,7 @@ import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import type { Committer } from '../strong/commitLevel.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { MergeTool, type MergeToolFiles } from './runMergeTool.js';
 

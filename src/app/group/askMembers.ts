@@ -3,13 +3,13 @@
  * goes to the next member, too: retries are idempotent. If all members fail, tries them again at
  * lengthening intervals, since a restarting member is soon back. `contacts.ts` selects the members.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import { backOffMs, isDeviceRefused, isOverloaded, isRetryable, sleep } from '../../core/retry.js';
 import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import { firstConnection } from '../../core/firstConnection.js';
-import { rethrowIfBug, toWnError } from '../workspace/failure.js';
+import { toWnError } from '../workspace/failure.js';
 import type { Contact } from './contacts.js';
 
 /** If the best contact hasn't greeted after this time, the others are asked too, one after another. */

@@ -1,6 +1,6 @@
 /** Calls another member of the group at its address in the ledger: to vote, to ask or to sync. */
 import { STRONG_SILENCE_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
 import { DISK_FAILED_TEXT } from '../../consensus/driver/rpcMessages.js';
@@ -20,7 +20,6 @@ import type { Context } from '../workspace/context.js';
 import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import { firstConnection } from '../../core/firstConnection.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 
 /** Timeout for the greeting on a connection to a member. */
 const GREETING_TIMEOUT_MS = 5_000;

@@ -5,7 +5,7 @@
 import type { DeviceId } from '../../core/model/ids.js';
 import type { ReplicaPorts } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 
 const PREFERENCE_PATH = 'remotes/preferred-voter';
 const RETRY_LEADER_MS = 600_000;

@@ -25,7 +25,7 @@ import type {
   SignedRequest,
 } from '../../consensus/strong/types.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { hasCode, WnError } from '../../core/errors.js';
+import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
 import { missingCommits } from '../../repo/history/api.js';
@@ -34,7 +34,6 @@ import { endpointOrNull, storageRemotesOf } from '../remotes/endpoint.js';
 import { formerAnchorRemotes } from '../remotes/learnedRemotes.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { hasUnlistedStandIn, recordBatchAfter } from '../workspace/ledger.js';
 import { askUntilAnswered } from './askMembers.js';
 import type { CommitCarrier } from './commitCarrier.js';

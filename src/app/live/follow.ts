@@ -3,13 +3,13 @@
  * a poller for each remote, including those that are added or removed meanwhile. Gives up a remote
  * only if it refuses this device or can't be followed. Of several anchors, it usually follows one.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import type { Remote } from '../../repo/config/api.js';
 import { deleteRemoteState } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug, toWnError } from '../workspace/failure.js';
+import { toWnError } from '../workspace/failure.js';
 import {
   NO_CHANGES,
   RemoteFollower,

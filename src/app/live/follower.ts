@@ -2,7 +2,7 @@
  * Stays connected to one remote. Sends new commits at once, and writes received changes to disk.
  * Reconnects after a lost connection.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
@@ -21,7 +21,6 @@ import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import {
   claimedAndChangedSince,
   newestOwnSeq,

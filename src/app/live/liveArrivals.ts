@@ -6,7 +6,7 @@ import type { BackgroundTask, BackgroundWork } from '../../core/backgroundTask.j
 import type { SharedReplica } from '../../sync/shared.js';
 import { ownFileTrouble } from '../remotes/fileTrouble.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import type { FileUpdater } from '../workspace/fileUpdater.js';
 import { printFailure, type Arrivals } from '../workspace/arrivals.js';
 import type { Repository } from '../workspace/repository.js';

@@ -11,7 +11,7 @@ import { frontierOfLogHeads } from '../../repo/runs.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { BatchingConsensusClient } from '../group/workerClient.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import type { FollowSession } from './followSessions.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { mayReferToChunks } from '../group/requests/basisHere.js';

@@ -10,7 +10,7 @@ import type { LiveWorkspace } from './liveWorkspace.js';
 import { sleep } from '../../core/retry.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { withInterruptSignal } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 
 /** The delay before a change is looked at, so that connected remotes get it first. */
 const CHANGE_DELAY_MS = 100;

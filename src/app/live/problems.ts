@@ -65,7 +65,3 @@ export class LiveProblems {
    */
   readonly listen = this.listeners.add;
 }
-
-export function problemText({ message, hint }: LiveProblem): string {
-  return hint === undefined ? message : `${message}; ${hint}`;
-}

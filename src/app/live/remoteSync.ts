@@ -3,13 +3,12 @@
  * that wait for a job. `follow.ts` supervises the remotes; this file lists them, and turns their
  * failures into warnings and problems.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { RemoteSupervisor, type FollowOptions } from './follow.js';
 import type { FollowListener } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';

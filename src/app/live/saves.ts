@@ -3,7 +3,7 @@
  * A notification names the file, and only that file is scanned. `saveQueue.ts` says when.
  */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import { isInUse } from '../../core/fileStat.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
@@ -12,7 +12,6 @@ import { DecidingError } from '../../tree/commit/decidingLock.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { IN_USE_RETRY_MS } from '../workspace/fileUpdater.js';
 import { readHeldBackCommit } from '../workspace/heldBack.js';
 import { checkWorkspaceIsThere } from '../workspace/location.js';

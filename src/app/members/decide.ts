@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import type { RosterProposal } from '../../caps/roster/records.js';
-import { EXIT, WnError } from '../../core/errors.js';
+import { EXIT, WnError, rethrowIfBug } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { isIdPrefix, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -13,7 +13,6 @@ import { holdsAnyCapability } from '../group/requests/rights.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 import type { Repository } from '../workspace/repository.js';

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort, whenAborted } from '../../core/listeners.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { sleep } from '../../core/retry.js';
@@ -15,7 +15,7 @@ import { meetingPlaceOf, type PairingWords } from '../../sync/pairing/words.js';
 import { NO_INTERNET_HINT } from '../remotes/connect/discovery.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import { triesLeftText } from './invite.js';
 import { wayFailureText, type MeetingSearch, type MeetingWay } from './meetingWays.js';
 

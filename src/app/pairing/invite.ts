@@ -4,14 +4,14 @@
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   NAME_BYTES_MAX,
   TICKET_ADDRESS_BYTES_MAX,
   TICKET_ADDRESSES_MAX,
 } from '../../core/limits.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { waitAtMost } from '../../core/retry.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
@@ -29,7 +29,7 @@ import type { DelegationOptions } from '../rights/delegation.js';
 import { grantToDevice, signGrant, type DeviceGrant } from '../rights/grant.js';
 import { WorkingCopyHost } from '../servers/copyHost.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug, toWnError } from '../workspace/failure.js';
+import { interruptedError, toWnError } from '../workspace/failure.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { deviceKey, withRepositoryAt } from '../workspace/repository.js';
 import { PairingInvitation } from './invitation.js';
@@ -141,7 +141,7 @@ export async function startPairing(
   isAnnounced = true;
   // Many machines have no local network, so that is worth a warning only without another way.
   for (const [{ name }, why] of failures) if (name !== 'lan') options.warn(why);
-  const expires = showTime(hlcFromMs(invitation.expiresMs));
+  const expires = showWallTime(invitation.expiresMs);
   return { words: words.join('-'), ways: [...listening], expires, joined };
 }
 

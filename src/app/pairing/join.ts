@@ -1,6 +1,6 @@
 /** The joiner's side of a pairing: gets its right, fetches the workspace, and keeps the way there. */
 import { resolve } from 'node:path';
-import { orNull, withHint, WnError } from '../../core/errors.js';
+import { orNull, withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS } from '../../core/limits.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { showDevice, showId } from '../../core/model/ids.js';
@@ -33,7 +33,6 @@ import { knownRelays } from '../remotes/connect/discovery.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { deleteRemoteState, dropRemote, withRemote } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { findRepository, repositoryLocationAt } from '../workspace/location.js';
 import { deviceKey, withRepositoryAt, type Repository } from '../workspace/repository.js';
 import { lastEnd } from '../results/grantEnd.js';

@@ -4,7 +4,7 @@
  * place stands in for the device and the workspace, so no way learns either.
  */
 import { fromHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isTransient, retry } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
@@ -21,7 +21,6 @@ import { showRelayLocation } from '../remotes/connect/address.js';
 import { talkToRelay } from '../remotes/connect/dialRelay.js';
 import { RelayListener } from '../remotes/connect/relayListener.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { listenInLan } from '../remotes/connect/lanListener.js';
 
 /** What the inviter gives each way. */

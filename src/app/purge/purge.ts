@@ -1,6 +1,6 @@
 /** `wn purge`: finds what to erase, asks, has the group decide, erases here, and tells the remotes. */
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastVersionAtRemote } from '../../sync/checkpointStore.js';
@@ -13,7 +13,6 @@ import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { purgeLateContent } from '../strong/latePurges.js';
 import { lastOrderIndex, mayPurge, planOrders, sendOrders } from '../strong/purgeOrders.js';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { RIGHT_BITS } from '../../caps/acts.js';
 import { isRunnerCap } from '../../caps/cap.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
 import { includesOrder } from '../../repo/purge/api.js';
@@ -62,7 +62,7 @@ export async function purgeStatus(
   const purges = replica.purges.all
     .filter(({ targets }) => targets.nodes.length + targets.messages.length > 0)
     .map(({ id, timeMs, author, targets }) => ({
-      ...{ id: showId(id), time: showTime(hlcFromMs(timeMs)), by: nameOf(author) },
+      ...{ id: showId(id), time: showWallTime(timeMs), by: nameOf(author) },
       ...{ worknodes: targets.nodes.length, messages: targets.messages.length },
     }));
   const { storage } = replica.ports;

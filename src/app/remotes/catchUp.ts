@@ -3,10 +3,9 @@
  * tasks, and a push before it releases a claim. If a remote fails or is slow, the command continues
  * without it.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { decidingRemoteOf } from './decidingStorage.js';

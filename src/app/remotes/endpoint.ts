@@ -26,7 +26,7 @@ import { exchangeOverFolder } from './overFolder.js';
 import { exchangeOverStream } from './overStream.js';
 import { openRemoteOrSuccessor } from './successor.js';
 import type { Replica } from '../../repo/replica.js';
-import { linkPoolOf, type SessionOptions } from './connect/linkPool.js';
+import { linkPoolOf, type LinkSessionOptions } from './connect/linkPool.js';
 import { dialThroughDht } from './connect/dialDht.js';
 import { dialThroughRelay } from './connect/dialRelay.js';
 import { dialUpLink } from './connect/upLinks.js';
@@ -74,7 +74,7 @@ export interface Endpoint {
    */
   open(context: Context, config: Config | null, options?: DialOptions): Promise<Connection>;
   /** Like `open`, but shares one connection among all sessions of the replica with this remote. */
-  openSession(context: Context, replica: Replica, options: SessionOptions): Promise<Connection>;
+  openSession(context: Context, replica: Replica, options: LinkSessionOptions): Promise<Connection>;
   /** Runs one session. Throws errors that prevent it from starting. */
   exchange(exchange: ExchangeContext, mode: SyncMode): Promise<SyncReport>;
 }

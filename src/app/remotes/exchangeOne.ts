@@ -3,7 +3,7 @@
  * retries end, and leaves mail if the device is offline. `exchangeAll.ts` does this for several
  * remotes, and writes the files here.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   backOffMs,
   isTransient,
@@ -19,7 +19,7 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { countWithNoun } from '../results/counted.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import { forkOrRollbackWarning } from './advice.js';
 import { checkLoginPause, recordRefusedLogin } from './connect/logins.js';
 import { decidingRemoteOf } from './decidingStorage.js';

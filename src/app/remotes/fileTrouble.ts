@@ -10,7 +10,7 @@ import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import type { Repository } from '../workspace/repository.js';
 
 const FOLDER = 'remotes/trouble';

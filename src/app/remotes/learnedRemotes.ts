@@ -5,7 +5,7 @@ import { readConfig, type Config, type Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { isWnUrl } from './connect/address.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOrNull } from './endpoint.js';

@@ -16,7 +16,7 @@ import type { Config, Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { linkPoolOf } from './connect/linkPool.js';
 import { deviceAt } from './learnedRemotes.js';
 

@@ -2,7 +2,7 @@
  * Old versions of large files that this copy leaves to its remotes: fetches them on demand, and
  * drops them once a remote that keeps everything has them.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import {
   allBlobWrites,
@@ -15,7 +15,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { endpointOf } from './endpoint.js';
 import { ExchangeContext, type ExchangeSettings } from './exchangeContext.js';

@@ -2,7 +2,7 @@
  * Exchanges commits with another copy on this machine, such as one on a USB drive. This process
  * runs both sides of the session, and updates the files there.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { diskTimeMs } from '../../node/disk/probes.js';
@@ -22,7 +22,6 @@ import type { Context } from '../workspace/context.js';
 import { isOrphanedWorktreeData, repositoryLocationAt } from '../workspace/location.js';
 import { contextAsDeviceOf, openRepositoryAt, type Repository } from '../workspace/repository.js';
 import { clockSkewWarning } from '../results/clocks.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { decidingRemoteOf, storageAddressOf } from './decidingStorage.js';
 import { ExchangeContext } from './exchangeContext.js';
 import { ownFileTrouble } from './fileTrouble.js';

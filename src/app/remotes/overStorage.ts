@@ -4,7 +4,7 @@
  */
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { fromHex, toHex } from '../../core/bytes.js';
-import { assert, WnError } from '../../core/errors.js';
+import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Clock, FileStorage } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -31,7 +31,6 @@ import type { SlotSealingInputs } from '../../sync/storage/beginSlots.js';
 import { currentKey } from '../../sync/storage/keys.js';
 import { countWithNoun } from '../results/counted.js';
 import { damageText, storageDamage } from '../results/damage.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { SCRUB_BYTES_MAX } from '../workspace/healing.js';
 import { deviceKey, type Repository } from '../workspace/repository.js';
 import { openLedger } from '../workspace/ledger.js';

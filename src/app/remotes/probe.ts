@@ -1,5 +1,5 @@
 /** Finds out whether a remote answers and admits this device, without exchanging any commit. */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { isDiskFull } from '../../node/disk/faults.js';
@@ -22,7 +22,6 @@ import { noMemberFound } from './lan.js';
 import { openFolderRemote } from './overFolder.js';
 import { explainDenial } from './refusals.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** Each kind of remote reveals only some of this. */

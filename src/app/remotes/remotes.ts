@@ -2,7 +2,7 @@
  * Configured remotes, with their state after the last exchange. `wn status` compares that with this
  * copy, without asking the remotes.
  */
-import { WnError, type ErrorCode } from '../../core/errors.js';
+import { WnError, rethrowIfBug, type ErrorCode } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { utf8 } from '../../core/bytes.js';
@@ -20,9 +20,8 @@ import {
   REMOTE_STATE_EXTENSIONS,
   remoteDownloadsPath,
 } from '../../sync/remoteFiles.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { isOrderLog } from '../../repo/purge/api.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import type { ReplicaStatePorts } from '../../repo/replicaState.js';
 import { saveSeedingState } from './seedingState.js';
 
@@ -103,7 +102,7 @@ export async function saveRemoteState(
   { lastOkMs = clock.wallMs(), isAssumed = false } = {},
 ): Promise<void> {
   if (isAssumed) have = await withKnownOrders(storage, name, have);
-  const lastOkAt = showTime(hlcFromMs(lastOkMs));
+  const lastOkAt = showWallTime(lastOkMs);
   const memory: SavedRemoteState = { lastOkAt, have, ...(isAssumed && { isAssumed }) };
   await writeJsonCache(storage, remoteStatePath(name, 'json'), memory);
   await storage.remove(remoteStatePath(name, 'refused'));
@@ -160,7 +159,7 @@ async function readFirstTime(storage: Storage, file: Path): Promise<string | nul
 
 async function noteFirstTime({ storage, clock }: Ports, file: Path): Promise<void> {
   if (((await storage.size(file)) ?? 0) > 0) return;
-  await storage.replace(file, utf8(showTime(hlcFromMs(clock.wallMs()))), false);
+  await storage.replace(file, utf8(showWallTime(clock.wallMs())), false);
 }
 
 export async function remoteStatuses(replica: Replica): Promise<readonly RemoteStatus[]> {
@@ -317,7 +316,7 @@ export async function saveSyncFailure(
   if (!config.remotes.some(({ name }) => name === remote)) return;
   const path = remoteStatePath(remote, 'failed');
   const failure: SyncFailure | null = error && {
-    at: showTime(hlcFromMs(clock.wallMs())),
+    at: showWallTime(clock.wallMs()),
     code: error.code,
     message: error.message,
     ...(error.hint !== undefined && { hint: error.hint }),

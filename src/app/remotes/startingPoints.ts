@@ -2,7 +2,7 @@
  * Leaves starting points at the remotes, and begins a runner's copy with one. A starting point only
  * saves time, so no failure here fails a command.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
 import { onAbort } from '../../core/listeners.js';
 import { isTransient } from '../../core/retry.js';
@@ -25,7 +25,6 @@ import type { KnownStorageState } from '../../sync/storage/memory.js';
 import { fetchStoredStartingPoint } from '../../sync/storage/startingPoints.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { OpenedStorage } from './connect/openStorage.js';
 import { endpointOrNull } from './endpoint.js';

@@ -5,7 +5,7 @@
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf, type CapLookup } from '../../caps/attenuate.js';
 import { capLookupFromChain } from '../../caps/ticket.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { CONNECT_MS } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Connection } from '../../node/net/connection.js';
@@ -16,7 +16,6 @@ import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore, shownCaps } from '../../sync/replicaStore.js';
 import type { AdmissionVerdict } from '../../sync/session/store.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { deviceKey } from '../workspace/repository.js';
 import { parseAddressOfKind, showWnAddress } from './connect/address.js';
 

@@ -4,7 +4,7 @@
  * afterwards, and so do all of them if the first exchange leaves anything undone.
  */
 import { onFirstFrame } from '../../core/channels.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -12,7 +12,6 @@ import { advertisedLogHeads } from '../../repo/runs.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import type { Vouch } from '../../sync/session/vouching.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { linkPoolOf } from './connect/linkPool.js';
 import { endpointOf, endpointOrNull } from './endpoint.js';
 import { NOTHING_EXCHANGED, type ExchangeContext, type RemoteOutcome } from './exchangeContext.js';

@@ -4,7 +4,7 @@ import { verifyChain, withExtraCaps } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES, HELD_MESSAGES, type CapRefusal } from '../../caps/reasons.js';
 import { whyHolderMayNotUse } from '../../caps/verdict.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { shortTime } from './authorship.js';
@@ -89,7 +89,7 @@ export function capRefusalText(refusal: CapRefusal): string {
  * beyond the range of `Date`.
  */
 export function showTimeOrNull(ms: number | null): string | null {
-  return ms === null || ms > 8.64e15 ? null : showTime(hlcFromMs(ms));
+  return ms === null || ms > 8.64e15 ? null : showWallTime(ms);
 }
 
 /** `read, write below tasks until 2026-12-24 10:00Z`. The folder limits writing, not reading. */

@@ -2,7 +2,7 @@
  * Finds the files that match a command's words: a path, a query, or both, as in `tasks/
  * status=todo`. Without words it finds all files.
  */
-import { orNull, tryOr, WnError } from '../../core/errors.js';
+import { orNull, tryOr, WnError, rethrowIfBug } from '../../core/errors.js';
 import { parseSchema } from '../../tree/fields/parseSchema.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { candidatesBelow } from '../../tree/query/candidates.js';
@@ -17,7 +17,6 @@ import {
 import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import { filesWithInvalidFields, type FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { QueryableFile } from './listing.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { schemaOrEmpty } from './worknode.js';
 

@@ -8,8 +8,7 @@ import {
   type TakenOut,
   type TakenOutPlace,
 } from '../../tree/history/takenOut.js';
-import { rethrowIfBug } from '../workspace/failure.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun, firstFew } from './counted.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';

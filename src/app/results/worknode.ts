@@ -1,6 +1,6 @@
 /** A worknode as `--json` shows it. */
 import { orNull } from '../../core/errors.js';
-import { hlcFromMs, showTime, type Stamp } from '../../core/model/hlc.js';
+import { showWallTime, type Stamp } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType } from '../../core/model/op.js';
 import { strongAuthor, type StrongNode } from '../../repo/fold/api.js';
@@ -158,7 +158,7 @@ export function claimAndOwnedFields(
       claim: {
         ...ownerOf(replica, claim.owner),
         token: claim.token,
-        until: showTime(hlcFromMs(claim.sinceMs + claim.leaseMs)),
+        until: showWallTime(claim.sinceMs + claim.leaseMs),
       },
     }),
   };

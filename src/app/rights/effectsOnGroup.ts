@@ -2,7 +2,7 @@
  * Handles a revocation's effects on the consensus group. A revoked voter can't take part any more.
  * Strong commits stay valid, and claims last until somebody releases them.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { hlcMs, showTime, type Hlc } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -10,7 +10,6 @@ import { giveUpSeat, seatOf, takeFounderSeat } from '../../repo/strong/api.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { Context } from '../workspace/context.js';
 import { activeClaims } from '../group/requests/claimsHere.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { openLedger } from '../workspace/ledger.js';
 import { membersWithoutVoteRight } from '../group/membership.js';

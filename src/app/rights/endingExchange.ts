@@ -3,7 +3,7 @@
  * this copy first fetches. Remotes accept such work until they have the revocation, so it then sends
  * at once. No remote can prevent the revocation, or delay it for long.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
 import { frontierNow, type Frontier } from '../../repo/history/api.js';
 import type { SharedReplica } from '../../sync/shared.js';
@@ -13,7 +13,7 @@ import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { currentRemotes, remotesNotIn } from '../remotes/learnedRemotes.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 
 const CONNECT_MS = 5_000;

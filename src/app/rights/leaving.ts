@@ -2,9 +2,8 @@
  * `wn leave`: revokes this device's rights, then tells the remotes. Can be repeated until all
  * remotes know.
  */
-import { hasCode, WnError } from '../../core/errors.js';
+import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { synchronise } from '../sync/synchronise.js';

@@ -8,7 +8,7 @@ import type { SignedCap } from '../../caps/cap.js';
 import { lastValidSeq, revokesChain, type Revocation } from '../../caps/revocation.js';
 import { capPermits } from '../../caps/verdict.js';
 import { groupBy } from '../../core/collections.js';
-import { hlcFromMs, hlcMs, showTime } from '../../core/model/hlc.js';
+import { hlcFromMs, hlcMs, showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
@@ -93,8 +93,8 @@ export async function listPathWriters(
     new Set(rows.filter(({ kind }) => kind === wanted).map(({ held }) => held.signed.cap.aud)).size;
   return {
     path: options.path,
-    since: timeText(options.fromMs),
-    until: timeText(options.toMs),
+    since: showWallTime(options.fromMs),
+    until: showWallTime(options.toMs),
     found: audited.found,
     ...(audited.otherPath !== undefined && { otherPath: audited.otherPath }),
     devices: countHolders('device'),
@@ -181,12 +181,12 @@ function limitsOf(replica: Replica, audited: AuditedPath, held: HeldRight, perio
   const voidAfterMs = voidAfterMsOf(replica, held);
   return {
     ...(!coversAll && { onlyIn: lastKnownPath(replica.view, cap.scope.at(-1)!) }),
-    ...(held.fromMs > period.fromMs && { from: timeText(held.fromMs) }),
+    ...(held.fromMs > period.fromMs && { from: showWallTime(held.fromMs) }),
     ...(held.untilMs <= period.toMs && {
-      until: timeText(held.untilMs),
+      until: showWallTime(held.untilMs),
       ended: held.untilMs === cap.exp ? 'expired' : 'revoked',
     }),
-    ...(voidAfterMs < period.toMs && { voidAfter: timeText(voidAfterMs) }),
+    ...(voidAfterMs < period.toMs && { voidAfter: showWallTime(voidAfterMs) }),
   };
 }
 
@@ -233,8 +233,4 @@ function countCommits(
 
 function timeMsOf({ history }: Replica, ref: CommitRef): number {
   return ref.seq < 0 ? 0 : hlcMs(history.record(ref)?.hlc ?? 0n);
-}
-
-function timeText(ms: number): string {
-  return showTime(hlcFromMs(ms));
 }

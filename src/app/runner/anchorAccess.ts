@@ -6,9 +6,9 @@ import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { requestId } from '../../consensus/strong/request.js';
 import type { Proof, Request } from '../../consensus/strong/types.js';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { logId, showDevice, type NodeId } from '../../core/model/ids.js';
 import { isPlaceholderWrite } from '../../core/model/strong.js';
 import { retry } from '../../core/retry.js';
@@ -29,7 +29,7 @@ import type { CommitPlace, HostFacts, RunnerAnswer } from '../runnerHost/calls.j
 import { OvertakenError, retryLostRaces } from '../strong/sendWrites.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
 import { notice, type Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import type {
   RunnerAccess,
@@ -374,7 +374,7 @@ export class AnchorAccess implements RunnerAccess {
   private claimResult(path: string, token: number, untilMs: number): ClaimResult {
     const { signer, name } = this.runner;
     const owner = showDevice(signer.publicKey);
-    return { path, owner, ownerName: name, token, until: showTime(hlcFromMs(untilMs)) };
+    return { path, owner, ownerName: name, token, until: showWallTime(untilMs) };
   }
 }
 

@@ -10,13 +10,13 @@ import { capLookupFromChain } from '../../caps/ticket.js';
 import { authorizeSession } from '../../caps/verdict.js';
 import { STRONG_RPC_IDLE_MS } from '../../consensus/limits.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isRetryable } from '../../core/retry.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { shownCaps } from '../../sync/replicaStore.js';
-import type { GreetingStore } from '../../sync/session/hello.js';
+import { isUnknownMemberError, type GreetingStore } from '../../sync/session/hello.js';
 import { askUntilAnswered } from '../group/askMembers.js';
 import { parseAddressOfKind, showWnAddress, type WnAddress } from '../remotes/connect/address.js';
 import {
@@ -31,9 +31,8 @@ import {
 import { CallChannel } from '../runnerHost/callChannel.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import type { Runner } from './identity.js';
-import { isUnknownMemberError } from '../../sync/session/hello.js';
 
 /** The JSON of the longest text, with each character escaped. */
 const ANSWER_BYTES_MAX = 32 * 1024 * 1024;

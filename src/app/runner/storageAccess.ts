@@ -3,7 +3,7 @@
  * doesn't grow with the workspace. Everything else gets a temporary copy, which leaves a new summary.
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { hasCode, WnError } from '../../core/errors.js';
+import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import { sleep } from '../../core/retry.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
@@ -17,7 +17,7 @@ import { decidingRemoteOf, placeOf, storageAddressOf } from '../remotes/deciding
 import { commitCommandResult } from '../results/committed.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import type {
   RunnerAccess,
   RunnerChange,

@@ -6,7 +6,7 @@ import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import type { Basis } from '../../consensus/strong/basis.js';
 import { decodeRequest, requestId } from '../../consensus/strong/request.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
-import { WnError, type ErrorCode } from '../../core/errors.js';
+import { WnError, rethrowIfBug, type ErrorCode } from '../../core/errors.js';
 import { CBOR_BYTES_MAX } from '../../core/limits.js';
 import { decodeGroup } from '../../core/model/commit.js';
 import { decodePayload } from '../../core/model/frame.js';
@@ -29,7 +29,6 @@ import {
   failedExpectationText,
   withValueOfFailedField,
 } from '../strong/expectations.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { openLedger } from '../workspace/ledger.js';
 import {
   decodeCall,

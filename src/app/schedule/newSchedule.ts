@@ -7,7 +7,7 @@ import { repairOf } from '../findings/finding.js';
 import { endLoginPause } from '../remotes/connect/logins.js';
 import { endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { openCurrentRepository, type Repository } from '../workspace/repository.js';
 import type { ScheduleObstacle } from './plan.js';
 import { probeSchedule, type FailedRemote } from './probe.js';

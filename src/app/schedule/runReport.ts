@@ -1,13 +1,12 @@
 /** Chooses what a quiet run prints. Cron mails all output, so a failure that lasts is printed once. */
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { sha256 } from '../../core/model/crypto.js';
 import { openDiskStorage } from '../../node/disk/storage.js';
 import { deviceHomeFolder } from '../../node/home.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { CopyFinding } from '../findings/finding.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { RunProblem } from './scheduledTrouble.js';
 import type { ScheduledRun } from './unattended.js';

@@ -1,5 +1,5 @@
 /** Makes the trouble of a scheduled run visible, since nobody may ever read its output. */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
 import type { CopyFinding, FindingKind } from '../findings/finding.js';
 import { findingsIn, readStoredStatus } from '../findings/listFindings.js';
@@ -7,7 +7,6 @@ import type { LiveProblem } from '../live/problems.js';
 import { withUntoldTakenOut } from '../results/quarantined.js';
 import type { SyncResult } from '../sync/types.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { updateConflictsFile } from '../trouble/conflictsFile.js';
 import { notifyOfConflicts, notifyOfProblems, notifyOfTakenOut } from '../trouble/notifications.js';

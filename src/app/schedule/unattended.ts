@@ -3,12 +3,12 @@
  * still running. A lock detects that, and the system releases it if its process dies.
  */
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SCHEDULE_RUN_OVERDUE_MS } from '../../core/limits.js';
 import type { Clock, Storage } from '../../core/ports.js';
 import { randomBelow, sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../workspace/failure.js';
+import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';

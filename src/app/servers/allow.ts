@@ -8,7 +8,7 @@ import { resolve } from 'node:path';
 import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import { loadNativeCalls } from '../../node/disk/nativeCalls.js';
 import type { Context } from '../workspace/context.js';
@@ -97,7 +97,7 @@ async function addByTicket(
     name,
     path: folder.locate(workspace).root,
     address: base === null ? null : `${base}/${showId(workspace)}`,
-    expires: exp === null ? null : showTime(hlcFromMs(exp)),
+    expires: exp === null ? null : showWallTime(exp),
     renewed,
   };
 }

@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { every } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
@@ -26,7 +26,6 @@ import {
 } from '../remotes/connect/address.js';
 import { allowedDht } from '../remotes/connect/discovery.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
 import { AnchorFolder } from './anchorFolder.js';
 import { AnchorHost } from './anchorHost.js';

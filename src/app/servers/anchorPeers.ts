@@ -6,7 +6,7 @@
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { getOrInsert } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SYNC_ABSENT_BLOBS_MAX } from '../../core/limits.js';
 import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import { metricLabel, type ReplicationGauges } from '../../node/net/metrics.js';
@@ -14,7 +14,6 @@ import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { MemberAddress } from '../group/callMember.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { ledgerStoreOf, openLedger } from '../workspace/ledger.js';
 import type { HostedWorkspace, HostedWorkspacePool } from './anchorWorkspaces.js';
 import type { ServerLog } from './log.js';

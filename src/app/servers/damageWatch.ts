@@ -3,14 +3,13 @@
  * The sessions with devices and other anchors do the healing.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { hasCode } from '../../core/errors.js';
+import { hasCode, rethrowIfBug } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { metricLabel, type DamageGauges } from '../../node/net/metrics.js';
 import { readScrubState, SCRUB_INTERVAL_MS } from '../../repo/upkeep/api.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { damageOfCopy, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { checkForDamage, DAMAGE_LOOK_MS, takeHealed } from '../workspace/healing.js';
 import type { HostedWorkspacePool } from './anchorWorkspaces.js';
 import type { ServerLog } from './log.js';

@@ -7,7 +7,7 @@
  */
 import type { Decider } from '../../consensus/driver/decider.js';
 import { overrideChannel } from '../../core/channels.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import { showDevice, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
@@ -27,7 +27,6 @@ import { logDebug } from '../workspace/debugLog.js';
 import type { WorkerCall } from './jobService.js';
 import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
 import { fileNotice, type FileTrouble } from '../../sync/session/fileNotices.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { sessionProblem } from '../remotes/advice.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';

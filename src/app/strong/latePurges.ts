@@ -4,13 +4,12 @@
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { erasedEntries } from '../../consensus/purge/eraseLedger.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { hasUnerasedCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { ConsensusClient } from '../group/client.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 import { lastOrderIndex, mayPurge, planOrders, sendOrders } from './purgeOrders.js';

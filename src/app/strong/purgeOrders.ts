@@ -3,12 +3,12 @@ import { hasRights, RIGHT_BITS } from '../../caps/acts.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { STRONG_ACTIONS_MAX, STRONG_REQUEST_BYTES_MAX } from '../../consensus/limits.js';
 import { erasedEntries } from '../../consensus/purge/eraseLedger.js';
-import type { Action } from '../../consensus/strong/actions.js';
+import { LINKS_CODEC, type Action } from '../../consensus/strong/actions.js';
 import { mergeBases } from '../../consensus/strong/basis.js';
 import { effectsOf } from '../../consensus/strong/outcome.js';
 import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
 import { toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import {
@@ -35,12 +35,10 @@ import type { ConsensusClient } from '../group/client.js';
 import { newNonce, type Placeholder } from '../group/requests/requests.js';
 import { genesisControlGroup, workspaceWideCapFilter } from '../group/requests/rights.js';
 import { sendStrongRequest, type StrongRequestOptions } from '../group/send.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { listingOfEntry } from '../workspace/purgeLedger.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { signedLinksOf } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
-import { LINKS_CODEC } from '../../consensus/strong/actions.js';
 import { linksFor } from '../../consensus/strong/deviceProof.js';
 
 /**

@@ -1,7 +1,7 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
 import { join } from 'node:path';
 import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { orNull, WnError, type ExitCode } from '../../core/errors.js';
+import { orNull, WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { variablesOfClaim } from '../claims/token.js';
@@ -10,7 +10,7 @@ import { wasClaimEndedByThisDevice } from '../group/events.js';
 import { entryOfToken } from '../group/requests/claimsHere.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { notice, type Context } from '../workspace/context.js';
-import { interruptedError, rethrowIfBug, toWnError } from '../workspace/failure.js';
+import { interruptedError, toWnError } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import { renewClaim, type ClaimResult } from '../claims/claims.js';
 import type { Repository } from '../workspace/repository.js';

@@ -3,7 +3,7 @@ import { effectsOf } from '../../consensus/strong/outcome.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { orNull } from '../../core/errors.js';
 import { hashHex } from '../../core/model/crypto.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { parseId, showDevice, showId, type WorkspaceId } from '../../core/model/ids.js';
 import { decodeEntryData } from '../../consensus/strong/entry.js';
 import { verifyReceipt, type ReceiptFault } from '../../consensus/receipts/receipt.js';
@@ -183,5 +183,5 @@ function workspaceAround({ cwd, env }: Context): WorkspaceId | null {
 
 function timeOf(data: Uint8Array): string | null {
   const read = data.byteLength === 0 ? null : orNull(() => decodeEntryData(data));
-  return read && showTime(hlcFromMs(read.timeMs));
+  return read && showWallTime(read.timeMs);
 }

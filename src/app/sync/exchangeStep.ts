@@ -1,10 +1,9 @@
 /** The second step of a sync: exchanges with the remotes, twice if the first round made commits here. */
-import type { WnError } from '../../core/errors.js';
+import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { currentReplicaPosition } from '../live/changes.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Context } from '../workspace/context.js';
 import {
   exchangeWithRemotes,

@@ -4,7 +4,7 @@
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { id, list, record, uint } from '../../core/encoding/codec.js';
-import { orNull } from '../../core/errors.js';
+import { orNull, rethrowIfBug } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { frontierNow } from '../../repo/history/api.js';
 import { nodeOpsInCommits } from '../../repo/past/api.js';
@@ -12,7 +12,6 @@ import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { ReplicaPosition } from '../live/changes.js';
 import { openTimeline, type CommitRanges } from '../results/timeline.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 
 const PATH = 'last-sync';
 const RANGE = { first: uint('first'), last: uint('last') };

@@ -1,11 +1,10 @@
 /** Runs `wn sync --follow`. */
-import { WnError } from '../../core/errors.js';
+import { WnError, messageAndHint } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import { RemoteSupervisor } from '../live/follow.js';
 import type { Context } from '../workspace/context.js';
 import { tryIntroduceDevice } from '../remotes/exchangeAll.js';
 import { withLiveWorkspace } from '../live/liveWorkspace.js';
-import { problemText } from '../live/problems.js';
 import { ConflictWatch } from '../trouble/watchTrouble.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
@@ -45,7 +44,9 @@ export async function stayInSync(
   await withLiveWorkspace(context, repository, (live) => {
     watchDamage(live, (text) => void warn(text).catch((error: unknown) => live.fail(error)));
     if (commitsSaves)
-      autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => warn(problemText(problem)));
+      autoCommitSavedFiles(live, new ConflictWatch(live), (problem) =>
+        warn(messageAndHint(problem)),
+      );
     const now = async (): Promise<readonly Remote[]> =>
       remotesToFollow(context, await currentRemotes(repository.replica, live.shared), options);
     return new RemoteSupervisor(context, live, now, told).run();

@@ -1,7 +1,7 @@
 /** Runs push, pull and sync in three steps: commit, exchange, report. */
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { openRepositoryToHeal } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
 import { chooseRemotes } from './chooseRemotes.js';

@@ -2,7 +2,7 @@
  * Adds a task, adds a note to it, and finishes it. Under a claim, each step sends one request with
  * its commits, because a storage that decides needs one push for each request.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import { replaceTextOps, requireFieldSupport, setFields } from '../../tree/commit/setFields.js';
@@ -27,7 +27,6 @@ import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { assignFields } from '../strong/assignFields.js';
 import { FencedCommitter } from '../strong/fencing.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { deviceLabel } from '../results/authorship.js';
 import { chooseTask, type TaskChoice } from './ownClaim.js';

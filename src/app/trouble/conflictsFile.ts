@@ -3,7 +3,7 @@
  * out the answers that they have ticked there, and rewrites the file. No commit takes the file.
  */
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { frontierNow } from '../../repo/history/api.js';
@@ -12,7 +12,6 @@ import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js'
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { ConflictResult } from '../results/conflict.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import {
   isOutdatedDatabaseNote,
@@ -221,7 +220,7 @@ async function carryOut(
   const error = await decide(repository, note, answer).catch(rethrowIfBug);
   if (!(error instanceof WnError)) return null;
   if (error.code === 'busy') throw error;
-  return [error.message, error.hint ?? []].flat().join('; ');
+  return messageAndHint(error);
 }
 
 async function decide(

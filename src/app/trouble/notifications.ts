@@ -1,6 +1,6 @@
 /** Shows each conflict and each lasting problem once on the desktop. */
 import { basename } from 'node:path';
-import type { WnError } from '../../core/errors.js';
+import { rethrowIfBug, messageAndHint, type WnError } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { settingOf } from '../../repo/config/api.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
@@ -11,7 +11,6 @@ import { loadRemoteState } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
 import { takenOutText, type TakenOutResult } from '../results/quarantined.js';
 import type { Context } from '../workspace/context.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import type { ConflictsFileUpdate } from './conflictsFile.js';
 import { placeText } from './conflictsText.js';
@@ -140,7 +139,7 @@ export class OutageNotifier {
     const why =
       code === 'no_repository'
         ? `${root} is gone; syncing goes on when it is back; if you have moved it, run wn up at its new place`
-        : [message, hint ?? []].flat().join('; ');
+        : messageAndHint({ message, hint });
     void context.notify(`wn: ${basename(root)}`, `This folder doesn’t sync: ${why}`, context.env);
   }
 }

@@ -1,12 +1,11 @@
 /** Keeps the conflicts file and the notifications of a live workspace current. */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
 import { takenOutText, withUntoldTakenOut } from '../results/quarantined.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { checkWorkspaceIsThere } from '../workspace/location.js';
 import { noteOf } from './conflictNotes.js';
 import { updateConflictsFile } from './conflictsFile.js';

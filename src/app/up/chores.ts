@@ -11,7 +11,7 @@ import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
 import { purgeLateContent } from '../strong/latePurges.js';
 import { notify } from '../trouble/notifications.js';
 import { readNotices } from '../workspace/afterPurge.js';
-import { rethrowIfBug } from '../workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 
 const CHANGE_DELAY_MS = 1_000;
 const RETRY_MS = 60_000;

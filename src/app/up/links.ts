@@ -4,7 +4,7 @@
  * that either side opens.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import type { WnError } from '../../core/errors.js';
+import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import { SYNC_ADMISSION_MS } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
@@ -19,7 +19,6 @@ import { refusalError } from '../../sync/session/refusal.js';
 import type { WayName } from '../live/followSessions.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { GroupView } from './mesh/groupView.js';
 import { LATELY_MS, LinkPlan, REDIAL, REDIAL_ABSENT } from './mesh/linkPlan.js';
 import { LINK_FLAGS } from './mesh/rings.js';

@@ -3,7 +3,7 @@
  * opens one again after it has failed or vanished. One workspace's trouble doesn't stop the others.
  */
 import { toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
@@ -18,7 +18,7 @@ import { describeError, errorReporter, type ErrorReporter } from '../servers/log
 import { OutageNotifier } from '../trouble/notifications.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug, toWnError } from '../workspace/failure.js';
+import { toWnError } from '../workspace/failure.js';
 import {
   missingWorkspaceError,
   repositoryLocationAt,

@@ -1,13 +1,12 @@
 /** One open workspace of the background process: its live workspace, its ways and its links. */
 import { statSync } from 'node:fs';
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { WayName } from '../live/followSessions.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
-import { problemText } from '../live/problems.js';
 import { BackgroundRemoteSync } from '../live/remoteSync.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
 import { watchDamage } from '../trouble/watchDamage.js';
@@ -19,7 +18,6 @@ import { SessionServer, type Caller, type ServedWorkspace } from '../servers/ses
 import { ConflictWatch, watchProblems, watchTakenOut } from '../trouble/watchTrouble.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
-import { rethrowIfBug } from '../workspace/failure.js';
 import { checkWorkspaceIsThere, type RepositoryLocation } from '../workspace/location.js';
 import { deviceKey, openRepositoryAt, type Repository } from '../workspace/repository.js';
 import { isolationProblem, watchPurges, leaveStartingPoints } from './chores.js';
@@ -177,7 +175,7 @@ export class UpWorkspace {
     const { context, live, links, options } = this;
     live.problems.listen((problem) => {
       const subject = problem?.kind === 'remote' ? `${problem.subject}: ` : '';
-      if (problem !== null) options.log(subject + problemText(problem));
+      if (problem !== null) options.log(subject + messageAndHint(problem));
       this.changed();
     });
     await live.commit(() => tryIntroduceDevice(context, live.repository));

@@ -10,14 +10,13 @@
  */
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Context } from './context.js';
-import { rethrowIfBug } from './failure.js';
 import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js';
 
 const NOTED = 'hooks/noted';
@@ -49,8 +48,7 @@ export interface SettleOptions {
 /** For a failure that no command's result carries. */
 export async function printFailure({ stderr }: Context, failure: WnError): Promise<void> {
   if (failure.code === 'interrupted') return;
-  const text = [failure.message, failure.hint ?? []].flat().join('; ');
-  await stderr.write(`${text}\n`).catch(rethrowIfBug);
+  await stderr.write(`${messageAndHint(failure)}\n`).catch(rethrowIfBug);
 }
 
 export class Arrivals {

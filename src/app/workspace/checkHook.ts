@@ -1,10 +1,9 @@
 /** The hook `hooks.check`, which can refuse a commit, or a state before it is published. */
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Context } from './context.js';
-import { rethrowIfBug } from './failure.js';
 import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js';
 
 const REFUSAL_PATH = 'hooks/refused';

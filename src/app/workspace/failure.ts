@@ -5,8 +5,6 @@
 import { WnError } from '../../core/errors.js';
 import { toFileError } from '../../node/disk/faults.js';
 
-export { rethrowIfBug } from '../../core/errors.js';
-
 /** Codes that always come from a disk. Others may also come from the network. */
 const DISK_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS']);
 const DENIED: ReadonlySet<string> = new Set(['EACCES', 'EPERM']);
@@ -30,5 +28,5 @@ export function toWnError(error: unknown): WnError {
 }
 
 export function interruptedError(hint?: string): WnError {
-  return new WnError('interrupted', 'interrupted', hint === undefined ? {} : { hint });
+  return new WnError('interrupted', 'interrupted', { hint });
 }

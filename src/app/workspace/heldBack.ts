@@ -3,10 +3,9 @@
  * say why, and the conflicts file can ask.
  */
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Replica } from '../../repo/replica.js';
-import { rethrowIfBug } from './failure.js';
 import { sha256 } from '../../core/model/crypto.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/workCopy.js';
 import { matchesPathFilter, type NewFileGuard } from '../../tree/paths/names.js';
@@ -77,8 +76,7 @@ export async function notingHeldBackCommit(
   } catch (error) {
     if (error instanceof WnError && error.code === 'mass_change') await note(error);
     else if (error instanceof WnError && options.automatic === true && !PASSING.has(error.code)) {
-      const text = [error.message, error.hint ?? []].flat().join('; ');
-      await storage.replace(FAILED_PATH, utf8(text), false).catch(rethrowIfBug);
+      await storage.replace(FAILED_PATH, utf8(messageAndHint(error)), false).catch(rethrowIfBug);
     }
     throw error;
   }

@@ -2,7 +2,7 @@
  * A repository's ledger on disk. `LedgerStore` keeps it open, lets one writer at a time add
  * entries, and applies them to the replica. Commands, syncs and a running voter all go through it.
  */
-import { assert, orNull, WnError } from '../../core/errors.js';
+import { assert, orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import {
   STRONG_RECORDS_BATCH_BYTES,
@@ -19,7 +19,6 @@ import { raiseRepositoryFormat } from '../../repo/config/api.js';
 import { LEDGER_DAMAGE_DETAILS, type StrongLogUpdate } from '../../repo/strong/api.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
-import { rethrowIfBug } from './failure.js';
 import { ledgerChangesAfter } from './ledgerChanges.js';
 import {
   contradictsIndex,

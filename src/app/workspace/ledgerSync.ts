@@ -34,7 +34,7 @@ import {
   type StrongForkStore,
   type StrongRecordBatch,
 } from '../../repo/strong/api.js';
-import { rethrowIfBug } from './failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import {
   hasUnlistedStandIn,
   LEDGER_LOCK_PATH,

@@ -8,7 +8,7 @@
 import type { Stats } from 'node:fs';
 import { join } from 'node:path';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { copyFileDurably, PublishedLink, type DraftFolder } from '../../node/disk/publishedLink.js';
@@ -21,7 +21,6 @@ import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { newAsideFolder } from '../../tree/write/editsInTheWay.js';
 import type { Context } from './context.js';
-import { rethrowIfBug } from './failure.js';
 import type { Arrivals, Exclusive, Publisher } from './arrivals.js';
 import { runCheck } from './checkHook.js';
 import { hasHook, type CopyWithHooks } from './runHook.js';
@@ -92,7 +91,8 @@ export class LinkPublisher implements Publisher {
     // The update of the files reports a tag that isn't set.
     if (key === null) return null;
     const isKnown = record?.key === key && record.folder === link.current();
-    if (isKnown && record.problem !== null && !retries) return asError(record.problem);
+    if (isKnown && record.problem !== null && !retries)
+      return new WnError('failed', record.problem.message, { hint: record.problem.hint });
     if (isKnown && record.problem === null && this.expired(record).length === 0) return null;
     const checkMs = 1_000 * settingOf(this.work.replica.config, 'hooks.timeout');
     const timeoutMs = context.lockTimeoutMs === 0 ? 0 : context.lockTimeoutMs + checkMs;
@@ -289,8 +289,4 @@ function notPublishedError(
     ...(hints.length > 0 && { hint: hints.join('; ') }),
     details,
   });
-}
-
-function asError({ message, hint }: PublishProblem): WnError {
-  return new WnError('failed', message, hint === undefined ? {} : { hint });
 }

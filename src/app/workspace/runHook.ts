@@ -2,11 +2,11 @@
  * Runs the shell command of a hook. Paths reach it only on standard input, so that no shell ever
  * reads a file's name.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { settingOf, type HookName } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
-import { interruptedError, rethrowIfBug } from './failure.js';
+import { interruptedError } from './failure.js';
 import { GuardedCommand } from './guardedCommand.js';
 import type { RepositoryLocation } from './location.js';
 

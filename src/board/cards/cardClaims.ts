@@ -1,5 +1,5 @@
 /** Reads who has claimed which card. */
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import type { Replica } from '../../repo/replica.js';
@@ -32,7 +32,7 @@ export function claimOnCard(repository: Repository, entry: ViewEntry): CardClaim
     title: summariseFile(replica, entry).title,
     by: toBoardAuthor(replica, claim.owner),
     yours: isClaimedHere(repository, entry.node, claim),
-    until: showTime(hlcFromMs(claim.sinceMs + claim.leaseMs)),
+    until: showWallTime(claim.sinceMs + claim.leaseMs),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Applies the board's filter, which may be plain words, a query of `wn list`, or both. */
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   matchesQuery,
   parseQuery,
@@ -7,7 +7,6 @@ import {
   type Query,
   type QueryItem,
 } from '../../tree/query/query.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { typedWords } from '../common/search.js';
 import { allWordsMatcher, type PackedWords } from './searchWords.js';
 

@@ -19,10 +19,18 @@ import {
   asBytes,
   encodeCanonical,
   decodeCanonicalNoCopy,
+  type Canonical,
 } from '../../core/encoding/canonical.js';
-import type { Canonical } from '../../core/encoding/canonical.js';
-import { bytes, flag, list, record, uint, union, enumByIndex } from '../../core/encoding/codec.js';
-import type { Decoded } from '../../core/encoding/codec.js';
+import {
+  bytes,
+  flag,
+  list,
+  record,
+  uint,
+  union,
+  enumByIndex,
+  type Decoded,
+} from '../../core/encoding/codec.js';
 import { batches } from '../../core/collections.js';
 import { STRONG_FRAME_BYTES_MAX } from '../limits.js';
 import { newMessage } from '../raft/messages.js';

@@ -13,11 +13,15 @@ import { decodeEntryData, type StrongEntry } from '../strong/entry.js';
 import { evaluate, initialState } from '../strong/evaluate.js';
 import { groupFromGenesis } from '../strong/group.js';
 import { rootOf } from '../strong/merkle.js';
-import { outcomeHash, type EntryOutcome, type Winner } from '../strong/outcome.js';
+import {
+  outcomeHash,
+  isWorknodeEffect,
+  type EntryOutcome,
+  type Winner,
+} from '../strong/outcome.js';
 import { createdNodeId, decodeRequest, nullIfInvalid } from '../strong/request.js';
 import type { GenesisSettings, Request } from '../strong/types.js';
 import { encodeEntryStandIn, standInOfEntry, type EntryStandIn } from '../strong/standIn.js';
-import { isWorknodeEffect } from '../strong/outcome.js';
 
 /** An entry's replacement. `original` is the hash of the entry, by which orders list it. */
 export interface ErasedEntry {

@@ -18,8 +18,18 @@ import { applyConfChange } from './reconfigure.js';
 import { becomeFollower } from './roles.js';
 import { hardStateOf, softStateOf, type Raft } from './state.js';
 import { appliedTo, step, tick } from './step.js';
-import type { RaftConfig, ConfChange, ConfState, EntryType, HardState } from './types.js';
-import { NONE, type Message, type Ready, type SoftState, type StepResult } from './types.js';
+import {
+  NONE,
+  type RaftConfig,
+  type ConfChange,
+  type ConfState,
+  type EntryType,
+  type HardState,
+  type Message,
+  type Ready,
+  type SoftState,
+  type StepResult,
+} from './types.js';
 
 export class RaftNode {
   /** Internal state, for simulations and tests. */

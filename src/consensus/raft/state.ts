@@ -5,8 +5,18 @@
 import type { RaftLog } from './log.js';
 import type { ReadIndexQueue } from './reads.js';
 import type { ProgressTracker } from './tracker.js';
-import type { RaftConfig, HardState, Index, LogStorage, RaftId, Message } from './types.js';
-import type { ReadState, Role, SoftState, Term } from './types.js';
+import type {
+  RaftConfig,
+  HardState,
+  Index,
+  LogStorage,
+  RaftId,
+  Message,
+  ReadState,
+  Role,
+  SoftState,
+  Term,
+} from './types.js';
 
 /** The configuration with defaults filled in. */
 export type Settings = Readonly<Required<Omit<RaftConfig, 'storage' | 'applied' | 'onStep'>>> &

@@ -11,8 +11,7 @@ import { broadcastHeartbeat } from './replicate.js';
 import { becomeFollower } from './roles.js';
 import { send } from './send.js';
 import { isPromotable, type Raft } from './state.js';
-import { NONE, type Index, type Message } from './types.js';
-import type { StepResult } from './types.js';
+import { NONE, type Index, type Message, type StepResult } from './types.js';
 
 export function tick(r: Raft): void {
   r.electionElapsed++;

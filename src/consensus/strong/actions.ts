@@ -17,8 +17,9 @@ import {
   union,
   validated,
   enumByIndex,
+  type Codec,
+  type Decoded,
 } from '../../core/encoding/codec.js';
-import type { Codec, Decoded } from '../../core/encoding/codec.js';
 import { utf8 } from '../../core/bytes.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import {

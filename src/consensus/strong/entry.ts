@@ -4,8 +4,16 @@
  */
 import { getOrInsert } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { bytes, record, uint, validated, enumByIndex } from '../../core/encoding/codec.js';
-import type { Codec, Decoded, DecodedFields } from '../../core/encoding/codec.js';
+import {
+  bytes,
+  record,
+  uint,
+  validated,
+  enumByIndex,
+  type Codec,
+  type Decoded,
+  type DecodedFields,
+} from '../../core/encoding/codec.js';
 import { concat, fromHex, cachedFromHex } from '../../core/bytes.js';
 import { hashEncoded } from '../../core/model/crypto.js';
 import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';

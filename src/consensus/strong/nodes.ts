@@ -18,8 +18,8 @@ import {
   record,
   uint,
   union,
+  type Decoded,
 } from '../../core/encoding/codec.js';
-import type { Decoded } from '../../core/encoding/codec.js';
 import { cachedFromHex } from '../../core/bytes.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';

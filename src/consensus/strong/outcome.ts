@@ -17,8 +17,9 @@ import {
   record,
   uint,
   union,
+  type Codec,
+  type Decoded,
 } from '../../core/encoding/codec.js';
-import type { Codec, Decoded } from '../../core/encoding/codec.js';
 import { asBytes, type Canonical } from '../../core/encoding/canonical.js';
 import { hashEncoded } from '../../core/model/crypto.js';
 import type { StrongEffect } from '../../core/model/strong.js';

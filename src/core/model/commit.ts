@@ -20,8 +20,9 @@ import {
   text,
   validated,
   enumByIndex,
+  type Codec,
+  type Decoded,
 } from '../encoding/codec.js';
-import type { Codec, Decoded } from '../encoding/codec.js';
 import { hashEncodedHex, hashHex, verify, type Signer } from './crypto.js';
 import { WnError } from '../errors.js';
 import { HLC_MAX, stamp, type Hlc, type Stamp } from './hlc.js';

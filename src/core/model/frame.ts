@@ -22,8 +22,16 @@ import {
 } from '../encoding/canonical.js';
 import { fromHex, toHex } from '../bytes.js';
 import { bytes, hex, id, list, nullable, record, type Codec } from '../encoding/codec.js';
-import { commitId, GROUP_FORM_CODEC, groupHash, COMMIT_KIND_CODEC, HLC_CODEC } from './commit.js';
-import type { Commit, GroupRef, Header } from './commit.js';
+import {
+  commitId,
+  GROUP_FORM_CODEC,
+  groupHash,
+  COMMIT_KIND_CODEC,
+  HLC_CODEC,
+  type Commit,
+  type GroupRef,
+  type Header,
+} from './commit.js';
 import { crc32c } from '../encoding/crc32c.js';
 import { WnError } from '../errors.js';
 import {

@@ -64,6 +64,11 @@ export function showTime(time: Hlc): string {
   return ms <= 8.64e15 ? new Date(ms).toISOString() : `${ms}ms`;
 }
 
+/** The same for milliseconds since 1970. */
+export function showWallTime(ms: number): string {
+  return showTime(hlcFromMs(ms));
+}
+
 /** Formats a time as `1789012345678.3` (milliseconds and counter) for `--json`. */
 export function showHlc(time: Hlc): string {
   return `${hlcMs(time)}.${Number(time & 0xffffn)}`;

@@ -22,8 +22,9 @@ import {
   text,
   uint,
   enumByIndex,
+  type Codec,
+  type Decoded,
 } from '../encoding/codec.js';
-import type { Codec, Decoded } from '../encoding/codec.js';
 import { fromHex, cachedFromHex, cachedToHex, toHex } from '../bytes.js';
 import { WnError } from '../errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from './hlc.js';

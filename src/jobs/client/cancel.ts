@@ -1,12 +1,11 @@
 /** Cancels a job with its descendants: the jobs that it submitted, and those that they submitted. */
 import { firstFew } from '../../app/results/counted.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { sendStrongRequest } from '../../app/group/send.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { changesForCancel, isFinished, type Job } from '../model/job.js';
 import { changeWithRetries } from './control.js';
 import { findJob, loadJobs, type LoadedJob } from './load.js';

@@ -1,6 +1,6 @@
 /** Lists jobs, retries them, and answers their questions. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   changesForRefusedRetry,
   changesForRetry,
@@ -11,7 +11,6 @@ import {
 } from '../model/job.js';
 import { WaitExplainer } from './explainWaits.js';
 import type { Replica } from '../../repo/replica.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { changeWithoutClaim } from './transitions.js';
 import { findJobOrThrow } from './findByName.js';

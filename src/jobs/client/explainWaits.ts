@@ -2,7 +2,7 @@
  * Says in words what a job waits for, and why it can't go on if that will never happen by itself.
  * Such a job doesn't end: it starts once a user retries the job that is in its way.
  */
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { hasLostWorker, isFinished, type Job } from '../model/job.js';
 import { JOB_DUE_MS_MAX } from '../model/limits.js';
 import { waitReasons, type WaitReason } from '../model/scheduling.js';
@@ -153,9 +153,7 @@ export function workerCommandFor({ queue }: Job): string {
 function waitText(wait: Exclude<WaitReason, { readonly for: 'worker' }>): string {
   switch (wait.for) {
     case 'time':
-      return wait.untilMs >= JOB_DUE_MS_MAX
-        ? 'for ever'
-        : `until ${showTime(hlcFromMs(wait.untilMs))}`;
+      return wait.untilMs >= JOB_DUE_MS_MAX ? 'for ever' : `until ${showWallTime(wait.untilMs)}`;
     case 'job':
       return `for ${wait.name} to succeed`;
     case 'end':

@@ -6,7 +6,7 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { FILE_BESIDE_JOB } from '../model/job.js';
 import { cancelJob } from './cancel.js';
 import { hasJobEnded, isJobsFolder, JOB_SPEC_FIELD, jobNameOfNode, readJobField } from './load.js';

@@ -2,11 +2,10 @@
  * Lists a script's recorded steps, and replays the script: runs its code again with the recorded
  * results, without carrying out any step.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { isWasmPath, type Engine, type ExecutionState, type Program } from '../engine/engine.js';
 import type { StepRequest, BegunStep, EndedStep, StepHistory } from '../model/record.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { bytesOf } from '../engine/fileContent.js';
 import { seekableBytes } from './attachments.js';
 import type { LoadedJob } from './load.js';

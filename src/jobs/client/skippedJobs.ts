@@ -2,12 +2,11 @@
  * A worker that gets its jobs from an anchor fetches neither the jobs of others nor its own results.
  * It leaves a mark in its copy, so that other commands there fetch them before they read anything.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { voterRemotes } from '../../app/group/contacts.js';
 import type { Context } from '../../app/workspace/context.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { ScannedItem } from '../../tree/scan/scan.js';
 import { JOBS_FOLDER } from '../model/job.js';

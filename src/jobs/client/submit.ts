@@ -5,7 +5,7 @@
 import { basename } from 'node:path';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { toBase32 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { REGISTER_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -21,7 +21,6 @@ import { fromJson, isMap } from '../../tree/fields/field.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import { whyBadName } from '../../tree/paths/names.js';
 import type { Context } from '../../app/workspace/context.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';

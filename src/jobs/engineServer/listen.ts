@@ -5,7 +5,7 @@ import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { RemoteEngine } from '../engine/remote/remoteEngine.js';
@@ -21,7 +21,6 @@ import { showWnAddress } from '../../app/remotes/connect/address.js';
 import { parseListenAddress, untilStopped } from '../../app/servers/listen.js';
 import { errorReporter } from '../../app/servers/log.js';
 import type { Context } from '../../app/workspace/context.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import {
   deviceKey,
   openCurrentRepository,

@@ -14,10 +14,9 @@ import { cpuMs, yieldToEvents } from '../node/engineProcess.js';
 import { startModuleThread, connectToParentThread } from '../node/moduleThread.js';
 import { createScratch } from '../node/scratchFile.js';
 import { FramedChannel } from '../../node/net/framing.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { Context } from '../../app/workspace/context.js';
 import { runModule } from '../engine/module/wasiHost.js';
-import { WnError } from '../../core/errors.js';
 
 /** Node's type definitions lack the functions of `WebAssembly`. */
 declare const WebAssembly: { compile(bytes: Uint8Array): Promise<WebAssembly.Module> };

@@ -3,7 +3,7 @@
  * attempt, a function returns the fields to write. `client/load.ts` checks rights, and
  * `client/transitions.ts` ensures that only one worker takes a job.
  */
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import type { Value } from '../../core/encoding/value.js';
 import { backOffMs } from '../../core/retry.js';
 import {
@@ -329,5 +329,5 @@ export function changesForRefusedRetry({ attempt }: Job): JobFieldUpdates {
 }
 
 function timeText(ms: number): string {
-  return showTime(hlcFromMs(Math.min(ms, JOB_DUE_MS_MAX)));
+  return showWallTime(Math.min(ms, JOB_DUE_MS_MAX));
 }

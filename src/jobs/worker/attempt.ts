@@ -6,7 +6,7 @@
 import { variablesOfClaim } from '../../app/claims/token.js';
 import { wasClaimEndedByThisDevice } from '../../app/group/events.js';
 import type { Value } from '../../core/encoding/value.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
@@ -21,7 +21,6 @@ import {
   type StopReason,
 } from '../model/job.js';
 import { BoundedOutput } from '../model/output.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { claimResult, type LeaseOptions } from '../../app/claims/claims.js';
 import type { ActiveClaim } from '../../app/group/requests/claimsHere.js';
 import { LeaseKeeper } from '../../app/claims/keeper.js';

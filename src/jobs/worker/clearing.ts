@@ -7,7 +7,7 @@ import { deleteOps } from '../../tree/commit/edit.js';
 import { effectsOrThrow } from '../../app/group/requests/refusals.js';
 import { updateFilesAfterDecision } from '../../app/live/liveGroup.js';
 import { marksFor } from '../../app/strong/marking.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { parseDate } from '../../tree/fields/dates.js';
 import { clearedKeyWrites } from '../client/clearedKeys.js';

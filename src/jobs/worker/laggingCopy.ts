@@ -3,7 +3,7 @@
  * do, because following it would cost each worker as much as the whole fleet's work. It sends its
  * own commits at once, and fetches everything in one batch when it needs something.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { semaphore } from '../../core/pool.js';
 import { backOffMs, type BackOff } from '../../core/retry.js';
@@ -21,7 +21,6 @@ import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads, frontierOfLogHeads, runsMissingFromPeer } from '../../repo/runs.js';
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import type { VersionOfFiles } from '../dispatch/messages.js';
 import type { LeaderConnection } from './leaderConnection.js';
 import type { LeaderLink } from './leaderLink.js';

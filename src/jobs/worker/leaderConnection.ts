@@ -1,11 +1,10 @@
 /** A worker's open connection to the anchor that leads its group. */
 import { STRONG_SILENCE_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { every } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { MessageChannel } from '../dispatch/messageChannel.js';
 import {
   PING_MS,

@@ -5,7 +5,7 @@
  */
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { whenAborted } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { backOffMs, isOverloaded, isRetryable, sleep, waitAtMost } from '../../core/retry.js';
@@ -15,7 +15,6 @@ import { voterRemotes } from '../../app/group/contacts.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { endpointOrNull } from '../../app/remotes/endpoint.js';
 import { logDebug } from '../../app/workspace/debugLog.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { openLedger } from '../../app/workspace/ledger.js';
 import { LeaderConnection } from './leaderConnection.js';
 

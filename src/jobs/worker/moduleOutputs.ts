@@ -1,5 +1,5 @@
 /** Commits the files that a compiled module has written. */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
 import {
   joinPath,
@@ -10,7 +10,6 @@ import {
 } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { renderNode } from '../../tree/text/renderFile.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { hashOfContent } from '../client/attachments.js';

@@ -5,7 +5,7 @@
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { asValue } from '../../core/encoding/value.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   isWasmPath,
   type Engine,
@@ -30,7 +30,7 @@ import type {
   StepHistory,
 } from '../model/record.js';
 import { fromJson } from '../../tree/fields/field.js';
-import { rethrowIfBug, toWnError } from '../../app/workspace/failure.js';
+import { toWnError } from '../../app/workspace/failure.js';
 import type { ClaimedJob, JobEnvAndOutput, JobRunner } from './attempt.js';
 import { toStrongWrites } from '../client/transitions.js';
 import type { WorkerContext } from './workerContext.js';

@@ -2,7 +2,7 @@
  * The steps of a script that only wait: for a time, an answer, a file or another job. Each has a
  * check that tells whether the wait is over. A script in which all open steps wait needs no worker.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { isWasmPath, moduleArguments } from '../engine/engine.js';
@@ -12,7 +12,6 @@ import { parseDate } from '../../tree/fields/dates.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import { toJson } from '../../tree/fields/field.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import {
   ANSWERED_QUESTION_FIELD,
   answerToCurrentQuestion,

@@ -8,7 +8,7 @@
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { onAbort } from '../../core/listeners.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
@@ -22,7 +22,6 @@ import { chooseEngine } from '../engineServer/chooseEngine.js';
 import { countByCheck } from '../../app/findings/finding.js';
 import { liveFindings } from '../../app/findings/listFindings.js';
 import type { Context } from '../../app/workspace/context.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
 import { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { releaseClaim, type LeaseOptions } from '../../app/claims/claims.js';

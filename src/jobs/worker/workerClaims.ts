@@ -13,7 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { findClaimEndEntry } from '../../app/group/events.js';
 import { readJobField, findJob, jobNameOfNode, type LoadedJob } from '../client/load.js';
 import { WORKER_LOCKS_FOLDER } from '../client/skippedJobs.js';
-import { rethrowIfBug } from '../../app/workspace/failure.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { openLedger } from '../../app/workspace/ledger.js';
 
 const WORKERS_MAX = 1_000;

@@ -4,8 +4,7 @@
  * checks `errnoOf` first.
  */
 import { statfsSync } from 'node:fs';
-import { nullIfThrows, WnError } from '../../core/errors.js';
-import type { ErrorCode, WnErrorOptions } from '../../core/errors.js';
+import { nullIfThrows, WnError, type ErrorCode, type WnErrorOptions } from '../../core/errors.js';
 import { SYSTEM } from '../system/current.js';
 
 /** Node.js has no name for some errors, such as those of a file that is only in a cloud. */

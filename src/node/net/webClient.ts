@@ -2,8 +2,14 @@
  * HTTP requests to storage services, directly or through the user's proxy. Repeats a request after
  * a temporary failure, and waits as long as the service says (`Retry-After`, RFC 9110, 10.2.3).
  */
-import { Agent as HttpAgent, request as httpRequest, STATUS_CODES } from 'node:http';
-import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import {
+  Agent as HttpAgent,
+  request as httpRequest,
+  STATUS_CODES,
+  type ClientRequest,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+} from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import { errorText, WnError } from '../../core/errors.js';

@@ -31,7 +31,7 @@ import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { lookAhead, prepareStatThreads } from './lookAhead.js';
 import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '../disk/paths.js';
 import { readBytes, readInPieces, readRegularFile } from '../disk/readFile.js';
-import { keepsPermissions, probeTraits } from '../disk/probes.js';
+import { keepsPermissions, probeTraits, type Traits } from '../disk/probes.js';
 import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
 import { giveName, makeLink, namesStream } from './createName.js';
 import { removeStaleSideFiles } from './databaseState.js';
@@ -45,7 +45,6 @@ import {
   type PlacedFile,
   type StagedWrite,
 } from './writeFiles.js';
-import type { Traits } from '../disk/probes.js';
 import {
   badFileNameError,
   behindSymlinkError,

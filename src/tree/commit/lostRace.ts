@@ -1,6 +1,6 @@
 /** The errors of a strong commit that has lost a race. Each names one command for each choice. */
 import { WnError, type WnErrorOptions } from '../../core/errors.js';
-import { hlcFromMs, showTime } from '../../core/model/hlc.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type NodeId } from '../../core/model/ids.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { CommitRef } from '../../repo/history/api.js';
@@ -40,7 +40,7 @@ export class LostRaceError extends WnError {
 export function lostRaceError(replica: Replica, file: LostFile, index: number): WnError {
   const { author, timeMs } = replica.strong.history.commit(index);
   const [owner, ownerName] = [showDevice(author), replica.authority.deviceOf(author).name];
-  const time = showTime(hlcFromMs(timeMs));
+  const time = showWallTime(timeMs);
   const isDeleted = replica.view.record(file.node).strong?.deleted === true;
   const what = isDeleted ? 'it was deleted' : 'the group accepted another write first';
   const message = `${file.path}: ${what}: ${ownerName ?? owner.slice(-8)}, ${time}`;

@@ -1,5 +1,5 @@
 /** Brings the folder of a copy that follows a tag to the tagged state: all files, or none. */
-import { WnError } from '../../core/errors.js';
+import { WnError, messageAndHint } from '../../core/errors.js';
 import { markFollowing } from '../../repo/config/api.js';
 import type { SkippedPath } from '../paths/names.js';
 import {
@@ -30,7 +30,7 @@ export async function writeTagged(
   await markFollowing(storage, true);
   const opened = followed.open();
   if (opened instanceof WnError) {
-    const why = [opened.message, opened.hint ?? []].flat().join('; ');
+    const why = messageAndHint(opened);
     return stayBehind([{ path: '.', why }]);
   }
   const replica = replicaShowing(present.replica, opened.state);

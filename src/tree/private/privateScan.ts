@@ -6,8 +6,14 @@ import { forceCommand } from '../scan/forceCommand.js';
 import { IGNORE_FILES, readRuleFile, WN_IGNORE } from '../scan/ruleFiles.js';
 import { scan, type ScanOptions, type ScanResult } from '../scan/scan.js';
 import type { ChangeSelection } from '../scan/selection.js';
-import { keptNewPathTest, keptNodes, readPrivateRecord } from './record.js';
-import type { KeptPath, KnownRules, PrivateRecord } from './record.js';
+import {
+  keptNewPathTest,
+  keptNodes,
+  readPrivateRecord,
+  type KeptPath,
+  type KnownRules,
+  type PrivateRecord,
+} from './record.js';
 import { inodeAt, isEdited, review, type ReviewInput } from './review.js';
 
 export interface PrivateScan {

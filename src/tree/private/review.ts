@@ -14,8 +14,12 @@ import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { fileHash } from '../text/renderFile.js';
-import { readPrivateRecord, writePrivateRecord } from './record.js';
-import type { KeptPath, PrivateRecord } from './record.js';
+import {
+  readPrivateRecord,
+  writePrivateRecord,
+  type KeptPath,
+  type PrivateRecord,
+} from './record.js';
 import { RuleVersions } from './ruleVersions.js';
 
 export interface ReviewInput {

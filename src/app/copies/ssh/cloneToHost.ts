@@ -5,7 +5,7 @@
 import { capCovers } from '../../../caps/attenuate.js';
 import type { Cap } from '../../../caps/cap.js';
 import { decodeCapRequest, type CapRequest } from '../../../caps/request.js';
-import { withHint, WnError } from '../../../core/errors.js';
+import { withHint, WnError, rethrowIfBug } from '../../../core/errors.js';
 import { showId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
@@ -24,7 +24,6 @@ import { endingOfCopy } from '../copyEnding.js';
 import { rightsForOwnDevice, type DelegationOptions } from '../../rights/delegation.js';
 import { grantToDevice, signGrant, type DeviceGrant } from '../../rights/grant.js';
 import type { Context } from '../../workspace/context.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../../workspace/location.js';
 import { withRepositoryAt, type Repository } from '../../workspace/repository.js';
 import type { Outcome } from '../../workspace/outcome.js';

@@ -1,12 +1,11 @@
 /** `wn clone HOST:DIR` on a new device: gets a right through the SSH login, then makes the copy. */
 import { encodeCapRequest } from '../../../caps/request.js';
 import { toHex } from '../../../core/bytes.js';
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { defaultFolderName, parseAddressOfKind } from '../../remotes/connect/address.js';
 import { isRefusedByRemote } from '../../remotes/refusals.js';
 import type { DeviceGrant, GrantResult } from '../../rights/grant.js';
 import type { Context } from '../../workspace/context.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { deviceKey } from '../../workspace/repository.js';
 import {
   cloneWorkspace,

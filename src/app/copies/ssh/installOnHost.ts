@@ -1,5 +1,5 @@
 /** Uploads this program to a host that has only Node.js, or an older `wn`. */
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { VERSION } from '../../../core/version.js';
 import { UPLOAD_FOLDER } from '../../../node/ssh/hostLauncher.js';
@@ -14,7 +14,6 @@ import {
 import { uploadScript } from '../../../node/ssh/uploadScript.js';
 import { readStandaloneFile } from '../../../node/standalone.js';
 import type { Context } from '../../workspace/context.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { runWordsOnHost, type SshLogin } from './runOnHost.js';
 
 export interface InstalledProgram {

@@ -3,7 +3,7 @@
  * rights go this way and never through `wn serve`, so a key that may only serve can do neither.
  */
 import { parseJson } from '../../../core/encoding/json.js';
-import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../../core/errors.js';
+import { EXIT_BY_ERROR_CODE, WnError, rethrowIfBug, type ErrorCode } from '../../../core/errors.js';
 import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
 import {
   commandLine,
@@ -16,7 +16,7 @@ import { builtInSshOptions } from '../../remotes/connect/dialSsh.js';
 import { clearerError, isWorthSecondAttempt } from '../../remotes/connect/secondAttempt.js';
 import { sshAndRemoteCommands } from '../../remotes/connect/sshCall.js';
 import type { Context } from '../../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../../workspace/failure.js';
+import { interruptedError } from '../../workspace/failure.js';
 
 export interface SshLogin {
   readonly address: SshAddress;

@@ -1,6 +1,6 @@
 /** Explains rejections by the group to users: who won, and what to do next. */
 import { WnError, type ErrorCode } from '../../../core/errors.js';
-import { hlcFromMs, showTime } from '../../../core/model/hlc.js';
+import { showWallTime } from '../../../core/model/hlc.js';
 import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RejectionReason, Winner } from '../../../consensus/strong/types.js';
 import { isPlaceholderWrite } from '../../../core/model/strong.js';
@@ -141,6 +141,6 @@ function refusal(
 
 function winnerDetails(replica: Replica, { index, author, value, timeMs }: Winner) {
   const { device, deviceName } = deviceIdAndName(replica, author);
-  const time = showTime(hlcFromMs(timeMs));
+  const time = showWallTime(timeMs);
   return { owner: device, ownerName: deviceName, index, time, ...(value !== null && { value }) };
 }

@@ -10,12 +10,11 @@ import { encodeRequest, signRequests } from '../../../consensus/strong/request.j
 import { rosterRecordsIn } from '../../../consensus/strong/rosterRequest.js';
 import type { SignedRequest } from '../../../consensus/strong/types.js';
 import { fromHex, toHex } from '../../../core/bytes.js';
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import type { Signer } from '../../../core/model/crypto.js';
 import { isUnanswered } from '../../../core/retry.js';
 import type { Frontier } from '../../../repo/history/api.js';
 import type { Replica } from '../../../repo/replica.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { upgradeFormat } from '../../workspace/upgradeFormat.js';
 import type { ConsensusClient } from '../client.js';
 import { settleRequest } from '../pendingRequests.js';

@@ -31,8 +31,8 @@ import type {
   SignedRequest,
 } from '../../../consensus/strong/types.js';
 import { toHex } from '../../../core/bytes.js';
-import { WnError } from '../../../core/errors.js';
-import { hlcFromMs, showTime } from '../../../core/model/hlc.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
+import { showWallTime } from '../../../core/model/hlc.js';
 import {
   backOffMs,
   isRetryable,
@@ -56,7 +56,6 @@ import {
 } from '../../remotes/decidingStorage.js';
 import type { Context } from '../../workspace/context.js';
 import { logDebug } from '../../workspace/debugLog.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import type { Repository } from '../../workspace/repository.js';
 import { expiryRequests } from '../requests/requests.js';
 import { checkRequestsNotRevoked, entitledSigner } from '../requests/rights.js';
@@ -475,7 +474,7 @@ export function tooBusy(name: string): WnError {
 }
 
 function clockTooFar(hereMs: number, lastMs: number, name: string): WnError {
-  const [here, last] = [hereMs, lastMs].map((ms) => showTime(hlcFromMs(ms)));
+  const [here, last] = [hereMs, lastMs].map((ms) => showWallTime(ms));
   return new WnError('clock', `this clock says ${here}, but the last decision was at ${last}`, {
     hint: `nothing was changed; set the clock; if it is right, an administrator confirms it: wn anchors add ${name}`,
   });

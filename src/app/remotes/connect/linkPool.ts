@@ -13,7 +13,7 @@ import { greetingFrame } from '../../../sync/handover.js';
 import { readJsonCache, writeJsonCache } from '../../../sync/remoteFiles.js';
 import { ReplicaStore } from '../../../sync/replicaStore.js';
 import type { Context } from '../../workspace/context.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
+import { rethrowIfBug } from '../../../core/errors.js';
 import { showUpLinkAddress } from './address.js';
 import { OutgoingLink } from './outgoingLink.js';
 import { dialUpLink, upLinkAddresses } from './upLinks.js';
@@ -36,7 +36,7 @@ export interface LinkTarget {
   dial(options: DialOptions): Promise<Connection>;
 }
 
-export interface SessionOptions extends DialOptions {
+export interface LinkSessionOptions extends DialOptions {
   /** For a session that rarely has another after it. It uses an open link, but makes none. */
   readonly isSingle?: boolean;
 }
@@ -82,7 +82,11 @@ export class LinkPool {
   }
 
   /** Opens a channel for one session. The signal ends it, also later. Throws `unreachable`. */
-  async open(context: Context, target: LinkTarget, options: SessionOptions): Promise<Connection> {
+  async open(
+    context: Context,
+    target: LinkTarget,
+    options: LinkSessionOptions,
+  ): Promise<Connection> {
     const { url } = target;
     const { clock } = context;
     let waitsSinceMs = clock.monotonicMs();
@@ -118,7 +122,7 @@ export class LinkPool {
   private async route(
     context: Context,
     target: LinkTarget,
-    options: SessionOptions,
+    options: LinkSessionOptions,
   ): Promise<Connection> {
     const { url, device } = target;
     const direct = (): Promise<Connection> => this.openAt(context, target, options);
@@ -140,7 +144,7 @@ export class LinkPool {
   private async openAt(
     context: Context,
     target: LinkTarget,
-    options: SessionOptions,
+    options: LinkSessionOptions,
   ): Promise<Connection> {
     const { url } = target;
     if (options.isSingle === true && !this.isLinked(url)) return target.dial(options);

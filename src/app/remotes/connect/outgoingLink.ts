@@ -4,14 +4,13 @@
  * refuses it. Each session then gets a connection of its own, and repeats there what it has sent.
  */
 import { overrideChannel, prependFrames } from '../../../core/channels.js';
-import { orNull } from '../../../core/errors.js';
+import { orNull, rethrowIfBug } from '../../../core/errors.js';
 import { CHANNEL_LINGER_MS, SYNC_UNPROVEN_FRAME_BYTES } from '../../../core/limits.js';
 import type { Clock, SecureChannel } from '../../../core/ports.js';
 import { waitAtMost } from '../../../core/retry.js';
 import type { Connection } from '../../../node/net/connection.js';
 import { MULTIPLEXED_CHANNELS_MAX, Multiplexer } from '../../../node/net/multiplexer.js';
 import { decodeMessage } from '../../../sync/session/frames.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 
 /** The device's answer to the link's greeting. Any other refusal is passed on as its frame. */
 type LinkAnswer = 'accepted' | 'unsupported' | 'none' | Uint8Array;

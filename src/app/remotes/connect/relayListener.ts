@@ -1,5 +1,5 @@
 /** Takes calls through a relay. Registers there again whenever the connection is lost. */
-import { hasCode, WnError } from '../../../core/errors.js';
+import { hasCode, WnError, rethrowIfBug } from '../../../core/errors.js';
 import {
   RELAY_IDLE_MS,
   RELAY_SESSIONS_PER_LISTENER_MAX,
@@ -20,7 +20,6 @@ import {
 import { listenerKey, relayHandshakeKey } from '../../../sync/relay/proof.js';
 import type { Context } from '../../workspace/context.js';
 import { logDebug } from '../../workspace/debugLog.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { showRelayLocation } from './address.js';
 import { talkToRelay } from './dialRelay.js';
 

@@ -3,11 +3,10 @@
  * tries the plain name first, because restricted keys, wrappers and Windows know only that command.
  * If no `wn` answers, it tries the other way, and remembers the one that works.
  */
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import type { SecureChannel } from '../../../core/ports.js';
 import type { Connection } from '../../../node/net/connection.js';
 import { isNoWnAnswer, type RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 
 /** What POSIX shells, csh, fish and `env` say about a missing program. */
 const NOT_FOUND = /not found|unknown command|no such file/i;

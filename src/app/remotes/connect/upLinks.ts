@@ -4,7 +4,7 @@
  * port on loopback at which only this device's own key gets in. The first frame names the device.
  */
 import { fromHex, toHex } from '../../../core/bytes.js';
-import { orNull, WnError } from '../../../core/errors.js';
+import { orNull, WnError, rethrowIfBug } from '../../../core/errors.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import type { SecureChannel, Storage } from '../../../core/ports.js';
 import { overrideChannel } from '../../../core/channels.js';
@@ -14,7 +14,6 @@ import type { Remote } from '../../../repo/config/api.js';
 import type { Replica } from '../../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../../sync/remoteFiles.js';
 import type { Context } from '../../workspace/context.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { deviceKey } from '../../workspace/repository.js';
 import { showUpLinkAddress, type UpLinkAddress } from './address.js';
 import { serveLink } from '../../../node/net/serveLink.js';

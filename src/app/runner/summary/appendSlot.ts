@@ -1,5 +1,5 @@
 /** Creates a job's next slot, exactly once, despite races and lost answers. */
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../../core/limits.js';
 import {
   backOffMs,
@@ -19,7 +19,7 @@ import {
 } from '../../group/storage/storageDecider.js';
 import { isLastingRefusal } from '../../remotes/decidingStorage.js';
 import type { Context } from '../../workspace/context.js';
-import { interruptedError, rethrowIfBug } from '../../workspace/failure.js';
+import { interruptedError } from '../../workspace/failure.js';
 import type { FollowedSummary } from './followSummary.js';
 import type { SealedSlot, SummarisedStorage } from './summarisedStorage.js';
 import { SummaryMiss } from './summary.js';

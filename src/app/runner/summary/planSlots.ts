@@ -14,7 +14,7 @@ import { orNull } from '../../../core/errors.js';
 import { encodeGroup, lastOpTime, makeCommit, signCommit } from '../../../core/model/commit.js';
 import type { Signer } from '../../../core/model/crypto.js';
 import { encodePayload } from '../../../core/model/frame.js';
-import { hlcFromMs, nextHlc, showTime } from '../../../core/model/hlc.js';
+import { hlcFromMs, nextHlc, showWallTime } from '../../../core/model/hlc.js';
 import { nodeId, showDevice } from '../../../core/model/ids.js';
 import type { Op } from '../../../core/model/op.js';
 import { packRuns } from '../../../sync/session/pack.js';
@@ -190,7 +190,7 @@ export class SlotPlanner {
   }
 
   private claimResult(path: string, token: number, leaseMs: number): ClaimResult {
-    const until = showTime(hlcFromMs(this.context.clock.wallMs() + leaseMs));
+    const until = showWallTime(this.context.clock.wallMs() + leaseMs);
     return {
       path,
       owner: showDevice(this.signer.publicKey),

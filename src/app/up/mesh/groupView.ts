@@ -1,6 +1,6 @@
 /** What the choice of links needs to know from the workspace: its members, and who decides. */
 import { isRunnerCap } from '../../../caps/cap.js';
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { hlcMs } from '../../../core/model/hlc.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import { omitsFolders } from '../../../repo/omittedFolders.js';
@@ -9,7 +9,6 @@ import { rightsChangedSince, type ReplicaPosition } from '../../live/changes.js'
 import type { LiveWorkspace } from '../../live/liveWorkspace.js';
 import { endpointOrNull } from '../../remotes/endpoint.js';
 import { lastWrites } from '../../results/authorship.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { ledgerStoreOf } from '../../workspace/ledger.js';
 import type { Ways } from '../ways/ways.js';
 import { isSmallGroup, type LinkNeeds, type PlannedMember } from './linkPlan.js';

@@ -1,12 +1,11 @@
 /** The DHT: finds devices in other networks, and connects through their routers. */
 import { overrideChannel } from '../../../core/channels.js';
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../../core/limits.js';
 import type { SecureChannel } from '../../../core/ports.js';
 import { BackgroundTask } from '../../../core/backgroundTask.js';
 import type { DhtAccess } from '../../../node/dht/access.js';
 import type { DhtListener } from '../../../node/dht/dht.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import type { Way, WayHost } from './way.js';
 
 /** Each look wakes the process, which an idle device pays for. */

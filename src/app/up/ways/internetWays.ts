@@ -1,9 +1,8 @@
 /** The ways that lead beyond the local network. They follow the user's settings while they run. */
 import { BackgroundTask } from '../../../core/backgroundTask.js';
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { showRelayLocation } from '../../remotes/connect/address.js';
 import { allowedDht, knownRelays } from '../../remotes/connect/discovery.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { openDhtWay } from './dhtWay.js';
 import { openRelayWay } from './relayWay.js';
 import type { Way, WayHost } from './way.js';

@@ -2,7 +2,7 @@
  * The local network: announces this device there, and finds others by their announcements. Also
  * tries the address at which a device has last answered, since many networks lose announcements.
  */
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import { ALL_INTERFACES_HOST, isPrivateIpv4 } from '../../../node/net/listen.js';
 import { lanKeyOf } from '../../../sync/lan/announcement.js';
@@ -11,7 +11,6 @@ import { Neighbourhood } from '../../../sync/lan/neighbours.js';
 import { readJsonCache, writeJsonCache } from '../../../sync/remoteFiles.js';
 import { LanDiscovery } from '../../remotes/connect/lanMembers.js';
 import { withInterruptSignal } from '../../workspace/context.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import type { Way, WayHost } from './way.js';
 import {
   isLoopbackHost,

@@ -1,10 +1,9 @@
 /** A relay: works in any network, but all traffic takes a detour. */
-import type { WnError } from '../../../core/errors.js';
+import { rethrowIfBug, type WnError } from '../../../core/errors.js';
 import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 import { dialThroughRelay } from '../../remotes/connect/dialRelay.js';
 import { RelayListener } from '../../remotes/connect/relayListener.js';
 import { collectMailInto } from '../../servers/copyHost.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import type { Way, WayHost } from './way.js';
 
 /** `report` hears whether this device can be called there. */

@@ -1,8 +1,7 @@
 /** The `wn://` addresses that the user has given as remotes. */
-import { orNull, WnError } from '../../../core/errors.js';
+import { orNull, WnError, rethrowIfBug } from '../../../core/errors.js';
 import { parseAddressOfKind } from '../../remotes/connect/address.js';
 import { readConfiguredRemotes } from '../../remotes/remotes.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import type { Way, WayHost } from './way.js';
 
 export function remoteWay({ context, live, seed }: WayHost): Way {

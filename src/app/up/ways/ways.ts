@@ -2,7 +2,7 @@
  * Opens the ways of a workspace, and tries them side by side. The direct ways get a head start over
  * relays. If a relay is faster all the same, they go on, and may replace its connection later.
  */
-import { WnError } from '../../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
 import { backOffMs, sleep, waitAtMost, type BackOff } from '../../../core/retry.js';
 import { USE_A_RELAY } from '../../../node/dht/dhtErrors.js';
@@ -10,7 +10,6 @@ import type { Connection } from '../../../node/net/connection.js';
 import type { WayName } from '../../live/followSessions.js';
 import { NO_INTERNET_HINT } from '../../remotes/connect/discovery.js';
 import { logDebug } from '../../workspace/debugLog.js';
-import { rethrowIfBug } from '../../workspace/failure.js';
 import { InternetWays } from './internetWays.js';
 import { openLanWays } from './lanWays.js';
 import { remoteWay } from './remoteWay.js';
