@@ -1,6 +1,6 @@
 /** Serves a decider to another device over a channel, one call at a time (`rpcMessages.ts`). */
 import { batches } from '../../core/collections.js';
-import { rethrowIfBug, WnError, type ErrorCode } from '../../core/errors.js';
+import { rethrowIfBug, type ErrorCode, type WnError } from '../../core/errors.js';
 import {
   STRONG_RPC_TIMEOUT_MS_MAX,
   STRONG_RPC_IDLE_MS,

@@ -4,7 +4,7 @@
  * when they start, so the search only has to ask again to learn who has left.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import { LAN_SEARCH_MS_MAX } from '../../core/limits.js';
 import { onAbort, Waiters } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';

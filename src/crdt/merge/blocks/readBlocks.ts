@@ -51,7 +51,7 @@ export function readBlocks(path: string, text: string): Blocks {
   const open = [root];
   for (let [at, start] = [0, 0]; at < end;) {
     let gap = '';
-    while (isBlank(lines[at]!)) gap += lines[at++]!;
+    while (isBlank(lines[at])) gap += lines[at++]!;
     const { kind, level, count } = shapeAt(lines, at, heading);
     const own = lines.slice(at, at + count);
     const line = lines[at]!;
@@ -137,7 +137,7 @@ function shapeAt(lines: readonly string[], at: number, heading: RegExp): Shape {
   const isTableAt = (first: number): boolean =>
     lines[first]!.includes('|') && isLineOfDashes(lines[first + 1] ?? '');
   const isPlain = (next: number): boolean =>
-    !isBlank(lines[next]!) &&
+    !isBlank(lines[next]) &&
     ![heading, ITEM, FENCE].some((pattern) => pattern.test(lines[next]!)) &&
     !isTableAt(next);
   const isWrapped = (next: number): boolean =>
