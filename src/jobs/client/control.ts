@@ -16,7 +16,6 @@ import { changeWithoutClaim } from './transitions.js';
 import { findJobOrThrow } from './findByName.js';
 import {
   ANSWERED_QUESTION_FIELD,
-  findJob,
   loadJobs,
   readJobField,
   whySubmissionIsRefused,
@@ -46,13 +45,12 @@ export function listJobs(replica: Replica, nowMs: number): readonly JobStatus[] 
   const newestFirst = [...jobs.values()].sort(
     ({ job: a }, { job: b }) => b.submittedMs - a.submittedMs || (a.name < b.name ? -1 : 1),
   );
-  const explainer = new WaitExplainer((name) => jobs.get(name) ?? null, nowMs);
+  const explainer = new WaitExplainer(replica, nowMs, jobs);
   return newestFirst.map((found) => toJobResult(found, explainer));
 }
 
 export function jobStatusByName(replica: Replica, name: string, nowMs: number): JobStatus {
-  const explainer = new WaitExplainer((other) => findJob(replica, other), nowMs);
-  return toJobResult(findJobOrThrow(replica, name), explainer);
+  return toJobResult(findJobOrThrow(replica, name), new WaitExplainer(replica, nowMs));
 }
 
 function toJobResult(found: LoadedJob, explainer: WaitExplainer): JobStatus {

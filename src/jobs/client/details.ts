@@ -9,7 +9,7 @@ import { recordedSteps, type JobStepResult } from './replay.js';
 import { outputPath } from './logs.js';
 import { WaitExplainer, workerCommandFor } from './explainWaits.js';
 import { findJobOrThrow } from './findByName.js';
-import { readJobField, findJob, submitterOf } from './load.js';
+import { readJobField, submitterOf } from './load.js';
 import { jobStatusByName, type JobStatus } from './control.js';
 
 export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> {
@@ -65,8 +65,7 @@ export async function jobDetails(
   const { claim } = claimAndOwnedFields(replica, replica.view.record(node).strong);
   const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);
   const steps = await recordedSteps(group, found);
-  const explainer = new WaitExplainer((other) => findJob(replica, other), nowMs);
-  const waits = explainer.all(found, waitsOfRunningScript(job, steps));
+  const waits = new WaitExplainer(replica, nowMs).all(found, waitsOfRunningScript(job, steps));
   const isDue = waits.length === 0 && !job.claimed && !isFinished(job);
   return {
     ...jobStatusByName(replica, job.name, nowMs),

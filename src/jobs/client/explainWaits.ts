@@ -25,22 +25,18 @@ type JobWait = Extract<WaitReason, { readonly name: string }>;
 /** Null if the job can go on without a user's help, or has ended. */
 export function findObstacle(replica: Replica, name: string): Obstacle | null {
   const found = findJob(replica, name);
-  const explainer = new WaitExplainer(
-    (other) => findJob(replica, other),
-    replica.ports.clock.wallMs(),
-  );
-  return found === null ? null : explainer.obstacle(found);
+  return found && new WaitExplainer(replica, replica.ports.clock.wallMs()).obstacle(found);
 }
 
 /** Keeps what it has read, so it serves for one moment only. */
 export class WaitExplainer {
-  private readonly jobs = new Map<string, LoadedJob | null>();
   /** The first cause of each job's obstacle. Null if the job can go on. */
   private readonly causes = new Map<string, Obstacle | null>();
 
   constructor(
-    private readonly read: (name: string) => LoadedJob | null,
+    private readonly replica: Replica,
     private readonly nowMs: number,
+    private readonly jobs = new Map<string, LoadedJob | null>(),
   ) {}
 
   /**
@@ -80,7 +76,7 @@ export class WaitExplainer {
   }
 
   private find(name: string): LoadedJob | null {
-    if (!this.jobs.has(name)) this.jobs.set(name, this.read(name));
+    if (!this.jobs.has(name)) this.jobs.set(name, findJob(this.replica, name));
     return this.jobs.get(name) ?? null;
   }
 

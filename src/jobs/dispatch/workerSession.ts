@@ -37,6 +37,7 @@ export class WorkerSession {
         cancel();
         if (!(await this.call.mayAsk())) return;
         for (const [at, message] of messages.entries()) {
+          // A `want` after a `submit` is answered with it.
           if (message.say !== 'want' || messages[at - 1]?.say !== 'submit')
             await this.handle(message, messages[at + 1]);
         }

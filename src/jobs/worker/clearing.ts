@@ -29,7 +29,7 @@ export function startClearingJobs(
   worker: WorkerContext,
   timeoutMs: number,
   warn: (text: string) => Promise<void>,
-  isMyTurn: () => boolean = () => true,
+  isMyTurn: () => boolean,
 ): BackgroundTask {
   const { live, context, repository } = worker;
   let lastMs = -Infinity;

@@ -6,7 +6,7 @@
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { whenAborted } from '../../core/listeners.js';
+import { Waiters, whenAborted } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { backOffMs, isOverloaded, isRetryable, sleep, waitAtMost } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -44,7 +44,7 @@ export class LeaderLink {
   private isElecting = false;
   private fault: WnError | null = null;
   private reconnect: () => void = () => undefined;
-  private readonly waiters = new Set<() => void>();
+  private readonly waiters = new Waiters();
 
   constructor(
     private readonly live: LiveWorkspace,
@@ -79,12 +79,8 @@ export class LeaderLink {
 
   /** Returns null if the link isn't active. Throws `no_quorum` if no leader answers in time. */
   async connected(timeoutMs: number): Promise<LeaderConnection | null> {
-    if (this.isActive && this.connection === null && !this.live.signal.aborted) {
-      let wake!: () => void;
-      const woken = new Promise<void>((resolve) => this.waiters.add((wake = resolve)));
-      await waitAtMost(this.live.context.clock, timeoutMs, woken);
-      this.waiters.delete(wake);
-    }
+    if (this.isActive && this.connection === null && !this.live.signal.aborted)
+      await waitAtMost(this.live.context.clock, timeoutMs, this.waiters.wait());
     if (!this.isActive || this.live.signal.aborted) return null;
     if (this.connection !== null) return this.connection;
     const why = this.fault?.message ?? 'no anchor leads';
@@ -141,7 +137,7 @@ export class LeaderLink {
 
   private setActive(isActive: boolean): void {
     this.isActive = isActive;
-    for (const wake of this.waiters) wake();
+    this.waiters.wakeAll();
     this.onNews();
   }
 
