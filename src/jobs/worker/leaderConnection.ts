@@ -44,6 +44,7 @@ export class LeaderConnection {
   private readonly calls = new Map<number, (reply: Reply | null) => void>();
   private isResting = false;
   private lastCall = 0;
+  private lastTimeoutMs = 0;
   private submission: Submission | null = null;
 
   constructor(
@@ -81,6 +82,7 @@ export class LeaderConnection {
   async call(message: (call: number) => ToLeader, timeoutMs: number): Promise<Reply | null> {
     if (!this.isOpen) return null;
     const call = ++this.lastCall;
+    this.lastTimeoutMs = timeoutMs;
     const cancel = this.clock.after(timeoutMs + STRONG_SILENCE_TIMEOUT_MS, () => this.close());
     const reply = await new Promise<Reply | null>((resolve) => {
       this.calls.set(call, resolve);
@@ -113,9 +115,10 @@ export class LeaderConnection {
         unansweredPings = 0;
         for (const message of messages) this.take(message);
         const has = (say: ToWorker['say']): boolean => messages.some((one) => one.say === say);
-        // Leaders of earlier versions send their status only after a ping. A full worker can wait
-        // longer, because its renewals also notice a leader that is gone.
-        if (has('answers') && has('status')) sparedPings = this.wanted > 0 ? 1 : 2;
+        // A full worker needs fewer pings if its renewals notice as soon that the leader is gone.
+        const needsFewer = this.wanted === 0 && this.lastTimeoutMs <= PING_MS;
+        // Leaders of earlier versions send their status only after a ping.
+        if (has('answers') && has('status')) sparedPings = needsFewer ? 2 : 1;
         if (messages.some((one) => !('call' in one) && one.say !== 'status')) this.onNews();
       }
     } catch (error) {
