@@ -5,11 +5,10 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
-import { sendStrongRequest } from '../../app/group/send.js';
 import { changesForCancel, isFinished, type Job } from '../model/job.js';
 import { changeWithRetries } from './control.js';
 import { findJob, loadJobs, type LoadedJob } from './load.js';
-import { expectUnchanged, toStrongWrites } from './transitions.js';
+import { changeWithoutClaim } from './transitions.js';
 
 /** The most jobs that one request cancels. */
 const JOBS_PER_REQUEST = 64;
@@ -73,6 +72,7 @@ export async function cancelDescendants(
 ): Promise<readonly string[]> {
   const { replica } = group.repository;
   const read = <T>(work: () => T): Promise<T> => group.write(async () => work());
+  const cancel = (job: Job) => changesForCancel(job, replica.ports.clock.wallMs(), reason);
   const cancelled = new Set<string>();
   let size = JOBS_PER_REQUEST;
   let conflicts = 0;
@@ -88,7 +88,7 @@ export async function cancelDescendants(
       );
       const open = some.filter(({ job }) => needsCancel(job));
       try {
-        if (open.length > 0) await cancelTogether(group, open, reason, timeoutMs);
+        if (open.length > 0) await changeWithoutClaim(group, open, cancel, timeoutMs);
         for (const { job } of open) cancelled.add(job.name);
         names.splice(0, size);
         [size, conflicts] = [Math.min(2 * size, JOBS_PER_REQUEST), 0];
@@ -100,23 +100,6 @@ export async function cancelDescendants(
       }
     }
   }
-}
-
-async function cancelTogether(
-  group: ConsensusClient,
-  jobs: readonly LoadedJob[],
-  reason: string,
-  timeoutMs: number,
-): Promise<void> {
-  const nowMs = group.repository.replica.ports.clock.wallMs();
-  const request = {
-    actions: jobs.flatMap(({ node, job }) =>
-      toStrongWrites(node, changesForCancel(job, nowMs, reason)),
-    ),
-    expects: jobs.map(expectUnchanged),
-    about: jobs[0]?.path ?? '',
-  };
-  await sendStrongRequest(group, request, timeoutMs);
 }
 
 /** Parents come before their children, so that no script resumes because its child has ended. */

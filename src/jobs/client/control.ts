@@ -109,7 +109,7 @@ export async function changeWithRetries(
     const changes = decide(found, replica.ports.clock.wallMs());
     if (changes === null) return found;
     try {
-      await changeWithoutClaim(group, found, changes, timeoutMs);
+      await changeWithoutClaim(group, [found], () => changes, timeoutMs);
       await group.updateFiles();
       return findJobOrThrow(replica, found.job.name);
     } catch (error) {

@@ -8,7 +8,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import type { Action, Expectation } from '../../consensus/strong/types.js';
 import { register } from '../../crdt/register.js';
-import type { JobFieldUpdates } from '../model/job.js';
+import type { Job, JobFieldUpdates } from '../model/job.js';
 import type { LeaseOptions } from '../../app/claims/claims.js';
 import { claimFromOutcome, type ActiveClaim } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
@@ -95,20 +95,16 @@ export async function writeUnderClaim(
   return index;
 }
 
-/** Changes a job without claiming it. Throws `conflict` if it has changed since it was read. */
+/** Changes jobs without claiming them. Throws `conflict` if one has changed since it was read. */
 export async function changeWithoutClaim(
   group: ConsensusClient,
-  found: LoadedJob,
-  changes: JobFieldUpdates,
+  jobs: readonly LoadedJob[],
+  changesOf: (job: Job) => JobFieldUpdates,
   timeoutMs: number,
 ): Promise<void> {
-  const { node, path } = found;
-  const options = {
-    actions: toStrongWrites(node, changes),
-    expects: [expectUnchanged(found)],
-    about: path,
-  };
-  await sendStrongRequest(group, options, timeoutMs);
+  const actions = jobs.flatMap(({ node, job }) => toStrongWrites(node, changesOf(job)));
+  const request = { actions, expects: jobs.map(expectUnchanged), about: jobs[0]?.path ?? '' };
+  await sendStrongRequest(group, request, timeoutMs);
 }
 
 export function toStrongWrites(node: NodeId, changes: JobFieldUpdates): readonly StrongWrite[] {

@@ -30,7 +30,8 @@ export interface JobSelection {
 
 export class JobQueue {
   private readonly open: OpenJobs;
-  private readonly jobs: OpenJobCache;
+  /** The open jobs of every queue. */
+  readonly jobs: OpenJobCache;
   /** True if the repository may have changed since the last update. */
   private isStale = true;
   /** Jobs that this worker runs. It doesn't read them meanwhile. */
@@ -132,17 +133,8 @@ export class JobQueue {
     return Math.max(0, this.quietUntilMs - this.worker.context.clock.wallMs());
   }
 
-  /** True if all jobs have ended, of every queue. */
-  get isEmpty(): boolean {
-    return this.jobs.isEmpty;
-  }
-
   get dueCount(): number {
     return this.findDueJobs(this.worker.context.clock.wallMs()).length;
-  }
-
-  get waitingCount(): number {
-    return this.jobs.waitingCount;
   }
 
   /**

@@ -9,24 +9,12 @@ interface OpenQuestion {
   readonly question: string;
 }
 
-export class OpenWaits {
-  private readonly steps = new Map<number, WaitingStep>();
+/** By the number of the step. */
+export class OpenWaits extends Map<number, WaitingStep> {
   private abandoned: ReadonlySet<number> = new Set();
 
-  get size(): number {
-    return this.steps.size;
-  }
-
-  add(waiting: WaitingStep): void {
-    this.steps.set(waiting.request.step, waiting);
-  }
-
-  delete(step: number): void {
-    this.steps.delete(step);
-  }
-
   all(): readonly WaitingStep[] {
-    return [...this.steps.values()];
+    return [...this.values()];
   }
 
   /** Sets the steps that the script no longer waits for. The script may wait for them again. */

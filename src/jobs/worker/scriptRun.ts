@@ -129,9 +129,8 @@ export class ScriptRun implements JobRunner {
   }
 
   async changes(stop: StopReason | null, printed: number): ReturnType<JobRunner['changes']> {
-    const { job } = this;
-    const wake = { question: this.question, files: [], jobs: {}, ...job.wake };
-    const withQuestion = { ...job, wake: { ...wake, question: this.question } };
+    const { job, question } = this;
+    const withQuestion = { ...job, wake: { ...NOTHING, ...job.wake, question } };
     const changes = changesForScriptEnd(withQuestion, this.end, { stop, printed }, this.nowMs());
     return { changes, more: (await this.recorder?.appendExceptLast(this.unwritten)) ?? [] };
   }
@@ -308,7 +307,7 @@ export class ScriptRun implements JobRunner {
       const begun = record.begun.get(step);
       const waiting = await beginWait(this.worker, this.claimedJob.found, asked, begun);
       if (waiting === null) throw new WnError('invalid', `there is no job.${call}`);
-      this.waiting.add(waiting);
+      this.waiting.set(step, waiting);
       if (begun !== undefined) return;
       const dueMs = waiting.for.kind === 'time' ? { dueMs: waiting.for.dueMs } : {};
       this.unwritten.push({ begun: { ...asked, ...dueMs } });

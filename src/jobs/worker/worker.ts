@@ -172,7 +172,7 @@ export class Worker {
       running: () => this.attempts.size,
       slots: () => this.options.slots,
       due: () => this.link.connection?.status.due ?? this.queue.dueCount,
-      waiting: () => this.link.connection?.status.waiting ?? this.queue.waitingCount,
+      waiting: () => this.link.connection?.status.waiting ?? this.queue.jobs.waitingCount,
       problems: async () => countByCheck(await liveFindings(this.live), 'problem'),
     });
     this.metrics = metrics;
@@ -368,7 +368,7 @@ export class Worker {
   /** Fetches the group's decisions, which also ends expired claims. */
   private async refreshGroup(): Promise<void> {
     const { clock } = this.context;
-    const isIdle = this.link.isActive || this.queue.isEmpty;
+    const isIdle = this.link.isActive || this.queue.jobs.isEmpty;
     if (isIdle && clock.monotonicMs() - this.lastRefreshMs < IDLE_REFRESH_MS) return;
     try {
       await this.releaseOrphanedClaims();
@@ -412,7 +412,7 @@ export class Worker {
     const changes = changesForStart(found.job, this.options.name, sinceWallMs);
     try {
       if (changes['state'] !== 'running') {
-        await changeWithoutClaim(group, found, changes, this.options.timeoutMs);
+        await changeWithoutClaim(group, [found], () => changes, this.options.timeoutMs);
         await this.reportJob(found, changes);
         return true;
       }
