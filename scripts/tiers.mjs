@@ -7,7 +7,7 @@
 const LONG_FILES = [
   // Several devices run whole commands.
   'test/world/**/*.test.ts',
-  'test/scenarios/@(up|claims|strong|members|files|jobs|history|rights|storage|doctor)/*.test.ts',
+  'test/scenarios/@(up|claims|strong|members|files|jobs|history|rights|storage|doctor|conflicts)/*.test.ts',
   'test/@(doors|workspace|jobs|refusals|live|board|history|findings|rights|strong|up)/**/*.test.ts',
   'test/commands/**/*.test.ts',
   'test/smoke/@(backup|library|sandbox|standalone).test.ts',
@@ -23,6 +23,7 @@ const LONG_FILES = [
   'test/consensus/@(driver|raft|strong)/@(mutants|history|evaluate.properties).test.ts',
   'test/conform/traces.test.ts',
   'test/node/indexTree.test.ts',
+  'test/consensus/raft/partitions.test.ts',
 
   // They try a fault at each step.
   'test/tree/recover.test.ts',
@@ -38,7 +39,10 @@ const LONG_FILES = [
   'test/repo/log/store.test.ts',
   'test/sync/manysessions.test.ts',
   'test/sync/@(storage|relay)/@(exchange|deposit).test.ts',
-  'test/engine/pages.test.ts',
+  'test/engine/@(pages|snapshot).test.ts',
+
+  // They go through all commands, or all of the source.
+  'test/cli/@(hints|generated).test.ts',
 ];
 
 /**
