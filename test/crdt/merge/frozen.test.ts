@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
-import { hashOfMerges } from './frozenCorpus.js';
+import { hashOfHistories, hashOfMerges } from './frozenCorpus.js';
 import { mergeFile } from './inOrder.js';
 
-/** Computed with the releases d830cb9f and, for 4, e164762a. Another hash means that stored history changes. */
+/**
+ * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5. Another hash means that
+ * stored history changes.
+ */
 const HASHES = [
   [1, '6e933c289cb506c7'],
   [2, 'cc5d47c4c1b95014'],
   [3, 'c7cf3a94f94403de'],
   [4, 'd15f8538062f8945'],
+  [5, 'ce413275b4c0ec58'],
 ] as const;
 
 describe('the rules of old marks', () => {
@@ -19,4 +23,8 @@ describe('the rules of old marks', () => {
       );
     });
   }
+
+  it('give the same texts and conflicts as ever in histories of the mark 5', () => {
+    assert.equal(hashOfHistories(5), 'fe31bd4e71e00efa');
+  });
 });

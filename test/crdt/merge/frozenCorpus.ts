@@ -1,6 +1,7 @@
 /** Seeded merges in all formats, and one hash of their results. */
 import { createHash } from 'node:crypto';
 import { Seeded } from '../../sim/random.js';
+import { Device } from '../text/storedDocument.js';
 import {
   ENTRY_FORMATS,
   newEntries,
@@ -35,6 +36,46 @@ export function hashOfMerges(merge: TextMerge, rounds: number): string {
       hash.update(
         JSON.stringify([text, clashes.map(({ range, lost, keptSide }) => [range, lost, keptSide])]),
       );
+    }
+  }
+  return hash.digest('hex').slice(0, 16);
+}
+
+/** Each of these names leads to other rules since mark 5 or 6. */
+const NAMED_FORMATS: readonly EntryFormat[] = [
+  ...FORMATS.filter(({ path }) => /^(?:code\.py|rows|list\.json|args|keys|inbox|todo)/.test(path)),
+  { path: 'users.csv', head: 'name,city,floor|', entry: '@,%,1|' },
+  { path: 'events.jsonl', entry: '{"id": "@", "city": "%"}|' },
+  { path: 'requirements.txt', entry: '@==1.%|' },
+  { path: 'backup.out', entry: '@ went to %|' },
+  { path: 'example.org', entry: 'server {|  server_name @;|  root %;|}|' },
+  { path: 'run.sh', entry: 'cp @ %|' },
+  { path: 'plot.ipynb', head: '{"cells": [|', entry: '{"id": "@", "source": "%"},|', foot: '0]}|' },
+];
+
+/** Three devices save and exchange at random. This also covers how conflicts pass through later edits. */
+export function hashOfHistories(rules: number, prepare?: (device: Device) => void): string {
+  const [hash, random] = [createHash('sha256'), new Seeded(2)];
+  for (const format of NAMED_FORMATS) {
+    for (let round = 0; round < 3; round++) {
+      const devices = ['a', 'b', 'c'].map((log) => new Device(log, 100, rules, format.path));
+      const old = newEntries(random, 'old', 4);
+      devices[0]!.save(printEntries(format, old), 0);
+      for (const [at, device] of devices.entries()) {
+        prepare?.(device);
+        device.take(devices[0]!.ops.slice(0, 1));
+        const changed = withChange(random, old, device.log);
+        const entries = withAdditions(random, changed, random.pick(['new', device.log]));
+        device.save(printEntries(format, entries), at + 1);
+      }
+      for (let seq = 4; seq < 8; seq++) {
+        const device = random.pick(devices);
+        const { document } = device;
+        device.take(random.pick(devices).ops);
+        const clashes = document.clashes().map(({ range, lost }) => [range, lost]);
+        hash.update(JSON.stringify([document.text(), clashes]));
+        device.save(document.text().replace(random.pick(old).name, `edit${seq}`), seq);
+      }
     }
   }
   return hash.digest('hex').slice(0, 16);
