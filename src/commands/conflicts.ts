@@ -12,6 +12,7 @@ import {
   type Outcome,
   type TextOutput,
 } from '../cli/command.js';
+import { nonEmpty } from '../core/collections.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import {
   commitResult,
@@ -29,11 +30,13 @@ import {
   type TextConflictLocation,
 } from '../app/results/conflict.js';
 import type { LateWorkResult } from '../app/results/lateWork.js';
+import { staleSaveResult, type StaleSaveResult } from '../app/results/staleSave.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveWithTool } from '../app/git/resolveWithTool.js';
 import { committerOf } from '../app/strong/commitLevel.js';
+import { answerStaleSaves } from '../app/trouble/answers.js';
 import { readTypedOverConflicts, refreshConflictsFile } from '../app/trouble/conflictsFile.js';
 import { countConflicts, listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
 import {
@@ -44,9 +47,11 @@ import {
 } from '../tree/conflicts/resolve.js';
 import { matchesPathFilter, type SkippedPath } from '../tree/paths/names.js';
 import { CONFLICTS_FILE } from '../tree/scan/ignore.js';
+import { listStaleSaves } from '../tree/text/staleSaveNotes.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { renderCommitted, renderNotUndone } from '../cli/render/committed.js';
 import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
+import { renderStaleSaveList } from '../cli/render/staleSaves.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { relativeWithSlashes } from '../node/disk/nativePaths.js';
 import { NOTHING_COMMITTED } from '../app/strong/strongCommit.js';
@@ -63,6 +68,8 @@ interface ResolvedResult extends CommitCommandResult {
 interface ConflictList extends Page<ConflictResult> {
   /** Conflicts that an automatic commit has closed. Only on the last page, and absent if empty. */
   readonly typedOver?: readonly ConflictResult[];
+  /** Saves that lacked received changes. Only on the last page, and absent if empty. */
+  readonly staleSaves?: readonly StaleSaveResult[];
 }
 
 type ConflictsResult = ConflictList | ResolvedResult;
@@ -88,6 +95,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md.\n\n' +
+    'If your editor saved an old version over received changes, wn puts them back. This command ' +
+    'lists such a stale save until you answer with --stale-save.\n\n' +
     'For deletes, names and moves, mine keeps the present state. The same is true if this device ' +
     'wrote neither version. If a strong commit decided the value, add --strong.\n\n' +
     'Late work is a commit under a claim that the next holder began without. The file shows it, ' +
@@ -121,6 +130,11 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       description: 'Only the conflict at this line of a text.',
     }),
     late: Flags.boolean({ description: 'Only late work under a claim.' }),
+    'stale-save': Flags.string({
+      options: ['undo', 'dismiss'],
+      exclusive: [...NOT_WITH_TOOL, 'mergetool', 'tool', 'strong', 'token'],
+      description: 'Undo what wn put back into the saves at PATH, or dismiss them from the list.',
+    }),
     ...strongCommitFlags,
     ...pageFlags,
   };
@@ -131,7 +145,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items]}; with --resolve {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   /** Turns a path of the workspace into an argument for a command in the current folder. */
@@ -141,6 +155,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const repository = await this.repository();
     if (this.flags.resolve !== undefined) return this.resolve(repository, this.flags.resolve);
     if (this.flags.mergetool || this.flags.tool !== undefined) return this.openTool(repository);
+    if (this.flags['stale-save'] !== undefined) return this.answerSaves(repository);
     const { replica, location } = repository;
     this.argumentOf = (path) =>
       pathAsShellArgument(relativeWithSlashes(this.context.cwd, join(location.root, path)));
@@ -155,7 +170,29 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const typedOver = (await readTypedOverConflicts(replica.ports.storage)).filter(({ path }) =>
       matchesPathFilter(path, under),
     );
-    return typedOver.length === 0 ? page : { ...page, typedOver };
+    const staleSaves = listStaleSaves(replica)
+      .filter(({ path }) => matchesPathFilter(path, under))
+      .map(staleSaveResult);
+    return { ...page, ...nonEmpty({ typedOver, staleSaves }) };
+  }
+
+  private requiredPath(repository: Repository, flag: string): string {
+    if (this.args.path !== undefined) return repository.path(this.args.path);
+    throw new WnError('usage', `${flag} needs a path`, {
+      hint: 'nothing was changed; for everything here, write .',
+    });
+  }
+
+  private async answerSaves(repository: Repository): Promise<Outcome<ResolvedResult>> {
+    const path = this.requiredPath(repository, '--stale-save');
+    const answer = this.flags['stale-save'] === 'undo' ? 'undo' : 'dismiss';
+    const { answered, committed } = await answerStaleSaves(repository, path, answer);
+    await refreshConflictsFile(repository);
+    return partlyIfSkipped({
+      ...commitResult(committed ?? NOTHING_COMMITTED),
+      resolved: answered,
+      remaining: listStaleSaves(repository.replica).length,
+    });
   }
 
   private isMeant(conflict: Conflict): boolean {
@@ -166,12 +203,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   }
 
   private async resolve(repository: Repository, answer: string): Promise<Outcome<ResolvedResult>> {
-    if (this.args.path === undefined) {
-      throw new WnError('usage', '--resolve needs a path', {
-        hint: 'nothing was changed; for everything here, write .',
-      });
-    }
-    const path = repository.path(this.args.path);
+    const path = this.requiredPath(repository, '--resolve');
     const matches = (conflict: Conflict): boolean => this.isMeant(conflict);
     const conflicts = listConflicts(repository.replica, [path]).filter(matches);
     const choice: ConflictChoice = this.flags.literal
@@ -247,7 +279,7 @@ function isInText(conflict: ConflictResult): conflict is InText {
 }
 
 function renderList(
-  { items, total, next, typedOver = [] }: ConflictList,
+  { items, total, next, typedOver = [], staleSaves = [] }: ConflictList,
   out: TextOutput,
   argumentOf: (path: string) => string,
 ): void {
@@ -280,6 +312,7 @@ function renderList(
   if (items.length > 0) renderNextPageHint({ items, total, next }, out);
   if (typedOver.length > 0) renderTypedOver(typedOver, out);
   else if (items.length === 0) out.line('no conflicts');
+  renderStaleSaveList(staleSaves, argumentOf, out);
 }
 
 function renderTypedOver(conflicts: readonly ConflictResult[], out: TextOutput): void {

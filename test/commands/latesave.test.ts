@@ -32,6 +32,41 @@ describe('a file that is saved after a pull', function () {
     assert.equal((await lap.ok('status')).clean, true);
   });
 
+  it('stays a finding, whose command takes it back and keeps later edits', async () => {
+    const saved = NOTE.replace('First.', 'First, edited.');
+    lap.write('note.md', saved);
+    const hint = 'wn conflicts note.md --stale-save undo';
+    assert.ok((await lap.text('commit')).includes(hint));
+    lap.write('note.md', `# Title\n\n${lap.read('note.md')}`);
+    await lap.ok('sync', '--commit');
+    assert.ok((await lap.text('status')).includes(hint));
+    assert.deepEqual((await lap.ok('conflicts')).staleSaves, [
+      { path: 'note.md', kind: 'restored', added: [ARRIVED.trim()], removed: [] },
+    ]);
+    await lap.ok(...hint.split(' ').slice(1));
+    await lap.ok('sync');
+    for (const each of [lap, desk]) assert.equal(each.read('note.md'), `# Title\n\n${saved}`);
+    assert.equal((await lap.ok('status')).staleSaves, undefined);
+    assert.equal((await lap.run(...hint.split(' ').slice(1))).failure?.code, 'not_found');
+  });
+
+  it('leaves the list when it is dismissed, and the file stays', async () => {
+    lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
+    await lap.ok('commit');
+    await lap.ok('conflicts', '.', '--stale-save', 'dismiss');
+    assert.match(lap.read('note.md'), /edited[^]*other device/);
+    assert.equal((await lap.ok('status')).staleSaves, undefined);
+  });
+
+  it('is as it was saved once an earlier save has held what arrived', async () => {
+    lap.write('note.md', lap.read('note.md').replace('Second.\n\n', ''));
+    await lap.ok('commit');
+    const saved = NOTE.replace('First.', 'First, edited.');
+    lap.write('note.md', saved);
+    await lap.ok('commit');
+    assert.equal(lap.read('note.md'), saved);
+  });
+
   it('restores it once, and a quiet scheduled run says so', async () => {
     lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
     const { text } = await lap.run('schedule', 'run', '--commit', '--quiet');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { versionsInQuestion } from '../../src/tree/text/staleSave.js';
+import { bodyText } from '../../src/tree/text/readFile.js';
+import { indexOfEditedVersion, versionsInQuestion } from '../../src/tree/text/staleSaveEvidence.js';
 
 const COUNT = 200;
 const VERSIONS = Array.from({ length: COUNT }, (_, at) => at);
@@ -20,4 +21,80 @@ describe('tree/staleSave: the search for the version that an editor had', () => 
       assert.ok(COUNT - oldest <= 2 * (COUNT - opened), `read ${oldest} for ${opened}`);
     }
   });
+});
+
+/** The three texts, with `|` for each line end. `+` in `current` stands for the opened text. */
+type Case = readonly [what: string, opened: string, current: string, saved: string];
+
+const QUEUE = 'pay the landlord|pay the grocer|pay the dentist|pay the baker|pay the school|';
+const QUEUED = '+pay the railway company|';
+const MATTER = '---|kind: menu|cook: Ann Smith|room: the large hall|guests: 40|season: winter|---|';
+const CONFIG = 'host = example.org|port = 80|workers = 4|timeout = 30|';
+
+const OLD_BUFFERS: readonly Case[] = [
+  ['a word is changed', QUEUE, QUEUED, QUEUE.replace('grocer', 'butcher')],
+  ['a line is added', QUEUE, QUEUED, `call Ann|${QUEUE}`],
+  ['a setting is changed', CONFIG, '+log = /var/log/site.log|', CONFIG.replace('80', '8080')],
+  ['a deleted line is still there', QUEUE, QUEUE.slice(17), `${QUEUE}call Ann|`],
+];
+
+const MEANT: readonly Case[] = [
+  ['emptied', QUEUE, QUEUED, ''],
+  ['cut within a line', QUEUE, QUEUED, QUEUE.slice(0, -5)],
+  ['consumed from the bottom', QUEUE, QUEUED, QUEUE.replace('pay the school|', '')],
+  ['filtered', QUEUE, QUEUED, QUEUE.replace('pay the grocer|', '')],
+  ['cut and continued', QUEUE, QUEUED, QUEUE.replace('pay the school', 'call Ann')],
+  ['without the arrival, but with its blank line', QUEUE, '+|Contains no nuts.|', `${QUEUE}|`],
+  ['filled again after it was empty', '', 'job one for the railway|', 'wash up|'],
+  [
+    'started again below its header',
+    'date,amount,payee|',
+    '+Monday,900,landlord|',
+    'date,amount,payee|x,1,y|',
+  ],
+  ['a state in one line', 'build 41 ok|', '+deployed by the night shift|', 'build 42 ok|'],
+  ['a state that returns', 'state=idle|runs=1|', 'state=running|runs=1|', 'state=idle|runs=2|'],
+  [
+    'JSON with new values',
+    '{|"a": 1,|"b": 2|}|',
+    '{|"note": "from Ann",|"a": 1,|"b": 2|}|',
+    '{|"a": 3,|"b": 4|}|',
+  ],
+  [
+    'generated again',
+    CONFIG,
+    '+log = /var/log/site.log|',
+    CONFIG.replace('80', '81').replace('30', '60'),
+  ],
+  [
+    'rewritten below its front matter',
+    `${MATTER}Pea soup.|`,
+    '+Contains no nuts.|',
+    `${MATTER}Walnut cake.|`,
+  ],
+  [
+    'saved with a field that arrived',
+    MATTER + QUEUE,
+    `${MATTER.replace('40', '50')}${QUEUE}pay the railway company|`,
+    `${MATTER.replace('40', '50')}call Ann|${QUEUE}`,
+  ],
+];
+
+function isOldBuffer([, before, arrived, after]: Case, ageMs: number): boolean {
+  const texts = [before, arrived.replace('+', before), after];
+  const [opened = '', current = '', saved = ''] = texts.map((text) => text.replaceAll('|', '\n'));
+  const bodyOf = (text: string): string => bodyText('a.md', text);
+  const body = { opened: bodyOf(opened), current: bodyOf(current), saved: bodyOf(saved) };
+  const age = { isRecent: ageMs < 300_000, isUnread: ageMs < 5_000 };
+  return indexOfEditedVersion([{ whole: { opened, current, saved }, body, ...age }]) === 0;
+}
+
+describe('tree/staleSave: a save that lacks what arrived', () => {
+  const verdicts = (each: Case): readonly boolean[] =>
+    [1_000, 60_000, 3_600_000].map((ageMs) => isOldBuffer(each, ageMs));
+  for (const each of OLD_BUFFERS)
+    it(`is an old buffer if ${each[0]}`, () =>
+      assert.deepEqual(verdicts(each), [true, true, true]));
+  for (const each of MEANT)
+    it(`stands if it is ${each[0]}`, () => assert.deepEqual(verdicts(each), [false, false, false]));
 });

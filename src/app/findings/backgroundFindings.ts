@@ -30,7 +30,7 @@ export function problemFinding(problem: Omit<LiveProblem, 'sinceMs'>): CopyFindi
 
 /** Leaves out `problems`, which the caller merges with what it has found itself. */
 export function backgroundFindings(
-  { up, devices, typedOver, staleSaves = [] }: BackgroundStatus,
+  { up, devices, typedOver }: BackgroundStatus,
   hasRemotes: boolean,
 ): readonly CopyFinding[] {
   const found: CopyFinding[] = [];
@@ -38,10 +38,6 @@ export function backgroundFindings(
     const message = `${countWithNoun(typedOver, 'conflict')} ended because somebody typed on`;
     const repair = `${CONFLICTS_FILE} has the text that lost`;
     found.push(finding('typed_over', { message, repair }));
-  }
-  for (const subject of staleSaves) {
-    const message = `${subject} was saved without changes of another device`;
-    found.push(finding('stale_save', { subject, message, repair: `see ${CONFLICTS_FILE}` }));
   }
   const isAlone = devices.every(({ connected, behind }) => !connected && behind !== 0);
   if (!hasRemotes && isAlone && devices.some(({ behind }) => behind !== null)) {

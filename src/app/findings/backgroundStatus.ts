@@ -6,13 +6,14 @@ import { showTime, showWallTime } from '../../core/model/hlc.js';
 import { isDiskFull } from '../../node/disk/faults.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
+import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
 import type { WayName } from '../live/followSessions.js';
 import type { LiveProblem } from '../live/problems.js';
 import { countMissingCommits, loadRemoteState } from '../remotes/remotes.js';
 import { deviceIdAndName, lastWrites } from '../results/authorship.js';
 import type { Repository } from '../workspace/repository.js';
 import { readUpState, type PeerState } from '../live/upState.js';
-import { readListedStaleSaves, readTypedOverConflicts } from '../trouble/conflictsFile.js';
+import { readTypedOverConflicts } from '../trouble/conflictsFile.js';
 import { readRecordedProblems } from '../trouble/notifications.js';
 import { guestDevices } from '../workspace/guest.js';
 
@@ -49,7 +50,7 @@ export interface BackgroundStatus {
   readonly problems: readonly ProblemStatus[];
   /** The conflicts that an automatic commit has closed, and that the conflicts file still shows. */
   readonly typedOver: number;
-  /** The files for which the conflicts file shows a save that lacked received changes. Absent if none. */
+  /** The files with a listed save that lacked received changes. Absent if none. */
   readonly staleSaves?: readonly string[];
 }
 
@@ -69,7 +70,7 @@ export async function backgroundStatus({
   // The process can't record that, nor anything since.
   const isFull = state !== null && isDiskFull(location.data);
   const problems = isFull ? [{ ...DISK_FULL, sinceMs: replica.ports.clock.wallMs() }] : recorded;
-  const staleSaves = await readListedStaleSaves(replica.ports.storage);
+  const staleSaves = [...new Set(listStaleSaves(replica).map(({ path }) => path))];
   // A guest is a browser that works in this copy, so there is nothing to reach.
   const guests = state === null ? [] : await guestDevices(replica.ports.storage);
   const peers = state?.peers.filter(({ device }) => !guests.includes(device)) ?? [];

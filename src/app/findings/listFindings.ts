@@ -19,6 +19,7 @@ import { finding, type CopyFinding } from './finding.js';
 import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
 import { hookFindings } from './hookFindings.js';
 import { elsewhereFindings, remoteFindings } from './remoteFindings.js';
+import { staleSaveFindings } from './staleSaveFindings.js';
 
 /** All that is known of a copy without a scan of its folder. */
 export interface StoredStatus extends HistoryStatus, BackgroundStatus {
@@ -86,6 +87,7 @@ export function findingsIn(
     ...elsewhereFindings(stored.elsewhere ?? []),
     ...deliveryFindings(repository),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
+    ...staleSaveFindings(replica),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
       remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), maxLagMs),

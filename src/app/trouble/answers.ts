@@ -4,9 +4,12 @@ import { WnError } from '../../core/errors.js';
 import {
   bytesAsSaved,
   dismissStaleSaveNote,
+  listStaleSaves,
   removeStaleSaveNotes,
   type RestoredNote,
 } from '../../tree/text/staleSaveNotes.js';
+import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import { discardEdits } from '../../tree/history/restore.js';
 import { patternOfPath } from '../../tree/scan/ignore.js';
 import { readRuleFile, WN_IGNORE } from '../../tree/scan/ruleFiles.js';
@@ -29,11 +32,44 @@ export async function answerQuestion(
   const { subject } = question;
   if ('digest' in subject) return decideChange(repository, subject, answer);
   if ('path' in subject) return decideFile(repository, subject, answer);
-  if (subject.kind === 'restored' && answer === 'other') return keepSave(repository, subject);
+  if (subject.kind === 'restored' && answer === 'other')
+    return void (await keepSave(repository, subject));
   const { own, replica } = repository;
   await own.transact(() =>
     dismissStaleSaveNote(replica.ports.storage, (note) => keyOf(note) === key),
   );
+}
+
+/**
+ * Answers for all listed saves at or below `under`. `undo` takes out what wn put back, and
+ * `dismiss` changes no file. Throws `not_found` if there is no such save.
+ */
+export async function answerStaleSaves(
+  repository: Repository,
+  under: string,
+  answer: 'undo' | 'dismiss',
+): Promise<{ readonly answered: number; readonly committed: CommitOutcome | null }> {
+  const { own, replica } = repository;
+  const notes = listStaleSaves(replica)
+    .filter(({ path }) => matchesPathFilter(path, [under]))
+    .map(({ note }) => note)
+    .filter(({ kind }) => answer === 'dismiss' || kind === 'restored');
+  if (notes.length === 0) {
+    throw new WnError('not_found', `there is no stale save to ${answer} at ${under || '.'}`, {
+      hint: 'nothing was changed; to list them: wn conflicts',
+    });
+  }
+  let committed: CommitOutcome | null = null;
+  if (answer === 'dismiss') {
+    const keys = new Set(notes.map(keyOf));
+    await own.transact(() =>
+      dismissStaleSaveNote(replica.ports.storage, (note) => keys.has(keyOf(note))),
+    );
+  } else {
+    for (const note of notes.toReversed())
+      if (note.kind === 'restored') committed = await keepSave(repository, note);
+  }
+  return { answered: notes.length, committed };
 }
 
 function outdated(): WnError {
@@ -81,7 +117,7 @@ async function decideFile(
   if (why !== undefined) throw new WnError('failed', `left out ${path}: ${why}`);
 }
 
-async function keepSave(repository: Repository, note: RestoredNote): Promise<void> {
+async function keepSave(repository: Repository, note: RestoredNote): Promise<CommitOutcome> {
   const { own, replica } = repository;
   const path = replica.view.pathOf(note.node) ?? '';
   const under = [path];
@@ -100,5 +136,5 @@ async function keepSave(repository: Repository, note: RestoredNote): Promise<voi
     await removeStaleSaveNotes(replica.ports.storage, (each) => keyOf(each) === keyOf(note));
   });
   // Forced, so that this version isn't taken for a stale save, too.
-  await own.commit({ message: `keep the save of ${path}`, under, force: true });
+  return own.commit({ message: `keep the save of ${path}`, under, force: true });
 }

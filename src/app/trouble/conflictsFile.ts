@@ -59,11 +59,6 @@ export async function readTypedOverConflicts(storage: Storage): Promise<readonly
   return notes.filter(({ isTypedOver }) => isTypedOver).map(({ conflict }) => conflict);
 }
 
-export async function readListedStaleSaves(storage: Storage): Promise<readonly string[]> {
-  const questions = (await readJsonCache<StoredNotes>(storage, NOTES_PATH))?.questions ?? [];
-  return [...new Set(questions.filter(isAboutSave).map(({ title }) => title))];
-}
-
 /** Throws `busy` while another process does this, and errors of the disk. */
 export async function updateConflictsFile(repository: Repository): Promise<ConflictsFileUpdate> {
   const { replica } = repository;

@@ -6,7 +6,7 @@ import { toHex, utf8 } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import { sha256 } from '../../core/model/crypto.js';
-import { openStaleSaveNotes, type StaleSaveNote } from '../../tree/text/staleSaveNotes.js';
+import { listStaleSaves, type StaleSaveNote } from '../../tree/text/staleSaveNotes.js';
 import { describeLikelySecret } from '../../tree/scan/secrets.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { readHolds, type ChangeHold, type FileHold, type Hold } from '../workspace/heldBack.js';
@@ -31,10 +31,7 @@ export function listQuestions(repository: Repository): readonly OpenQuestion[] {
     ...readHolds(replica).flatMap((hold) =>
       'path' in hold ? aboutFile(repository, hold) : aboutChange(hold),
     ),
-    ...openStaleSaveNotes(replica).flatMap((note) => {
-      const path = replica.view.pathOf(note.node);
-      return path === null ? [] : aboutSave(path, note);
-    }),
+    ...listStaleSaves(replica).map(({ path, note }) => aboutSave(path, note)),
   ];
 }
 

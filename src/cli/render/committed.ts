@@ -4,6 +4,7 @@ import { countWithNoun } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
 import { renderCommittedFiles } from './committedFiles.js';
+import { renderStaleSaves } from './staleSaves.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
@@ -100,12 +101,6 @@ export function renderInvalidFiles(
 ): void {
   for (const { path, code, why } of files ?? []) {
     out.line`${out.style.yellow('!')} ${path}: ${code}: ${why}`;
-  }
-}
-
-export function renderStaleSaves(late: readonly string[] | undefined, out: TextOutput): void {
-  for (const path of late ?? []) {
-    out.line`${path} was saved without changes that had arrived meanwhile, so they were put back. If you remove them again, they stay removed`;
   }
 }
 

@@ -9,13 +9,13 @@ import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
 import {
   renderClaimedFiles,
-  renderStaleSaves,
   renderKeptBack,
   renderOverriddenChanges,
   renderSkippedPaths,
   renderUnsyncedPaths,
   renderUnwrittenPaths,
 } from './committed.js';
+import { renderStaleSaves } from './staleSaves.js';
 import { renderCommittedFiles } from './committedFiles.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
 import type { ReceivedFiles } from '../../app/sync/lastSync.js';

@@ -348,7 +348,7 @@ export class WorkCopy {
       if (this.commitsEachSave && options.save) await refuseWhileDeciding(replica.ports.storage);
       const draft = await replica.author.draft(options.message);
       draft.spool = replica.ports.storage.openSpool?.();
-      const { last, late, marked, records, ...outcome } = await this.commitScan(
+      const { last, late, marked, records, texts, ...outcome } = await this.commitScan(
         state,
         draft,
         options,
@@ -357,6 +357,8 @@ export class WorkCopy {
       if (records.length > 0) await replica.flush(last && (await this.signer()), records.splice(0));
       if (options.save === undefined) await closeSaves(replica, options.under);
       else if (last !== null) await noteSave(replica, last, options.save, options.message);
+      // Whoever saved these files no longer has the versions before.
+      await forgetReplacedVersions(replica.ports.storage, texts);
       const materialised = await this.materialise(state);
       // Only now, because writing the restored file has noted the saved version as replaced.
       const restored = late.flatMap((path) => state.entries.get(path)?.node ?? []);
@@ -377,19 +379,18 @@ export class WorkCopy {
   private async commitScan(state: TreeState, draft: Draft, options: CommitOptions) {
     const revived = reviveInDraft(draft, state, options.restored?.deleted ?? []);
     const recorded = await this.record(state, draft, options);
-    const { refused, late, heldBack } = recorded;
+    const { refused, late, heldBack, texts } = recorded;
     for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
     const { last, ops, changes } = await this.commitRecorded(draft, recorded);
-    const edits = { put: changes.put, late: options.automatic === true ? late : [] };
-    if (last !== null) await noteStaleSaves(this.replica, state, last.id, edits);
+    if (last !== null) await noteStaleSaves(this.replica, state, last.id, { ...changes, late });
     // Records new stat signatures even without a commit, so that the next scan can skip those files.
     const isChanged = last !== null || changes.put.length + changes.removed.length > 0;
     const before = revived.length > 0 ? [{ put: revived, removed: [] }] : [];
     const records = (isChanged ? [...before, changes] : []).flatMap((each) =>
       state.records(each, last?.id ?? null),
     );
-    return { last, ops, refused, heldBack, late, marked, records };
+    return { last, ops, refused, heldBack, late, marked, records, texts };
   }
 
   /** Returns the changes to the tree state with the bases that the commit gives the edited texts. */

@@ -7,13 +7,12 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { unpackBase, withHeads, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { bodyText } from './readFile.js';
+import type { ReplacedVersion, ReplacedVersionsByNode } from './staleSave.js';
 import {
   indexOfEditedVersion,
   versionsInQuestion,
-  type ReplacedVersion,
   type StaleSaveCandidate,
-  type ReplacedVersionsByNode,
-} from './staleSave.js';
+} from './staleSaveEvidence.js';
 import {
   currentBase,
   EMPTY_BASE,
@@ -78,7 +77,8 @@ export function editedVersion(
   if (from === null) return versionAt(EMPTY_BASE);
   if (from.base === null) return versionAt(currentBase(replica, node));
   const current = recordedOrCurrentBase(replica, node, from.base);
-  const earlier = replaced.get(node) ?? [];
+  // An editor saves under the name that it has opened.
+  const earlier = from.path === path ? (replaced.get(node) ?? []) : [];
   const opened = earlierEditedBase(replica, earlier, { path, node }, current, saved);
   if (opened === null)
     return { ...versionAt(current), ...olderMergeOnDisk(replica, from, current) };
@@ -109,17 +109,14 @@ export function earlierEditedBase(
   const body = (text: string): string => bodyText(path, text);
   const bodyOf = ({ base }: ReplacedVersion): string =>
     body(textOf(recordedOrCurrentBase(replica, node, base)));
-  const earlier = versionsInQuestion(replaced, bodyOf, { current: body(now), saved: body(saved) })
+  const bodies = { current: body(now), saved: body(saved) };
+  const earlier = versionsInQuestion(replaced, bodyOf, bodies)
     .map((version) => ({ ...version, base: unpackBase(version.base) }))
     .filter(({ base }) => !isPending(replica, base));
   const openings = earlier.map(({ base, isRecent, isUnread }): StaleSaveCandidate => {
-    const text = textOf(base);
-    // Normally compares only the bodies, since a field set back to its old value is likely
-    // deliberate. But if the field has only just changed and the user also edited the body, the
-    // editor likely had the old value.
-    const isWhole = isRecent && ![body(text), body(now)].includes(body(saved));
-    const part = isWhole ? (whole: string): string => whole : body;
-    return { opened: part(text), current: part(now), saved: part(saved), isRecent, isUnread };
+    const opened = textOf(base);
+    const whole = { opened, current: now, saved };
+    return { whole, body: { ...bodies, opened: body(opened) }, isRecent, isUnread };
   });
   return earlier[indexOfEditedVersion(openings)]?.base ?? null;
 }

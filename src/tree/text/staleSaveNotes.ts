@@ -1,5 +1,5 @@
 /**
- * Remembers where an automatic commit took a save for that of a stale editor (`./staleSave.ts`).
+ * Remembers where a commit took a save for that of a stale editor (`./staleSaveEvidence.ts`).
  * That is a guess, so the user gets to see it, and can keep the save as it was. If the next save
  * drops the restored text again, the note keeps that text instead.
  */
@@ -15,7 +15,7 @@ import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { textOfEntry } from './editedBase.js';
 import { currentBase } from './renderFile.js';
-import { sentencesMissingIn } from './staleSave.js';
+import { sentencesMissingIn } from './staleSaveEvidence.js';
 import { isFormerId } from '../../repo/forks/movesFile.js';
 
 const NOTES = 'tree/stale-saves.json';
@@ -45,13 +45,26 @@ interface DroppedNote {
 
 export type StaleSaveNote = RestoredNote | DroppedNote;
 
-/** The notes that the user should see. */
-export function openStaleSaveNotes({ ports, history }: Replica): readonly StaleSaveNote[] {
+function openStaleSaveNotes({ ports, history }: Replica): readonly StaleSaveNote[] {
   const isStored = (id: CommitId): boolean =>
     history.find(id) !== null || isFormerId(ports.storage, id);
   return readStaleSaveNotes(ports.storage).filter(
     (note) => note.kind === 'dropped' || (!note.isDismissed && isStored(note.commit)),
   );
+}
+
+/** An open note, with the present path of its file. */
+export interface StaleSave {
+  readonly path: string;
+  readonly note: StaleSaveNote;
+}
+
+/** The open notes of files that still exist. Those of one file come oldest first. */
+export function listStaleSaves(replica: Replica): readonly StaleSave[] {
+  return openStaleSaveNotes(replica).flatMap((note) => {
+    const path = replica.view.pathOf(note.node);
+    return path === null ? [] : { path, note };
+  });
 }
 
 /** For commits that have moved to another log. The caller holds the repository's lock. */

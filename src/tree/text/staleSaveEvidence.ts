@@ -1,0 +1,203 @@
+/**
+ * Decides whether a save came from an editor that still showed a replaced version. A commit holds
+ * the bytes on disk unless the save is the same document, lacks all that arrived, and is a small
+ * edit of that very version. "A commit holds the bytes on disk" in docs/design/decisions.md gives
+ * the reasons.
+ */
+import { Counts } from '../../core/counts.js';
+import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
+import { editsBetween } from '../../crdt/diff/diff.js';
+import { diffStringLists } from '../../crdt/diff/myers.js';
+import type { ReplacedVersion } from './staleSave.js';
+
+/** A small edit changes or deletes at most this share of the sentences, and of the characters. */
+const REMOVED_SHARE_MAX = 1 / 3;
+/**
+ * A save that reverts fewer characters of an incoming change than this counts as deliberate, unless
+ * the change has only just arrived.
+ */
+const TAKEN_BACK_MIN = 16;
+/** Two unrelated sentences share runs of fewer characters than this by chance. */
+const SHARED_RUN_MIN = 4;
+const SENTENCE_END = /\n|(?<=[.!?…]) +|(?<=[。！？])/;
+const FULL_STOP = /[.!?…。！？]$/;
+const WORD = /[\p{L}\p{N}]/u;
+
+/** A text as an editor may have opened it, as it was on disk, and as saved. */
+interface ThreeTexts {
+  readonly opened: string;
+  readonly current: string;
+  readonly saved: string;
+}
+
+export interface StaleSaveCandidate extends Omit<ReplacedVersion, 'base'> {
+  readonly whole: ThreeTexts;
+  /** Without the front matter. */
+  readonly body: ThreeTexts;
+}
+
+/**
+ * Of a file's replaced versions, oldest first, returns the few that the editor may have shown.
+ * An editor that has an arrival also has all earlier ones, so a search finds the first arrival that
+ * the save lacks. It begins at the newest, because an old version's text can take seconds to compute.
+ */
+export function versionsInQuestion<T>(
+  versions: readonly T[],
+  textOf: (version: T) => string,
+  { current, saved }: Omit<ThreeTexts, 'opened'>,
+): readonly T[] {
+  const kept = sentencesIn(saved);
+  const shown = [...sentencesIn(current)];
+  const hasLaterText = (at: number): boolean => {
+    const was = sentencesIn(textOf(versions[at]!));
+    return shown.some(([each, count]) => Math.min(count, kept.of(each)) > was.of(each));
+  };
+  let [low, high] = [0, versions.length - 1];
+  if (hasLaterText(high)) return [];
+  for (let step = 1; low < high; step *= 2) {
+    const middle = Math.max(high - step, Math.floor((low + high) / 2));
+    if (hasLaterText(middle)) low = middle + 1;
+    else high = middle;
+  }
+  // The search can't see arrivals that only deleted text, so their neighbours are in question too.
+  const lacking = versions.slice(low);
+  return lacking.filter((_, at) => at < REPLACED_VERSIONS_MAX - 1 || at === lacking.length - 1);
+}
+
+/**
+ * The index of the earlier version that the user edited; -1 for the current version. A save that
+ * equals an earlier version exactly is a deliberate revert, so it gives -1, too.
+ */
+export function indexOfEditedVersion(candidates: readonly StaleSaveCandidate[]): number {
+  const compared = candidates.map(comparedPart);
+  if (compared.some(({ opened, saved }) => opened === saved)) return -1;
+  let [best, least] = [-1, Infinity];
+  for (const [index, { isRecent, isUnread }] of candidates.entries()) {
+    const { opened, current, saved } = compared[index]!;
+    if (!lacksChange(opened, current, saved)) continue;
+    const [ofOpened, ofCurrent] = [editSize(opened, saved), editSize(current, saved)];
+    const isShorter = ofCurrent.length - ofOpened.length >= (isRecent ? 1 : TAKEN_BACK_MIN);
+    // "Buy bread" in the place of "Buy milk" would pass for a small edit of what arrived.
+    const deletesUnread = isUnread && ofCurrent.deleted > ofOpened.deleted;
+    if (!(isShorter || deletesUnread) || ofOpened.length > least) continue;
+    [best, least] = [index, ofOpened.length];
+  }
+  const nearest = candidates[best];
+  return nearest !== undefined && hasEvidence(nearest) ? best : -1;
+}
+
+/**
+ * Normally only the bodies, since a field set back to its old value is likely deliberate. But if
+ * the field has only just changed and the user also edited the body, the editor likely had the old
+ * value.
+ */
+function comparedPart({ whole, body, isRecent }: StaleSaveCandidate): ThreeTexts {
+  return isRecent && ![body.opened, body.current].includes(body.saved) ? whole : body;
+}
+
+/** Being nearer to an old version proves nothing: an empty file is nearest to the shortest one. */
+function hasEvidence(candidate: StaleSaveCandidate): boolean {
+  const { whole, body } = candidate;
+  return (
+    !holdsArrivedText(whole) &&
+    isSameDocument(candidate) &&
+    // Long front matter must not make a rewritten body look like a small edit.
+    removesLittle(body) &&
+    addsLittle(candidate) &&
+    !isCut(body)
+  );
+}
+
+function holdsArrivedText({ opened, current, saved }: ThreeTexts): boolean {
+  const arrived = new Set(sentencesMissingIn(opened, current));
+  return sentencesMissingIn(opened, saved).some((each) => arrived.has(each));
+}
+
+/** Whether at least half of the opened sentences are in all three texts. */
+function isSameDocument({ whole, isRecent }: StaleSaveCandidate): boolean {
+  const [current, saved] = [sentencesIn(whole.current), sentencesIn(whole.saved)];
+  // A note may be a single sentence. A line of a state file doesn't end like one.
+  let mayBeReworded = isRecent;
+  let shared = 0;
+  for (const [each, count] of sentencesIn(whole.opened)) {
+    if (!WORD.test(each)) continue;
+    const isReworded: boolean = mayBeReworded && saved.of(each) === 0 && FULL_STOP.test(each);
+    if (isReworded) mayBeReworded = false;
+    shared += Math.min(count, current.of(each), isReworded ? 1 : saved.of(each));
+  }
+  return shared > 0 && 2 * shared >= countSentences(whole.opened);
+}
+
+function removesLittle({ opened, saved }: ThreeTexts): boolean {
+  const changed = sentencesMissingIn(saved, opened).length;
+  return (
+    changed <= Math.max(1, countSentences(opened) * REMOVED_SHARE_MAX) &&
+    editSize(opened, saved).deleted <= opened.length * REMOVED_SHARE_MAX
+  );
+}
+
+/** A log that starts again below its header, or a filled-in template, is mostly new text. */
+function addsLittle({ whole: { opened, saved }, isUnread }: StaleSaveCandidate): boolean {
+  if (countSentences(saved) >= 2 * countSentences(opened)) return false;
+  const { deleted, length } = editSize(opened, saved);
+  return isUnread || length - deleted <= opened.length - deleted;
+}
+
+/**
+ * Whether the save only takes text out, as `head`, `grep -v` and the consumer of a queue do, or
+ * replaces one passage that includes what arrived. Either can be done to the current version.
+ */
+function isCut({ opened, current, saved }: ThreeTexts): boolean {
+  const [typed, removed] = [sentencesMissingIn(opened, saved), sentencesMissingIn(saved, opened)];
+  if (typed.length === 0 || current.includes(saved.trim())) return true;
+  if (removed.length === 0) return false;
+  const isReworded =
+    removed.length <= typed.length &&
+    2 * editSize(opened, saved).deleted <= removed.join('').length;
+  return !isReworded && diffStringLists(sentencesOf(current), sentencesOf(saved)).length === 1;
+}
+
+/** Whether `saved` has none of the sentences and lines that changed from `before` to `after`. */
+function lacksChange(before: string, after: string, saved: string): boolean {
+  const [was, is, now] = [sentencesIn(before), sentencesIn(after), sentencesIn(saved)];
+  let changed = false;
+  for (const each of new Set([...was.keys(), ...is.keys()])) {
+    const [old, arrived, kept] = [was.of(each), is.of(each), now.of(each)];
+    if (arrived === old) continue;
+    if (arrived > old ? kept > old : kept < old) return false;
+    changed = true;
+  }
+  return changed;
+}
+
+/** The sentences and lines that `text` has more often than `other`. */
+export function sentencesMissingIn(other: string, text: string): readonly string[] {
+  const counts = sentencesIn(other);
+  return [...sentencesIn(text)].flatMap(([each, count]) => (count > counts.of(each) ? [each] : []));
+}
+
+/** Counts sentences, because a paragraph in which two people type is often one line. */
+function sentencesIn(text: string): Counts {
+  return new Counts().addAll(sentencesOf(text));
+}
+
+function sentencesOf(text: string): readonly string[] {
+  return text.split(SENTENCE_END).filter((each) => each.trim() !== '');
+}
+
+/** Leaves out lines such as `}` and `---`, which unrelated files share. */
+function countSentences(text: string): number {
+  return sentencesOf(text).filter((each) => WORD.test(each)).length;
+}
+
+/** The characters that were deleted between two texts, and those that were deleted or typed. */
+function editSize(before: string, after: string): { deleted: number; length: number } {
+  let [deleted, typed, lastEnd] = [0, 0, -Infinity];
+  for (const { aStart, aEnd, bStart, bEnd } of editsBetween(before, after)) {
+    const retyped = aStart - lastEnd < SHARED_RUN_MIN ? aStart - lastEnd : 0;
+    deleted += aEnd - aStart + retyped;
+    typed += bEnd - bStart + retyped;
+    lastEnd = aEnd;
+  }
+  return { deleted, length: deleted + typed };
+}
