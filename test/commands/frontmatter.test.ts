@@ -280,6 +280,19 @@ describe('front matter that two people change in one place', function () {
   }
 });
 
+describe('an empty list that is typed into front matter', () => {
+  it('keeps its line, also if the field was removed before', async () => {
+    const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': '---\ntags: [a]\n---\nText.\n' });
+    for (const line of ['', 'tags: []\n', '', 'tags:\n', 'tags: [b]\n']) {
+      const text = `---\n${line}---\nText.\n`;
+      lap.write('a.md', text);
+      await lap.ok('sync', '-m', 'edit');
+      assert.deepEqual([lap.read('a.md'), desk.read('a.md')], [text, text]);
+    }
+    dispose();
+  });
+});
+
 describe('a note as people and their editors save it', function () {
   const clean = '---\ntitle: Cake\nstatus: todo\n---\nBody.\n';
   const forms: Readonly<Record<string, (text: string) => string>> = {

@@ -49,6 +49,11 @@ function setOps(
   seen: FieldOrUnset | undefined,
 ): readonly Op[] {
   const had = seen === 'unset' ? undefined : seen;
+  // An empty list adds nothing. Without an op the field would be unset, and lose its line.
+  if (crdt === 'set' && value.length === 0 && seen !== undefined && had?.crdt !== 'set') {
+    const removal = had && fieldChangeOps(replica, node, path, had.crdt, had.value, undefined);
+    return [...(removal ?? []), selectFieldTypeOp(replica, node, path, set)];
+  }
   if (had === undefined || had.crdt === crdt) {
     const isCounted = crdt === 'counter' && had?.value === value;
     return isCounted ? [] : fieldChangeOps(replica, node, path, crdt, had?.value, value);
