@@ -58,6 +58,16 @@ describe('a file that is saved after a pull', function () {
     assert.equal((await lap.ok('status')).staleSaves, undefined);
   });
 
+  it('stands if it adds more than the old version had, and lists what it dropped', async () => {
+    const saved = `${NOTE}\nOne more. And another. Then a third. And the last of four.\n`;
+    lap.write('note.md', saved);
+    await lap.ok('commit');
+    assert.equal(lap.read('note.md'), saved);
+    assert.deepEqual((await lap.ok('conflicts')).staleSaves, [
+      { path: 'note.md', kind: 'dropped', added: [], removed: [ARRIVED.trim()] },
+    ]);
+  });
+
   it('is as it was saved once an earlier save has held what arrived', async () => {
     lap.write('note.md', lap.read('note.md').replace('Second.\n\n', ''));
     await lap.ok('commit');

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { bodyText } from '../../src/tree/text/readFile.js';
-import { indexOfEditedVersion, versionsInQuestion } from '../../src/tree/text/staleSaveEvidence.js';
+import {
+  isOldBuffer,
+  nearestCandidate,
+  versionsInQuestion,
+} from '../../src/tree/text/staleSaveEvidence.js';
 
 const COUNT = 200;
 const VERSIONS = Array.from({ length: COUNT }, (_, at) => at);
@@ -80,18 +84,19 @@ const MEANT: readonly Case[] = [
   ],
 ];
 
-function isOldBuffer([, before, arrived, after]: Case, ageMs: number): boolean {
+function isRescued([, before, arrived, after]: Case, ageMs: number): boolean {
   const texts = [before, arrived.replace('+', before), after];
   const [opened = '', current = '', saved = ''] = texts.map((text) => text.replaceAll('|', '\n'));
   const bodyOf = (text: string): string => bodyText('a.md', text);
   const body = { opened: bodyOf(opened), current: bodyOf(current), saved: bodyOf(saved) };
   const age = { isRecent: ageMs < 300_000, isUnread: ageMs < 5_000 };
-  return indexOfEditedVersion([{ whole: { opened, current, saved }, body, ...age }]) === 0;
+  const nearest = nearestCandidate([{ whole: { opened, current, saved }, body, ...age }]);
+  return nearest !== undefined && isOldBuffer(nearest);
 }
 
 describe('tree/staleSave: a save that lacks what arrived', () => {
   const verdicts = (each: Case): readonly boolean[] =>
-    [1_000, 60_000, 3_600_000].map((ageMs) => isOldBuffer(each, ageMs));
+    [1_000, 60_000, 3_600_000].map((ageMs) => isRescued(each, ageMs));
   for (const each of OLD_BUFFERS)
     it(`is an old buffer if ${each[0]}`, () =>
       assert.deepEqual(verdicts(each), [true, true, true]));

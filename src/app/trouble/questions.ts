@@ -97,7 +97,7 @@ function aboutSave(title: string, subject: StaleSaveNote): OpenQuestion {
   const about = { key: keyOf(subject), subject, title };
   if (subject.kind === 'dropped') {
     const text =
-      'You saved it again without changes of another device, so your version stands. Copy from here what you still need:';
+      'You saved it without changes of another device, and your version stands. Copy from here what you still need:';
     return { ...about, parts: quoting(text, subject.dropped), choices: { keep: 'I have seen it' } };
   }
   return {

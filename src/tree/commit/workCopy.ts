@@ -383,7 +383,8 @@ export class WorkCopy {
     for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
     const { last, ops, changes } = await this.commitRecorded(draft, recorded);
-    if (last !== null) await noteStaleSaves(this.replica, state, last.id, { ...changes, late });
+    const saves = { put: changes.put, late, isLiteral: Boolean(options.force || options.restored) };
+    if (last !== null) await noteStaleSaves(this.replica, state, last.id, saves);
     // Records new stat signatures even without a commit, so that the next scan can skip those files.
     const isChanged = last !== null || changes.put.length + changes.removed.length > 0;
     const before = revived.length > 0 ? [{ put: revived, removed: [] }] : [];

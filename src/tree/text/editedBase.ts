@@ -9,7 +9,8 @@ import { unpackBase, withHeads, type BaseVersion, type TreeEntry } from '../snap
 import { bodyText } from './readFile.js';
 import type { ReplacedVersion, ReplacedVersionsByNode } from './staleSave.js';
 import {
-  indexOfEditedVersion,
+  isOldBuffer,
+  nearestCandidate,
   versionsInQuestion,
   type StaleSaveCandidate,
 } from './staleSaveEvidence.js';
@@ -98,11 +99,23 @@ interface EditedVersion {
 export function earlierEditedBase(
   replica: Replica,
   replaced: readonly ReplacedVersion[],
-  { path, node }: Pick<TreeEntry, 'path' | 'node'>,
+  file: Pick<TreeEntry, 'path' | 'node'>,
   current: BaseVersion,
   saved: string,
 ): BaseVersion | null {
-  if (replaced.length === 0) return null;
+  const nearest = nearestReplacedVersion(replica, replaced, file, current, saved);
+  return nearest !== undefined && isOldBuffer(nearest) ? nearest.base : null;
+}
+
+/** Undefined if `saved` is nearest to `current`. */
+export function nearestReplacedVersion(
+  replica: Replica,
+  replaced: readonly ReplacedVersion[],
+  { path, node }: Pick<TreeEntry, 'path' | 'node'>,
+  current: BaseVersion,
+  saved: string,
+): (StaleSaveCandidate & { readonly base: BaseVersion }) | undefined {
+  if (replaced.length === 0) return undefined;
   const textOf = ({ heads, fields }: BaseVersion): string =>
     renderDocumentAtPath(textAt(replica, node, heads), path, fields).text;
   const now = textOf(current);
@@ -113,12 +126,12 @@ export function earlierEditedBase(
   const earlier = versionsInQuestion(replaced, bodyOf, bodies)
     .map((version) => ({ ...version, base: unpackBase(version.base) }))
     .filter(({ base }) => !isPending(replica, base));
-  const openings = earlier.map(({ base, isRecent, isUnread }): StaleSaveCandidate => {
+  const openings = earlier.map(({ base, isRecent, isUnread }) => {
     const opened = textOf(base);
     const whole = { opened, current: now, saved };
-    return { whole, body: { ...bodies, opened: body(opened) }, isRecent, isUnread };
+    return { base, whole, body: { ...bodies, opened: body(opened) }, isRecent, isUnread };
   });
-  return earlier[indexOfEditedVersion(openings)]?.base ?? null;
+  return nearestCandidate(openings);
 }
 
 interface Opened {

@@ -65,12 +65,14 @@ export function versionsInQuestion<T>(
 }
 
 /**
- * The index of the earlier version that the user edited; -1 for the current version. A save that
- * equals an earlier version exactly is a deliberate revert, so it gives -1, too.
+ * The earlier version that the save is nearest to; undefined if that is the current version. A save
+ * that equals an earlier version exactly is a deliberate revert, so it gives undefined, too.
  */
-export function indexOfEditedVersion(candidates: readonly StaleSaveCandidate[]): number {
+export function nearestCandidate<T extends StaleSaveCandidate>(
+  candidates: readonly T[],
+): T | undefined {
   const compared = candidates.map(comparedPart);
-  if (compared.some(({ opened, saved }) => opened === saved)) return -1;
+  if (compared.some(({ opened, saved }) => opened === saved)) return undefined;
   let [best, least] = [-1, Infinity];
   for (const [index, { isRecent, isUnread }] of candidates.entries()) {
     const { opened, current, saved } = compared[index]!;
@@ -82,8 +84,7 @@ export function indexOfEditedVersion(candidates: readonly StaleSaveCandidate[]):
     if (!(isShorter || deletesUnread) || ofOpened.length > least) continue;
     [best, least] = [index, ofOpened.length];
   }
-  const nearest = candidates[best];
-  return nearest !== undefined && hasEvidence(nearest) ? best : -1;
+  return candidates[best];
 }
 
 /**
@@ -96,7 +97,7 @@ function comparedPart({ whole, body, isRecent }: StaleSaveCandidate): ThreeTexts
 }
 
 /** Being nearer to an old version proves nothing: an empty file is nearest to the shortest one. */
-function hasEvidence(candidate: StaleSaveCandidate): boolean {
+export function isOldBuffer(candidate: StaleSaveCandidate): boolean {
   const { whole, body } = candidate;
   return (
     !holdsArrivedText(whole) &&
@@ -106,6 +107,17 @@ function hasEvidence(candidate: StaleSaveCandidate): boolean {
     addsLittle(candidate) &&
     !isCut(body)
   );
+}
+
+/**
+ * The received sentences that a save drops although it keeps the whole opened version. If it adds
+ * much, that is an old buffer or a template that was filled in again. It stands, but is listed.
+ */
+export function droppedInDoubt({ whole }: StaleSaveCandidate): readonly string[] {
+  const { opened, current, saved } = whole;
+  const isKept = countSentences(opened) > 1 && sentencesMissingIn(saved, opened).length === 0;
+  const isTyped = sentencesMissingIn(opened, saved).length > 0;
+  return isKept && isTyped && !holdsArrivedText(whole) ? sentencesMissingIn(saved, current) : [];
 }
 
 function holdsArrivedText({ opened, current, saved }: ThreeTexts): boolean {

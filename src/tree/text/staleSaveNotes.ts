@@ -1,7 +1,8 @@
 /**
  * Remembers where a commit took a save for that of a stale editor (`./staleSaveEvidence.ts`).
  * That is a guess, so the user gets to see it, and can keep the save as it was. If the next save
- * drops the restored text again, the note keeps that text instead.
+ * drops the restored text again, the note keeps that text instead. So it does for a save that
+ * stands in doubt.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
@@ -13,9 +14,10 @@ import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import { textOfEntry } from './editedBase.js';
+import { nearestReplacedVersion, recordedOrCurrentBase, textOfEntry } from './editedBase.js';
 import { currentBase } from './renderFile.js';
-import { sentencesMissingIn } from './staleSaveEvidence.js';
+import { readReplacedVersions, type ReplacedVersion } from './staleSave.js';
+import { droppedInDoubt, sentencesMissingIn } from './staleSaveEvidence.js';
 import { isFormerId } from '../../repo/forks/movesFile.js';
 
 const NOTES = 'tree/stale-saves.json';
@@ -107,30 +109,41 @@ export function dismissStaleSaveNote(
   });
 }
 
+interface CommittedSaves {
+  readonly put: readonly TreeEntry[];
+  /** The paths that were taken for old buffers. */
+  readonly late: readonly string[];
+  /** True if the user has said that the files are meant as they are. */
+  readonly isLiteral: boolean;
+}
+
 /**
  * Call this after a commit is folded, and before it is durable, so that no crash leaves a guess
- * without its note. `state` is as before the commit, and `late` are the paths to note.
+ * without its note. `state` is as before the commit.
  */
 export async function noteStaleSaves(
   replica: Replica,
   state: TreeState,
   commit: CommitId,
-  { put, late }: { readonly put: readonly TreeEntry[]; readonly late: readonly string[] },
+  { put, late, isLiteral }: CommittedSaves,
 ): Promise<void> {
-  const { storage } = replica.ports;
+  const { storage, clock } = replica.ports;
+  const replaced = isLiteral ? null : readReplacedVersions(storage, clock.wallMs());
   const stored = readStaleSaveNotes(storage);
-  if (stored.length + late.length === 0) return;
+  if (stored.length + late.length === 0 && !replaced?.size) return;
   const notes = new Map<NodeId, readonly StaleSaveNote[]>(groupBy(stored, ({ node }) => node));
   const isLate = new Set(late);
   for (const entry of put) {
     const { node, path, base } = entry;
-    if (base === null || !(notes.has(node) || isLate.has(path))) continue;
+    if (base === null || !(notes.has(node) || isLate.has(path) || replaced?.has(node))) continue;
     const before = state.entryOf(node);
     if (before?.hash === entry.hash) continue;
     const merged = packBase(currentBase(replica, node));
     const now = textOfVersion(replica, entry, merged);
     const was = (before && textOfEntry(replica, before)) ?? now;
-    const own = afterEdit(node, notes.get(node) ?? [], was, now);
+    const earlier = isLate.has(path) || before?.path !== path ? [] : (replaced?.get(node) ?? []);
+    const inDoubt = before ? droppedBySave(replica, earlier, before, entry) : [];
+    const own = afterEdit(node, notes.get(node) ?? [], { was, now, inDoubt });
     const saved = isLate.has(path) ? textOfVersion(replica, entry, base) : now;
     const [added, removed] = [sentencesMissingIn(saved, now), sentencesMissingIn(now, saved)];
     if (added.length + removed.length > 0)
@@ -148,12 +161,24 @@ export async function noteStaleSaves(
   await writeJsonList(storage, NOTES, [...notes.values()].flat());
 }
 
+function droppedBySave(
+  replica: Replica,
+  earlier: readonly ReplacedVersion[],
+  before: TreeEntry,
+  after: TreeEntry,
+): readonly string[] {
+  if (earlier.length === 0 || before.base === null) return [];
+  const current = recordedOrCurrentBase(replica, before.node, before.base);
+  const saved = textOfEntry(replica, after) ?? '';
+  const nearest = nearestReplacedVersion(replica, earlier, before, current, saved);
+  return nearest === undefined ? [] : droppedInDoubt(nearest);
+}
+
 /** One file's notes after its text has changed from `was` to `now`. */
 function afterEdit(
   node: NodeId,
   notes: readonly StaleSaveNote[],
-  was: string,
-  now: string,
+  { was, now, inDoubt }: { was: string; now: string; inDoubt: readonly string[] },
 ): { readonly restored: RestoredNote[]; readonly dropped: readonly DroppedNote[] } {
   const deleted = new Set(sentencesMissingIn(now, was));
   const typed = new Set(sentencesMissingIn(was, now));
@@ -162,7 +187,7 @@ function afterEdit(
   const restored = notes.filter((note) => note.kind === 'restored');
   const dropped = [
     ...notes.flatMap((note) => (note.kind === 'dropped' ? note.dropped : [])),
-    ...(restored.some(isRepeated) ? deleted : []),
+    ...(restored.some(isRepeated) ? deleted : inDoubt),
   ].filter((each) => !typed.has(each));
   return {
     restored: restored.filter((note) => !note.isDismissed && !isRepeated(note)),
