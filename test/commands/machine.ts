@@ -165,6 +165,26 @@ export class Machine {
   remove(path: string): void {
     fs.rmSync(join(this.folder, path), { recursive: true });
   }
+
+  rename(from: string, to: string): void {
+    fs.mkdirSync(join(this.folder, to, '..'), { recursive: true });
+    fs.renameSync(join(this.folder, from), join(this.folder, to));
+  }
+
+  /** Saves as many editors do: the file gets another inode. */
+  replace(path: string, content: string | Uint8Array): void {
+    this.write(`${path}.part`, content);
+    this.rename(`${path}.part`, path);
+  }
+
+  /** The paths of all files, sorted. */
+  files(): readonly string[] {
+    return fs
+      .readdirSync(this.folder, { recursive: true, encoding: 'utf8' })
+      .map((path) => path.replaceAll('\\', '/'))
+      .filter((path) => !path.startsWith('.wn/') && fs.lstatSync(join(this.folder, path)).isFile())
+      .sort();
+  }
 }
 
 /** Machines that share a workspace with some files in it; `dispose` removes all traces. */

@@ -45,6 +45,18 @@ describe('the queue of saves', () => {
     assert.deepEqual([await after(50), await after(250)], [['other.md'], 'all']);
   });
 
+  it('takes a replaced file at once, unless the file that had its name may have moved', async () => {
+    const { note, after } = open();
+    note('a.md', 'replaced');
+    note('other.md', 'saved');
+    assert.deepEqual(await after(2), ['a.md', 'other.md']);
+    for (const kind of ['replaced', 'new', 'unfinished'] as const) {
+      note('a.md', 'replaced');
+      note('b.md', kind);
+      assert.deepEqual([await after(100), await after(200)], [[], 'all']);
+    }
+  });
+
   it('scans everything after a burst, even of ignored files, since notifications may be lost', async () => {
     for (const [count, kind] of [
       [17, 'saved'],

@@ -84,7 +84,7 @@ export class SimWorld {
 export class SimMachine extends Machine {
   /** `clock.jump` sets this machine's wall clock wrong. */
   readonly clock: SimClock;
-  /** If true, processes hear of what `write` and `remove` do. They find other changes by polling. */
+  /** If true, processes hear of what `write`, `remove` and `rename` do. They find other changes by polling. */
   reportsSaves = false;
   readonly #watchers = new Set<(path: string) => void>();
   #observer: CopyObserver | null = null;
@@ -131,6 +131,12 @@ export class SimMachine extends Machine {
   override remove(path: string): void {
     super.remove(path);
     this.#report(path);
+  }
+
+  override rename(from: string, to: string): void {
+    super.rename(from, to);
+    this.#report(from);
+    this.#report(to);
   }
 
   #report(path: string): void {

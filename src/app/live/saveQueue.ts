@@ -11,6 +11,8 @@ export type ChangeKind =
   | 'ignored'
   /** A tracked file with new content. */
   | 'saved'
+  /** The same with another inode: a save by renaming, or a file that has taken the name. */
+  | 'replaced'
   | 'new'
   /** A file that a program is probably still writing. */
   | 'unfinished'
@@ -20,6 +22,7 @@ export type ChangeKind =
 /** The time without notifications after which a path is committed. */
 const QUIET_MS: Readonly<Record<Exclude<ChangeKind, 'ignored'>, number>> = {
   saved: 2,
+  replaced: 2,
   new: 10,
   unfinished: 500,
   tree: 300,
@@ -73,10 +76,14 @@ export class SaveQueue {
   takeDue(kindOf: (path: string) => ChangeKind): DueChanges {
     const files = new Map<string, { kind: ChangeKind; waitMs: number }>();
     const treeWaitsMs: number[] = [];
-    for (const [path, times] of this.pending) {
-      const kind = kindOf(path);
+    const changes = [...this.pending].map(([path, times]) => ({ path, times, kind: kindOf(path) }));
+    // The file that had the name may be at the other path now, as after a swap.
+    const mayBeRename =
+      changes.filter(({ kind }) => kind !== 'ignored' && kind !== 'saved').length > 1;
+    for (const { path, times, kind } of changes) {
       if (kind === 'ignored') this.pending.delete(path);
-      else if (kind === 'tree') treeWaitsMs.push(this.waitMs(times, kind));
+      else if (kind === 'tree' || (kind === 'replaced' && mayBeRename))
+        treeWaitsMs.push(this.waitMs(times, 'tree'));
       else {
         const waitMs = this.waitMs(times, this.busyPaths.has(path) ? 'unfinished' : kind);
         files.set(path, { kind, waitMs });

@@ -2,6 +2,7 @@
 import { orNull } from '../../core/errors.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
+import { isWrittenInPlace } from '../../tree/identity/matching.js';
 import { baseName, isGitOrWnName, joinPath, splitPath } from '../../tree/paths/names.js';
 import { IgnoreRules } from '../../tree/scan/ignore.js';
 import { IGNORE_FILES, isIgnored, rulesInFolder } from '../../tree/scan/ruleFiles.js';
@@ -28,7 +29,9 @@ export function changeKindAt(dir: WorkDir, entries: TreeEntries, path: string): 
       if (known >= 0) {
         if (stat?.kind !== 'file' || entries.typeAt(known) !== 'file') return 'tree';
         if (entries.isUntouched(known, stat)) return 'ignored';
-        return seemsUnfinished(stat) ? 'unfinished' : 'saved';
+        const isInPlace = isWrittenInPlace(entries.at(known), stat);
+        if (seemsUnfinished(stat)) return isInPlace ? 'unfinished' : 'tree';
+        return isInPlace ? 'saved' : 'replaced';
       }
       if (stat === null || isVimProbe(dir, path, name)) return 'ignored';
       if (isIgnored(dir, path, stat.kind === 'folder')) return 'ignored';

@@ -133,8 +133,22 @@ export function fractionOfLinesKept(before: string, after: string): number {
   return was === '' ? 0 : sharedBytes(was, is) / Buffer.byteLength(was);
 }
 
+/** Counts lines only between the equal start and the equal end, which are most of a small edit. */
 function sharedBytes(a: string, b: string): number {
-  return bytesPerDistinctLine(a).sharedWith(bytesPerDistinctLine(b));
+  const most = Math.min(a.length, b.length);
+  let [start, end] = [0, 0];
+  while (start < most && a.charCodeAt(start) === b.charCodeAt(start)) start++;
+  start = start === 0 ? 0 : a.lastIndexOf('\n', start - 1) + 1;
+  while (
+    end < most - start &&
+    a.charCodeAt(a.length - 1 - end) === b.charCodeAt(b.length - 1 - end)
+  )
+    end++;
+  const lineEnd = a.indexOf('\n', a.length - end);
+  end = lineEnd < 0 ? 0 : a.length - lineEnd - 1;
+  const [inA, inB] = [a.slice(start, a.length - end), b.slice(start, b.length - end)];
+  const between = bytesPerDistinctLine(inA).sharedWith(bytesPerDistinctLine(inB));
+  return Buffer.byteLength(a) - Buffer.byteLength(inA) + between;
 }
 
 /** Edits as ranges of code units. */

@@ -35,6 +35,7 @@ import { addOpsUnlessOwned, refuseIgnoredOp } from '../fields/owned.js';
 import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { FilelessCopy } from './filelessCopy.js';
+import { placeOps } from './placeOps.js';
 
 const REMOVE_STRONGLY = 'nothing was deleted; let the group decide: wn rm --strong';
 
@@ -180,9 +181,10 @@ export function moveWorknode<Done>(
     }
     refuseEscapingLink(work, from, path);
     const parent = foldersFor(work, draft, parentPath(path));
-    for (const each of view.entry(from)?.united ?? []) {
+    const united = view.entry(from)?.united ?? [];
+    for (const op of placeOps(work.replica, united, parent, baseName(path))) draft.add(op);
+    for (const each of united) {
       refuseMoveOut(work.replica, each, from);
-      draft.add({ op: 'place', node: each, parent, name: baseName(path) });
       for (const op of opsForNewExtension(work, draft, each, from, path)) {
         refuseIgnoredOp(work.replica, op, releaseHint(from, op));
         draft.add(op);

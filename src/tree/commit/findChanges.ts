@@ -8,8 +8,9 @@ import { withoutCaseCollisions } from '../write/caseCollisions.js';
 import { withoutLargeOrSecret } from '../scan/accidents.js';
 import { outlineReader } from '../scan/readContent.js';
 import { withoutNewColons } from '../scan/colons.js';
-import { markReportedRenames, withoutLeftOutDeletes, type Findings } from '../scan/leftOut.js';
-import { findMoves, type DetectedMoves } from '../scan/moves.js';
+import { markReportedRenames, withoutLeftOutDeletes } from '../scan/leftOut.js';
+import { findMoves } from '../identity/findMoves.js';
+import type { Findings } from '../scan/moves.js';
 import { scanWithoutPrivate } from '../private/privateScan.js';
 import { exposedByMoves } from '../private/movedFolders.js';
 import type { KeptPath, PrivateRecord } from '../private/record.js';
@@ -18,12 +19,21 @@ import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
 import type { WritePlanInput } from '../write/plan.js';
+import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
+import { affectsOtherFiles } from '../write/batches.js';
+import type { RestoredFiles } from './revival.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
 
+interface FindOptions extends ChangeSelection {
+  /** Set for a strong commit, which can't record moves. A file at a known path is an edit then. */
+  readonly keepsPaths?: boolean;
+  readonly restored?: RestoredFiles;
+}
+
 export function findChanges(
   places: Places,
-  selection: ChangeSelection,
+  selection: FindOptions,
   isForCommit = false,
   exposed: readonly KeptPath[] = [],
 ): Findings & { readonly unsynced: readonly string[]; readonly privateRecord: PrivateRecord } {
@@ -41,12 +51,17 @@ export function findChanges(
   const isMeant = (path: string): boolean => allowed?.has(path) === true || isNamed(path);
   const own = withoutVersionCopies(replica, withoutCaseCollisions(places, scanned));
   const all = withoutUnsynced(dir, state, withoutOmitted(replica, own), isMeant);
-  const paired = { found: all, moves: movesIn(places, all) };
-  const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, all, paired.moves, selection);
+  const paired = movesIn(places, all, selection);
+  const toKeep =
+    exposed.length > 0 ? [] : exposedByMoves(places, paired.found, paired.moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
   const { found, moves } = force ? paired : withoutNewColons(paired, allowed);
   const taken = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
-  const findings = withoutLeftOutDeletes(places, taken, (rest) => movesIn(places, rest));
+  const findings = withoutLeftOutDeletes(
+    places,
+    taken,
+    (rest) => movesIn(places, rest, selection).moves,
+  );
   const { refused, renamed } = markReportedRenames(findings.found.refused, record.renamed, under);
   return {
     found: { ...findings.found, refused },
@@ -56,12 +71,21 @@ export function findChanges(
   };
 }
 
-function movesIn({ replica, dir, state }: Places, found: ScanResult): DetectedMoves {
-  if (found.added.length === 0 || found.vanished.length === 0) {
-    return { moved: new Map(), ambiguous: [] };
-  }
+function movesIn(
+  { replica, dir, state, commitsEachSave = false }: Places,
+  found: ScanResult,
+  { keepsPaths = false, restored }: FindOptions,
+): Findings {
   return findMoves(found, {
     tracked: state.entries,
+    commitsEachSave,
+    isBoundToPath: ({ node, path }) => {
+      if (keepsPaths || restored?.paths.has(path) === true || affectsOtherFiles(path)) return true;
+      // A new worknode at that path would escape the group's decisions.
+      const { strong } = replica.view.record(node);
+      return strong !== null && isCreatedOrOwnedByStrongLog(strong);
+    },
+    stat: (path) => orNull(() => dir.stat(path)),
     before: (entry) => unlessDamaged(() => textOfEntry(replica, entry)),
     now: (item) => {
       const bytes = orNull(() => readForDecoding(dir, item.path));

@@ -41,7 +41,9 @@ import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.j
 import { readReplacedVersions } from '../text/staleSave.js';
 import { isDatabaseFile } from '../text/fileBytes.js';
 import { writeDatabaseVersion } from './databaseVersions.js';
-import { unchangedItem, type Findings, deletedEntries } from '../scan/leftOut.js';
+import { deletedEntries, withoutTakenPaths } from '../scan/leftOut.js';
+import { unchangedItem, type Findings } from '../scan/moves.js';
+import { placeOps } from './placeOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
 import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
@@ -82,7 +84,7 @@ export interface ScanToDraftResult extends TreeStateChanges {
   readonly late: readonly string[];
   /** Worknodes whose document changes with this draft. */
   readonly texts: ReadonlySet<NodeId>;
-  /** New files and folders that show just as they are on disk, unless another has their name. */
+  /** Files and new folders that show just as they are on disk, unless another has their name. */
   readonly onDisk: ReadonlySet<NodeId>;
 }
 
@@ -133,8 +135,9 @@ export async function addScanToDraft(
   input: WritePlanInput,
   draft: OpSink,
   options: CommitOptions,
-  findings: Findings,
+  taken: Findings,
 ): Promise<ScanToDraftResult> {
+  const findings = withoutTakenPaths(taken);
   const { found, moves } = findings;
   const recording = begin(input, draft, options, found);
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
@@ -189,7 +192,9 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     writeContent(recording, draft.create(parent, baseName(path), type), read, content, null);
   };
   if (item.isLeftToCommit !== true)
-    return readScannedContent(recording, item, null).then((content) => create(item, content));
+    return Promise.resolve(readScannedContent(recording, item, null)).then((content) =>
+      create(item, content),
+    );
   const file = readNewFile(recording, item, recording.options);
   if (file === null) return;
   const content = contentOf(recording, path, file.bytes, null);
@@ -227,11 +232,12 @@ async function recordOverDecided(
   if (content !== null) writeContent(recording, node, item, content, from);
 }
 
-async function recordMove(
+/** Like `recordNew`, it returns no promise for a small text. */
+function recordMove(
   recording: RecordState,
   item: ScannedItem,
   from: TreeEntry,
-): Promise<void> {
+): void | Promise<void> {
   const parent = folderAt(recording, parentPath(item.path));
   if (parent === null) return;
   if (item.hash !== from.hash && refusesFormerText(recording, from, item.path)) return;
@@ -241,13 +247,11 @@ async function recordMove(
   const { view } = recording.replica;
   const folder = recordedFolderNode(recording, parentPath(from.path));
   const isMoved = parent !== folder || name !== baseName(from.path);
+  const united = nodesUnitedWithEntry(recording, from);
   // An item that went along with its folder needs no move. But if others have deleted that folder,
   // the item must be placed there again, or it would be gone.
-  if (isMoved || (folder !== null && !view.record(folder).shown)) {
-    const { placed, shown } = view.record(node);
-    const isThere = !isMoved || (placed?.parent === parent && placed.name === name);
-    if (!shown || !isThere) recording.draft.add({ op: 'place', node, parent, name });
-  }
+  if (isMoved || (folder !== null && !view.record(folder).shown && !view.record(node).shown))
+    for (const op of placeOps(recording.replica, united, parent, name)) recording.draft.add(op);
   recording.removed.add(from.path);
   recording.modes.addChange(from, item);
   if (item.type === 'folder') {
@@ -256,14 +260,29 @@ async function recordMove(
   } else if (isUnchanged(item, from)) {
     keep(recording, item, node, from.base, isInvalidAt(recording, item.path, from));
   } else {
-    const found = await readScannedContent(recording, item, node);
-    if (found === null)
-      return keep(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
-    const { replica, schema, literal, draft } = recording;
-    const isMerged = !literal && !draft.whole && !showsAlike(item.path, from.path);
-    const seen = isMerged ? await mergeMovedFile(replica, schema, from, found) : null;
-    writeContent(recording, node, item, seen?.content ?? found, seen?.from ?? from);
+    const found = readScannedContent(recording, item, node);
+    if (!(found instanceof Promise)) return recordMovedContent(recording, item, from, found);
+    return found.then((content) => recordMovedContent(recording, item, from, content));
   }
+}
+
+function recordMovedContent(
+  recording: RecordState,
+  item: ScannedItem,
+  from: TreeEntry,
+  found: ScannedContent | null,
+): void | Promise<void> {
+  const { replica, schema, literal, draft } = recording;
+  const { node } = from;
+  if (found === null)
+    return keep(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
+  const write = (seen: { readonly content: ScannedContent; readonly from: TreeEntry }): void => {
+    writeContent(recording, node, item, seen.content, seen.from);
+    deleteTwins(recording, from);
+  };
+  if (literal || draft.whole || showsAlike(item.path, from.path))
+    return write({ content: found, from });
+  return mergeMovedFile(replica, schema, from, found).then(write);
 }
 
 /**
@@ -308,6 +327,11 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   if (rewritten && refusesOwned(recording, node, path, [BODY_FIELD_PATH])) return;
   recording.modes.addChange(entry, item);
   writeContent(recording, node, item, content, entry);
+  deleteTwins(recording, entry);
+}
+
+/** Equal files of one name show as one. After an edit, the others would show beside it. */
+function deleteTwins(recording: RecordState, entry: TreeEntry): void {
   const [, ...twins] = nodesUnitedWithEntry(recording, entry);
   for (const twin of twins) recording.draft.add({ op: 'delete', node: twin });
 }
@@ -481,11 +505,25 @@ function writeText(
   // The file can lack fields that were set while its front matter didn't parse. If it was moved, it
   // can lack later changes.
   const exact = currentBase(replica, node).exact && matchesEntryHash(item, next, read.docText);
+  if (exact && from !== null && showsAsSaved(recording, from, item)) recording.onDisk.add(node);
   const invalid = whyFrontMatterInvalid(item.path, content.text, schema) !== null;
   keep(recording, item, node, packBase({ ...next, exact }), invalid);
   // If the user reverted an uncommitted edit, the incoming changes that it blocked can be written.
   const isTakenBack = from !== null && !edited && changes.length === 0;
   if (isTakenBack) replica.markOutdated(node);
+}
+
+/** Whether an edited text needs no look after its commit: it is plain, and nobody else changed it. */
+function showsAsSaved(
+  { replica, late }: RecordState,
+  from: TreeEntry,
+  { path }: ScannedItem,
+): boolean {
+  const { touches, strong, shown, fields } = replica.view.record(from.node);
+  const isOwn = touches.size === 1 && touches.has(replica.author.writingLog()) && strong === null;
+  const isPlain =
+    !supportsFields(path) && !affectsOtherFiles(path) && !affectsOtherFiles(from.path);
+  return isOwn && shown && isPlain && fields.size === 0 && late.at(-1) !== path;
 }
 
 /**

@@ -21,7 +21,7 @@ export function exposedByMoves(
   { under, named }: ChangeSelection,
 ): readonly KeptPath[] {
   const { dir, state } = input;
-  const origins = formerFolderPaths(input, added, moves, under !== undefined);
+  const origins = formerFolderPaths(input, added, moves);
   if (origins.size === 0) return [];
   const rules = rulesBeforeMoves(input, origins);
   const exposed: KeptPath[] = [];
@@ -47,7 +47,6 @@ function formerFolderPaths(
   { state: { entries } }: ReviewInput,
   added: ScanResult['added'],
   { moved }: DetectedMoves,
-  isPartial: boolean,
 ): Map<string, string> {
   const origins = new Map<string, string>();
   const unpaired = new Map<string, string>();
@@ -57,8 +56,8 @@ function formerFolderPaths(
     if (from !== undefined) origins.set(path, from.path);
     else if (stat.birthtimeMs > 0) unpaired.set(`${stat.ino} ${stat.birthtimeMs}`, path);
   }
-  if (!isPartial || unpaired.size === 0) return origins;
-  // A scan of the new path alone doesn't see that the old one has gone.
+  if (unpaired.size === 0) return origins;
+  // A folder that lost most of its files isn't among the moves. Nor is one whose old path wasn't scanned.
   for (const number of entries.numbers()) {
     if (entries.typeAt(number) !== 'folder') continue;
     const { path, stamp } = entries.at(number);

@@ -44,7 +44,8 @@ export function withoutLargeOrSecret(
 ): ScanResult {
   const refused: SkippedPath[] = [...found.refused];
   const added = found.added.filter((item) => {
-    const refusal = moved.has(item.path) ? null : refusalOf(input, item, consent);
+    const isTracked = moved.has(item.path) || item.isAtKnownPath === true;
+    const refusal = isTracked ? null : refusalOf(input, item, consent);
     if (refusal !== null) refused.push(refusal);
     return refusal === null;
   });

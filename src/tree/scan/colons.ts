@@ -3,7 +3,7 @@
  * and a device that can't write such a file lists it.
  */
 import { baseName, isBelowAnyFolder, type SkippedPath, isAtOrBelow } from '../paths/names.js';
-import type { Findings } from './leftOut.js';
+import type { Findings } from './moves.js';
 import { forceCommand } from './forceCommand.js';
 
 /** A commit sees a rename only if it is given both paths. */
@@ -23,6 +23,7 @@ export function withoutNewColons(
     baseName(path) !== baseName(moves.moved.get(path)?.path ?? '') && meant?.has(path) !== true;
   const named = new Set(
     found.added
+      .filter(({ isAtKnownPath }) => isAtKnownPath !== true)
       .map(({ path }) => path)
       .filter((path) => baseName(path).includes(':') && isNewName(path)),
   );

@@ -18,13 +18,8 @@ import {
 } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { hashOfFile } from '../text/fileBytes.js';
-import { isInTrash, type DetectedMoves } from './moves.js';
+import { isInTrash, unchangedItem, type DetectedMoves, type Findings } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
-
-export interface Findings {
-  readonly found: ScanResult;
-  readonly moves: DetectedMoves;
-}
 
 /** The vanished entries that haven't moved. */
 export function deletedEntries({ found, moves }: Findings): readonly TreeEntry[] {
@@ -52,11 +47,11 @@ export function withoutLeftOutDeletes(
   const renamed = findUnderIgnoredNames(dir, found, gone);
   const added = refusedItems(dir, found.refused, gone);
   const changedMs = new Map(added.map(({ path, stat }) => [path, stat.ctimeMs]));
-  for (const [path, entry] of findMoves({ ...found, added, vanished: gone }).moved) {
+  for (const [path, entry] of findMoves({ ...found, added, modified: [], vanished: gone }).moved) {
     // An older file with the same content is a copy that was there before.
     if ((changedMs.get(path) ?? 0) >= (entry.stamp?.ctimeMs ?? 0)) renamed.set(entry, path);
   }
-  for (const [entry, path] of findUnreadableFolders(dir, added, gone)) renamed.set(entry, path);
+  for (const [entry, path] of findRefusedFolders(dir, added, gone)) renamed.set(entry, path);
 
   const leftOut = [...found.refused.map(({ path }) => path), ...found.ignored];
   const places = new Set([
@@ -81,6 +76,7 @@ export function withoutDeletes(
   const pathAfterMoves = pathsAfter(moves);
   const taken = new Set(entries.map(({ path }) => pathAfterMoves(path)));
   const added = found.added.filter(({ path }) => !isAtOrBelow(path, taken));
+  const waiting = found.added.filter(({ path, isAtKnownPath }) => isAtKnownPath && taken.has(path));
   const vanished = new Set(found.vanished);
   const moved = new Map<string, TreeEntry>();
   for (const [path, entry] of moves.moved) {
@@ -97,8 +93,50 @@ export function withoutDeletes(
     }
   }
   // The next scan must list the folders again, to find the same.
-  const rest = { ...found, listed: [], added, vanished: [...vanished] };
+  const refused = withWaitingPaths(found.refused, waiting);
+  const rest = { ...found, listed: [], added, vanished: [...vanished], refused };
   return { found: rest, moves: { ...moves, moved } };
+}
+
+/**
+ * Leaves out what has taken the path of a file whose own move or delete is left out. Otherwise two
+ * worknodes would have that path. Call it after all other filters.
+ */
+export function withoutTakenPaths(findings: Findings): Findings {
+  const { found, moves } = findings;
+  const reusing = new Map(
+    found.added.flatMap((item) => (item.isAtKnownPath ? [[item.path, item]] : [])),
+  );
+  if (reusing.size === 0) return findings;
+  const sourceOf = ({ path }: ScannedItem): string[] => {
+    const entry = moves.moved.get(path);
+    return entry === undefined ? [] : [entry.path];
+  };
+  const deleted = deletedEntries(findings).map(({ path }) => path);
+  const left = new Set([...deleted, ...found.added.flatMap(sourceOf)]);
+  const taken = new Set([...reusing.keys()].filter((path) => !left.has(path)));
+  if (taken.size === 0) return findings;
+  // A move that is left out keeps its old path taken, too. The loop also visits what it adds.
+  for (const path of taken) {
+    const source = moves.moved.get(path)?.path;
+    if (source !== undefined && reusing.has(source)) taken.add(source);
+  }
+  const added = found.added.filter(({ path }) => !isAtOrBelow(path, taken));
+  const refused = withWaitingPaths(
+    found.refused,
+    [...taken].flatMap((path) => reusing.get(path) ?? []),
+  );
+  return withoutTakenPaths({ ...findings, found: { ...found, listed: [], added, refused } });
+}
+
+function withWaitingPaths(
+  refused: readonly SkippedPath[],
+  waiting: readonly ScannedItem[],
+): readonly SkippedPath[] {
+  const explained = new Set(refused.map(({ path }) => path));
+  const why =
+    'the file that had this name is left out, so the new one waits for it; see: wn status';
+  return [...refused, ...waiting.flatMap(({ path }) => (explained.has(path) ? [] : { path, why }))];
 }
 
 /** Returns a function that gives a recorded path's place after the moves. */
@@ -107,18 +145,6 @@ export function pathsAfter({ moved }: DetectedMoves): (path: string) => string {
   const pathAfterMoves = (path: string): string =>
     path && (movedTo.get(path) ?? joinPath(pathAfterMoves(parentPath(path)), baseName(path)));
   return pathAfterMoves;
-}
-
-const NO_STAMP = { size: 0, ctimeMs: 0, birthtimeMs: 0, ino: 0, executable: false };
-
-/** An entry at another path, with a stamp that makes the next scan read the file. */
-export function unchangedItem(
-  { type, hash, stamp, privacy }: TreeEntry,
-  path: string,
-): ScannedItem {
-  const isPrivate = privacy && privacy.isPrivate !== privacy.hasOwnMode;
-  const stat = { ...(stamp ?? NO_STAMP), kind: type, mtimeMs: -1, isPrivate };
-  return { path, type, stat, hash: type === 'folder' ? '' : hash };
 }
 
 /** All that is at or below the refused paths. Hashes only files that have a vanished file's size. */
@@ -175,10 +201,11 @@ function findUnderIgnoredNames(
 }
 
 /**
- * Nothing says what is in a folder that can't be listed, as when its name isn't UTF-8. If it has
- * changed lately, it may be any folder without a recorded inode that has vanished beside it.
+ * Finds folders by their inodes, however few of their files show. Nothing says what is in a folder
+ * that can't be listed, as when its name isn't UTF-8. If it has changed lately, it may be any folder
+ * without a recorded inode that has vanished beside it.
  */
-function findUnreadableFolders(
+function findRefusedFolders(
   dir: WorkDir,
   refused: readonly ScannedItem[],
   gone: readonly TreeEntry[],
@@ -187,6 +214,11 @@ function findUnreadableFolders(
     ({ type, path }) => type === 'folder' && orNull(() => dir.list(path)) === null,
   );
   const whereabouts: Whereabouts = new Map();
+  const byInode = new Map(refused.map((item) => [item.stat.ino, item]));
+  for (const entry of gone.filter(({ type }) => type === 'folder')) {
+    const now = byInode.get(entry.stamp?.ino ?? -1);
+    if (now !== undefined && isSameFile(entry, now.stat)) whereabouts.set(entry, now.path);
+  }
   for (const [folder, file] of sampleFiles(gone)) {
     const now = closed.find(
       ({ path, stat }) =>

@@ -10,7 +10,8 @@ import { parentPath } from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { namedPathTest, type ChangeSelection } from './selection.js';
-import { pathsAfter, withoutDeletes, type Findings, deletedEntries } from './leftOut.js';
+import { pathsAfter, withoutDeletes, deletedEntries } from './leftOut.js';
+import type { Findings } from './moves.js';
 
 export const CONFIRM_MASS_CHANGE = 'wn commit --allow-mass-change';
 

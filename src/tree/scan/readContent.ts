@@ -48,11 +48,11 @@ export type ScannedContent =
   | { readonly kind: 'link'; readonly target: string };
 
 /** Reads and classifies a file; null if it can't be read any more, or has changed meanwhile. */
-export async function readScannedContent(
+export function readScannedContent(
   reading: Reading,
   item: ScannedItem,
   node: NodeId | null,
-): Promise<ScannedContent | null> {
+): ScannedContent | null | Promise<ScannedContent | null> {
   const { dir } = reading;
   if (item.type === 'symlink') {
     const target = dir.readLink(item.path);

@@ -1,6 +1,6 @@
 /**
  * Finds the differences between the working directory and its recorded entries. Reads only files
- * whose stamp has changed. `moves.ts` and `record.ts` interpret the differences.
+ * whose stamp has changed. `findMoves.ts` and `record.ts` interpret the differences.
  */
 import { hashHex } from '../../core/model/crypto.js';
 import { orNull, pathFaultOrThrow } from '../../core/errors.js';
@@ -47,6 +47,8 @@ export interface ScannedItem {
   readonly outline?: BlobOutline | undefined;
   /** True for a small file that the commit is to read and check (`readNewFile`). */
   readonly isLeftToCommit?: boolean;
+  /** For an added item: true if another file or folder had its path (`findMoves.ts`). */
+  readonly isAtKnownPath?: boolean;
   /** For a modified item: whether its private bit changes. */
   readonly hasNewPrivacy?: boolean;
 }

@@ -1,6 +1,7 @@
 /** Uncommitted changes as `wn status` lists them. A move is one change. */
 import type { FileWithInvalidFields } from '../text/invalid.js';
-import { type Findings, deletedEntries } from './leftOut.js';
+import { deletedEntries } from './leftOut.js';
+import type { Findings } from './moves.js';
 import type { SkippedIgnorePatterns } from './scan.js';
 import { type SkippedPath, byPath } from '../paths/names.js';
 

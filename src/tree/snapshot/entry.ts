@@ -68,7 +68,7 @@ export interface TreeEntry {
   readonly path: string;
   readonly node: NodeId;
   readonly type: NodeType;
-  /** Null if the file must be read again, and for folders that no scan has met. */
+  /** Null if the file must be read again, and for some folders that earlier versions wrote. */
   readonly stamp: StatSignature | null;
   /**
    * Tagged hash of the file's bytes when it last matched its worknode. For a folder: the digest of

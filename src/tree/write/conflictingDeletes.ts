@@ -6,10 +6,10 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { OpSink } from '../../repo/draft.js';
-import { type Findings, deletedEntries } from '../scan/leftOut.js';
+import { deletedEntries } from '../scan/leftOut.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { isUpToDate, rendersToRecordedHash } from './upToDate.js';
-import type { DetectedMoves } from '../scan/moves.js';
+import type { DetectedMoves, Findings } from '../scan/moves.js';
 import { baseName, parentPath, parseSuffixedName } from '../paths/names.js';
 import { whyDeleteIgnored } from '../fields/owned.js';
 import { baseHasPendingCommits } from '../text/editedBase.js';
@@ -59,7 +59,9 @@ export function nodesUnitedWithEntry(
   { replica, state }: Places,
   { node }: TreeEntry,
 ): readonly NodeId[] {
-  const united = replica.view.entryOf(node)?.united ?? [];
+  // Most workspaces have no two worknodes of one name, and a look-up for each file would add up.
+  const [namesakes] = replica.index.namesakeGroups();
+  const united = namesakes === undefined ? [] : (replica.view.entryOf(node)?.united ?? []);
   return [node, ...united.filter((twin) => twin !== node && state.pathOf(twin) === null)];
 }
 

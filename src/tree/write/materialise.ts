@@ -369,8 +369,10 @@ function stampAfter(
   const now = from === null && writes && shown.type === 'file' ? then : dir.stat(entry.path);
   // If the file has vanished since it was written, the user removed it.
   const stat = now ?? then;
-  if (stat === null || stat.kind === 'folder') return null;
+  if (stat === null || (stat.kind === 'folder') !== (shown.type === 'folder')) return null;
   const stamp = statSignatureOf(stat, nowMs());
+  // A folder's inode shows where a rename has taken it.
+  if (shown.type === 'folder') return { ...stamp, mtimeMs: -1 };
   const isOurs = mine === null && isFileUnchanged(then, now);
   if (shown.type !== 'file') return isOurs ? stamp : { ...stamp, mtimeMs: -1 };
   const { executable } = shown;

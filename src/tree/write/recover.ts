@@ -14,7 +14,7 @@ import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
 import { compareWithDisk, statOf, unlessPathFault } from './onDisk.js';
-import { MOVE_SIMILARITY_MIN } from '../scan/moves.js';
+import { MOVE_SIMILARITY_MIN } from '../identity/likeness.js';
 import { parentPath } from '../paths/names.js';
 import { isSameNameOnDisk, type WritePlanInput } from './plan.js';
 import { scan, type ScannedItem } from '../scan/scan.js';

@@ -1,0 +1,178 @@
+/**
+ * Pairs files by their content, where the inode says nothing: after Git, an archive or an editor has
+ * written them again. Equal bytes count first, then shared lines. A path that is still in use keeps
+ * its worknode unless its text no longer continues the recorded one.
+ */
+import { groupBy, pushTo } from '../../core/collections.js';
+import { Counts } from '../../core/counts.js';
+import { fractionOfLinesKept } from '../../crdt/diff/diff.js';
+import { baseName } from '../paths/names.js';
+import type { ScannedItem } from '../scan/scan.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import type { Recognise } from './distinctiveLines.js';
+import { hasSeveralLines, isAnotherDocument, MOVE_SIMILARITY_MIN } from './likeness.js';
+import { isSideName, isWrittenInPlace, stemOf, type Matching } from './matching.js';
+
+/** A line or a name that more files have doesn't help to find one of them. */
+const FILES_PER_KEY_MAX = 16;
+/** Each file is compared with this many others of its name, and this many that share its lines. */
+const CANDIDATES_MAX = 4;
+/** A file that shares so many times fewer lines than the best candidate isn't compared. */
+const RUNNER_UP_FACTOR = 8;
+
+type Pair = readonly [TreeEntry, ScannedItem];
+
+/** Returns the new paths that have the bytes of several vanished files, or share them with others. */
+export function pairByEqualBytes(matching: Matching, isRecognised: Recognise): readonly string[] {
+  const { pairs, ambiguous } = equalFiles(matching);
+  const left = new Set(pairs.map(([entry]) => entry.path));
+  const entered = new Set(pairs.map(([, item]) => item.path));
+  /** Whether the entry and the file of a path are two documents. */
+  const isParted = (path: string): boolean => {
+    const both = matching.atPath(path);
+    if (both === undefined) return true;
+    const { entry, item } = both;
+    const before = matching.before(entry);
+    // Two switches that are flipped look like a swap.
+    if (before !== null && !hasSeveralLines(before)) return false;
+    if (left.has(path) && entered.has(path)) return true;
+    if (matching.continues(entry, item) || before === null) return false;
+    // A copy was made, and the file itself is in use as before: as a queue, or by a program.
+    return entered.has(path) || !isWrittenInPlace(entry, item.stat);
+  };
+  const certain = pairs.filter(([entry, item]) => {
+    const isSide = isSideName(item.path, entry.path) && matching.reused.has(entry.path);
+    if (isSide || (isSideName(entry.path, item.path) && matching.reused.has(item.path)))
+      return false;
+    return isParted(entry.path) && isParted(item.path) && isRecognised(entry, item);
+  });
+  for (const [entry, item] of certain) matching.pair(entry, item);
+  for (const [entry, item] of pairs) {
+    if (matching.atPath(item.path) !== undefined) matching.doubtful.add(item.path);
+    const successor = matching.atPath(entry.path)?.item;
+    const isNewText = successor !== undefined && successor.stat.size > 0;
+    if (isNewText && !isSideName(item.path, entry.path) && !matching.continues(entry, successor))
+      matching.doubtful.add(entry.path);
+  }
+  return ambiguous;
+}
+
+/** Of several files with the same bytes, pairs those that kept a name which is unique among them. */
+function equalFiles(matching: Matching): { pairs: Pair[]; ambiguous: string[] } {
+  const entries = [...matching.entries.values()].filter(
+    ({ type, stamp }) => type !== 'folder' && stamp?.size !== 0,
+  );
+  // The hash of a new file costs a reading. The size of a vanished file may be outdated.
+  const sizes = new Set(entries.map(({ stamp }) => stamp?.size));
+  const isAnySize = entries.some(({ path }) => !matching.reused.has(path));
+  const items = [...matching.items.values()].filter(
+    ({ type, stat }) => type !== 'folder' && stat.size > 0 && (isAnySize || sizes.has(stat.size)),
+  );
+  const keyOf = ({ type, hash }: TreeEntry | ScannedItem): string => `${type} ${hash}`;
+  const nameOf = ({ path }: TreeEntry | ScannedItem): string => baseName(path);
+  const entriesByKey = groupBy(entries, keyOf);
+  const found = { pairs: [] as Pair[], ambiguous: [] as string[] };
+  for (const [key, now] of groupBy(items, keyOf)) {
+    const before = entriesByKey.get(key) ?? [];
+    const isUnique = before.length === 1 && now.length === 1;
+    const named = groupBy(before, isUnique ? () => '' : nameOf);
+    const count = found.pairs.length;
+    for (const [name, [item, ...rivals]] of groupBy(now, isUnique ? () => '' : nameOf)) {
+      const [entry, ...others] = named.get(name) ?? [];
+      if (entry && item && rivals.length + others.length === 0) found.pairs.push([entry, item]);
+    }
+    const isLost =
+      found.pairs.length === count && before.some(({ path }) => !matching.atPath(path));
+    for (const { path } of isLost ? now : [])
+      if (!matching.atPath(path)) found.ambiguous.push(path);
+  }
+  return found;
+}
+
+/** Pairs files that were moved and edited: those with the same name first, then the most similar. */
+export function pairBySharedLines(matching: Matching, isRecognised: Recognise): void {
+  const isText = ({ type, base }: TreeEntry): boolean => type === 'file' && base !== null;
+  const allEntries = [...matching.entries.values()].filter(isText);
+  const allItems = [...matching.items.values()].filter(({ type }) => type === 'file');
+  if (new Set([...allEntries, ...allItems].map(({ path }) => path)).size < 2) return;
+  const isFree = ({ path }: TreeEntry | ScannedItem): boolean => isRewritten(matching, path);
+  const entries = allItems.length === 0 ? [] : allEntries.filter(isFree);
+  const items = entries.length === 0 ? [] : allItems.filter(isFree);
+  if (items.length === 0) return;
+  const candidatesOf = candidateFinder(matching, entries);
+  const scored = items.flatMap((item) => {
+    const now = matching.now(item);
+    if (now === null) return [];
+    return candidatesOf(item, now).flatMap((entry) => {
+      const before = matching.before(entry) ?? '';
+      // Added text doesn't count against a match: otherwise the old text would exist twice.
+      const kept = fractionOfLinesKept(before, now);
+      if (kept < MOVE_SIMILARITY_MIN || isSideName(item.path, entry.path)) return [];
+      const likeness = (kept * before.length) / Math.max(before.length, now.length);
+      const hasName = baseName(item.path) === baseName(entry.path);
+      return [{ entry, item, score: likeness + (hasName ? 1 : 0) }];
+    });
+  });
+  for (const { entry, item } of scored.sort((a, b) => b.score - a.score)) {
+    const isOpen = matching.entries.has(entry.path) && matching.items.has(item.path);
+    if (isOpen && isRecognised(entry, item)) matching.pair(entry, item);
+  }
+}
+
+/** True unless the path's file may be an edit of its entry. */
+function isRewritten(matching: Matching, path: string): boolean {
+  const both = matching.atPath(path);
+  if (both === undefined) return true;
+  if (isWrittenInPlace(both.entry, both.item.stat)) return false;
+  const before = matching.before(both.entry);
+  const now = before === null ? null : matching.now(both.item);
+  return before !== null && now !== null && isAnotherDocument(path, before, now);
+}
+
+/**
+ * Returns a function that finds the few entries with which a file is worth comparing. An index of
+ * lines keeps the time in proportion to the size of the files, however many there are.
+ */
+function candidateFinder(
+  matching: Matching,
+  entries: readonly TreeEntry[],
+): (item: ScannedItem, text: string) => readonly TreeEntry[] {
+  const stem = ({ path }: TreeEntry | ScannedItem): string => stemOf(baseName(path));
+  const byStem = groupBy(entries, stem);
+  const byLine = new Map<number, TreeEntry[]>();
+  for (const entry of entries) {
+    for (const line of lineHashes(matching.before(entry) ?? '')) {
+      if ((byLine.get(line)?.length ?? 0) <= FILES_PER_KEY_MAX) pushTo(byLine, line, entry);
+    }
+  }
+  return (item, text) => {
+    const votes = new Counts<TreeEntry>();
+    for (const line of lineHashes(text)) {
+      const having = byLine.get(line) ?? [];
+      if (having.length <= FILES_PER_KEY_MAX) votes.addAll(having, 1 / having.length);
+    }
+    const ranked = [...votes].sort((a, b) => b[1] - a[1]).slice(0, CANDIDATES_MAX);
+    const best = ranked.filter(([, count]) => count * RUNNER_UP_FACTOR >= (ranked[0]?.[1] ?? 0));
+    const named = byStem.get(stem(item)) ?? [];
+    const all = [...best.map(([entry]) => entry), ...(named.length > CANDIDATES_MAX ? [] : named)];
+    return [...new Set(all)];
+  };
+}
+
+const NEWLINE = 10;
+const [FNV_BASIS, FNV_PRIME] = [0x811c9dc5, 0x01000193];
+
+/** Numbers take less memory than the lines. A collision only costs a comparison. */
+function lineHashes(text: string): ReadonlySet<number> {
+  const hashes = new Set<number>();
+  let hash = FNV_BASIS;
+  for (let at = 0; at <= text.length; at++) {
+    const code = at < text.length ? text.charCodeAt(at) : NEWLINE;
+    if (code !== NEWLINE) hash = Math.imul(hash ^ code, FNV_PRIME);
+    else {
+      if (hash !== FNV_BASIS) hashes.add(hash >> 1);
+      hash = FNV_BASIS;
+    }
+  }
+  return hashes;
+}

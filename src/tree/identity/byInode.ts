@@ -1,0 +1,77 @@
+/**
+ * Pairs the files that a rename has taken elsewhere. The exception is a program that saves by
+ * renaming: it moves the old file to a backup's name, or a temporary file over it. The document then
+ * stays at its path.
+ */
+import { groupBy } from '../../core/collections.js';
+import type { ScannedItem } from '../scan/scan.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { inodeKey, isSideName, type Matching } from './matching.js';
+
+/** A new file with this share of the lines is rather a copy that was edited than a new document. */
+const EDITED_COPY_SHARE = 0.9;
+/** A program renames its temporary file within this time. */
+const TEMPORARY_MS = 2_000;
+/** As in `app.log.1` and `app.log-20260131.gz`. */
+const ROTATED = /[.-]\d[^/]*$/;
+
+interface Rename {
+  readonly entry: TreeEntry;
+  readonly item: ScannedItem;
+}
+
+export function pairByInode(matching: Matching): void {
+  const renames = findRenames(matching).filter((rename) => !isTemporaryFile(matching, rename));
+  const byOldPath = new Map(renames.map((rename) => [rename.entry.path, rename]));
+  const newPaths = new Set(renames.map(({ item }) => item.path));
+  // A save moves the older backups on, too. So each chain of renames is followed from its start.
+  for (const first of renames.filter(({ entry }) => !newPaths.has(entry.path))) {
+    let rename: Rename | undefined = first;
+    while (rename !== undefined && isBackup(matching, rename, first.entry.path)) {
+      byOldPath.delete(rename.entry.path);
+      rename = byOldPath.get(rename.item.path);
+    }
+  }
+  for (const { entry, item } of byOldPath.values()) matching.pair(entry, item);
+}
+
+/** Hard links share an inode, so they are left to the other evidence. */
+function findRenames({ entries, items }: Matching): readonly Rename[] {
+  const isFile = ({ type }: TreeEntry | ScannedItem): boolean => type !== 'folder';
+  const now = groupBy([...items.values()].filter(isFile), ({ stat }) => inodeKey(stat));
+  const before = groupBy([...entries.values()].filter(isFile), ({ stamp }) => inodeKey(stamp));
+  return [...before].flatMap(([key, [entry, ...linked]]) => {
+    const [item, ...others] = (key === null ? undefined : now.get(key)) ?? [];
+    if (entry === undefined || item === undefined || linked.length + others.length > 0) return [];
+    return entry.path !== item.path && entry.type === item.type ? [{ entry, item }] : [];
+  });
+}
+
+/** If the renamed file was the next version of the one that it has replaced, pairs those two. */
+function isTemporaryFile(matching: Matching, { entry, item }: Rename): boolean {
+  const replaced = matching.atPath(item.path)?.entry;
+  if (replaced === undefined || matching.reused.has(entry.path)) return false;
+  if (!isSideName(entry.path, item.path)) {
+    const { birthtimeMs, ctimeMs } = item.stat;
+    const isYoung = birthtimeMs > Math.max(ctimeMs - TEMPORARY_MS, replaced.stamp?.ctimeMs ?? 0);
+    if (!matching.input.commitsEachSave || !isYoung || !matching.continues(replaced, item))
+      return false;
+    matching.doubtful.add(item.path);
+  }
+  return matching.pair(replaced, item);
+}
+
+/** If the renamed file is a backup of the document at `saved`, pairs its entry with its old path. */
+function isBackup(matching: Matching, { entry, item }: Rename, saved: string): boolean {
+  const successor = matching.reused.get(entry.path)?.item;
+  if (successor === undefined) return false;
+  // Paired already, as the target of a temporary file.
+  if (matching.pairs.get(entry.path) === entry) return true;
+  if (isSideName(item.path, saved)) {
+    const mayBeLog = entry.base !== null && ROTATED.test(item.path.slice(saved.length));
+    if (mayBeLog && !matching.continues(entry, successor)) return false;
+  } else if (entry.path === saved && matching.continues(entry, successor, EDITED_COPY_SHARE)) {
+    matching.doubtful.add(entry.path);
+  } else return false;
+  return matching.pair(entry, successor);
+}

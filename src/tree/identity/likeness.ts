@@ -1,0 +1,63 @@
+/** Judges from two texts whether they are versions of one document. */
+import { fractionOfLinesKept } from '../../crdt/diff/diff.js';
+import { isProse } from '../text/content.js';
+
+/** A file with at least this share of another's lines can be a version of it. */
+export const MOVE_SIMILARITY_MIN = 0.6;
+/** Texts that share less than this, of their lines and of their words, are different documents. */
+const SHARED_MIN = 0.5;
+/** A shorter text is a value, such as a number or a state. */
+const DOCUMENT_WORDS_MIN = 3;
+
+const WORD = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]|[\p{L}\p{N}]+/gu;
+
+/** A note's first heading, or the title in its front matter. */
+export function titleOf(text: string): string | undefined {
+  return /^(?:#|title:) .*/m.exec(text)?.[0];
+}
+
+/** In code, a line with `#` is a comment and no title. */
+function haveOneTitle(path: string, before: string, after: string): boolean {
+  return !isProse(path) || titleOf(before) === titleOf(after);
+}
+
+/** Whether `after` has the title of `before`, and at least this share of its lines. */
+export function keepsLines(
+  path: string,
+  before: string,
+  after: string,
+  share = MOVE_SIMILARITY_MIN,
+): boolean {
+  return haveOneTitle(path, before, after) && fractionOfLinesKept(before, after) >= share;
+}
+
+/** Like `keepsLines`, for a change of most lines, such as a new name in each of them. */
+export function keepsWords(path: string, before: string, after: string): boolean {
+  const [was, is] = [wordsOf(before), wordsOf(after)];
+  const isKept = countShared(was, is) >= MOVE_SIMILARITY_MIN * was.size;
+  return isKept && haveOneTitle(path, before, after);
+}
+
+/** Whether a text was rewritten. One that only grew, shrank or was emptied is the same document. */
+export function isAnotherDocument(path: string, before: string, after: string): boolean {
+  const [shorter, longer] = before.length < after.length ? [before, after] : [after, before];
+  if (shorter.trim() === '' || fractionOfLinesKept(shorter, longer) >= SHARED_MIN) return false;
+  const [was, is] = [wordsOf(before), wordsOf(after)];
+  if (was.size < DOCUMENT_WORDS_MIN) return false;
+  const isShared = countShared(was, is) >= SHARED_MIN * Math.min(was.size, is.size);
+  return !isShared || (hasSeveralLines(before) && !haveOneTitle(path, before, after));
+}
+
+export function hasSeveralLines(text: string): boolean {
+  return text.trim().includes('\n');
+}
+
+function wordsOf(text: string): ReadonlySet<string> {
+  return new Set(text.match(WORD));
+}
+
+function countShared(one: ReadonlySet<string>, other: ReadonlySet<string>): number {
+  let count = 0;
+  for (const word of one) if (other.has(word)) count += 1;
+  return count;
+}
