@@ -1,8 +1,12 @@
 /** The first step of a sync: commits the changes on disk, if the user asked for that. */
-import { hasCode, WnError } from '../../core/errors.js';
+import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
+import { hasUnexplainedFiles } from '../../tree/restored/newerFiles.js';
+import { isPlaceNew } from '../../tree/restored/placeNote.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { chooseRemotes } from './chooseRemotes.js';
 import type { Context } from '../workspace/context.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { newestSentSeq } from '../remotes/remotes.js';
@@ -45,6 +49,9 @@ export async function commitBeforeExchange(
   let waits: string | null = null;
   let heldBack: WnError | null = null;
   let damage: WnError | null = null;
+  // The commit or the exchange meets the same error, and reports it.
+  if (options.commit && options.mode !== 'push')
+    await pullIfRestored(context, repository, options).catch(rethrowIfBug);
   const committing = options.commit && commitAll(context, repository, options.commit);
   const committed = await committing?.catch((error: unknown) => {
     if (error instanceof WnError && HOLDS_BACK.has(error.code)) heldBack = error;
@@ -82,6 +89,19 @@ export async function commitRegained(
   if (!isHealed && [...rightsHere(repository)].every((id) => first.rights.has(id))) return null;
   const { refused, late = [] } = await commitAll(context, repository, commit);
   return { ...first, refused, late: [...first.late, ...late] };
+}
+
+/** The files of a restored folder may hold commits that its history lacks. Those are no edits. */
+async function pullIfRestored(
+  context: Context,
+  repository: Repository,
+  options: SynchroniseOptions,
+): Promise<void> {
+  const { work, replica } = repository;
+  if (isPlaceNew(work)) await work.updateFiles();
+  if (!hasUnexplainedFiles(replica.ports.storage)) return;
+  const { remotes, lan } = await chooseRemotes(repository, options);
+  await exchangeWithRemotes(context, repository, remotes, 'pull', { lan });
 }
 
 function rightsHere({ replica }: Repository): ReadonlySet<CapId> {

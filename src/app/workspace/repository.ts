@@ -47,6 +47,7 @@ import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
+import { compareIfRestored } from '../../tree/restored/compareRestored.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
@@ -96,7 +97,10 @@ export class Repository implements RepositorySession {
   ) {
     this.arrivals = new Arrivals(context, this, own);
     this.voided = new VoidedWork(replica, signer);
-    own.aroundUpdate = (state, update) => this.voided.around(state, update);
+    own.aroundUpdate = async (state, update) => {
+      await compareIfRestored(own, state);
+      return this.voided.around(state, update);
+    };
   }
 
   get indexState(): 'whole' | 'damaged' | 'replaced' {

@@ -207,8 +207,8 @@ function put(
  * Renames the local file to a free name in its folder. An ignored or secret file might be committed
  * under the new name. So it goes into a new folder of that name, which both `wn` and Git ignore.
  */
-function keepApart(
-  { replica, dir }: WritePlanInput,
+export function keepApart(
+  { replica, dir }: Pick<WritePlanInput, 'replica' | 'dir'>,
   path: string,
   name: string,
   isPrivate: boolean,

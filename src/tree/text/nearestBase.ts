@@ -50,8 +50,7 @@ export function nearestBase(
   const whole = (base: BaseVersion): number => distance(render(base), decoded.text);
   const body = bodyText(path, decoded.text);
   const ofBody = (base: BaseVersion): number => distance(bodyText(path, render(base)), body);
-  const ofWords = (base: BaseVersion): number =>
-    distance(wordLines(bodyText(path, render(base))), wordLines(body));
+  const ofWords = (base: BaseVersion): number => wordDistance(bodyText(path, render(base)), body);
   const entryOf = (base: BaseVersion): Pick<TreeEntry, 'base' | 'hash'> => ({
     base: packBase(base),
     hash: fileHash(encodeText(render(base), base.form)),
@@ -91,8 +90,9 @@ function laterVersions(replica: Replica, node: NodeId, known: Heads, current: He
   return [current, ...earlier.slice(-VERSIONS_MAX).reverse()];
 }
 
-function wordLines(text: string): string {
-  return text.replace(/\s+/g, '\n');
+/** The bytes of the words that only one of two texts has. */
+export function wordDistance(one: string, other: string): number {
+  return distance(one.replace(/\s+/g, '\n'), other.replace(/\s+/g, '\n'));
 }
 
 /** The bytes of the lines that only one of two texts has. */

@@ -1,0 +1,225 @@
+/**
+ * Finds the differences between a restored folder and its tree state that nobody has made: the files
+ * are merely older. A commit would take them for edits and deletes, and undo newer work. Only reads.
+ */
+import { groupBy } from '../../core/collections.js';
+import { unlessDamaged } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { decodeText, encodeText } from '../../core/text/textForm.js';
+import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { FormerPaths } from '../history/formerPath.js';
+import { parentPath } from '../paths/names.js';
+import type { Findings } from '../scan/moves.js';
+import type { ScannedItem } from '../scan/scan.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { textOfEntry } from '../text/editedBase.js';
+import { readForDecoding } from '../text/fileBytes.js';
+import { wordDistance } from '../text/nearestBase.js';
+import { plainTextOf } from '../text/plainText.js';
+import { statOf, unlessPathFault } from '../write/onDisk.js';
+import { CopyAge, isDatedBefore } from './copyAge.js';
+import { HeldVersions } from './heldVersions.js';
+import type { RestoreSign, RestoredFolder } from './placeNote.js';
+
+export interface ModifiedFile {
+  readonly item: ScannedItem;
+  readonly entry: TreeEntry;
+}
+
+/** An edit of an older version. `merged` has it in the recorded version; null if the two clash. */
+export interface EditOfOlder extends ModifiedFile {
+  readonly merged: Uint8Array | null;
+}
+
+export interface OlderFiles {
+  /** Files that hold an earlier version, unchanged. */
+  readonly outdated: readonly ModifiedFile[];
+  readonly edited: readonly EditOfOlder[];
+  /** Unchanged files that were deleted or moved after the copy was made. */
+  readonly leftOver: readonly ScannedItem[];
+  /** Entries that got their path after the copy was made. */
+  readonly missing: readonly TreeEntry[];
+  /** Paths whose change counts as the user's, although it may come from the copy's age. */
+  readonly doubtful: readonly string[];
+  /** The other changed files that came with the copy. They may be newer than its `.wn`. */
+  readonly unexplained: readonly ScannedItem[];
+}
+
+interface Comparison extends RestoredFolder, Findings {
+  readonly sign: RestoreSign;
+  readonly age: CopyAge;
+  readonly versions: HeldVersions;
+  readonly former: FormerPaths;
+  readonly doubtful: string[];
+}
+
+/** `found` takes each file at a known path for an edit. `moves` has the moves that a commit would find. */
+export function findOlderFiles(
+  input: RestoredFolder,
+  findings: Findings,
+  sign: RestoreSign,
+): OlderFiles {
+  const age = new CopyAge(input, findings.found);
+  const versions = new HeldVersions(input.replica);
+  const former = new FormerPaths(input.replica);
+  const all: Comparison = { ...input, ...findings, sign, age, versions, former, doubtful: [] };
+  const suspects = suspectEdits(all);
+  const outdated = outdatedFiles(all, suspects);
+  const leftOver = leftOverFiles(all);
+  const olderNodes = new Set([...outdated.values(), ...leftOver.values()]);
+  const missing = missingEntries(all, olderNodes);
+  const isOlder = olderNodes.size + missing.length > 0;
+  const edited = suspects
+    .filter((file) => !outdated.has(file) && !findings.moves.moved.has(file.item.path))
+    .flatMap((file) => tolerantly(() => editOfOlder(all, file, isOlder)) ?? []);
+  const explained = new Set([...outdated.keys(), ...edited].map(({ item }) => item));
+  const unexplained = [...findings.found.modified, ...findings.found.added].filter(
+    (item) =>
+      item.type === 'file' &&
+      !explained.has(item) &&
+      !leftOver.has(item) &&
+      sign === 'copied' &&
+      age.cameWithCopy(item.stat),
+  );
+  const { doubtful } = all;
+  return {
+    outdated: [...outdated.keys()],
+    edited,
+    leftOver: [...leftOver.keys()],
+    missing,
+    doubtful,
+    unexplained,
+  };
+}
+
+/** A file or a version that can't be read stays as it is. */
+function tolerantly<T>(read: () => T): T | null {
+  return unlessDamaged(() => unlessPathFault(read));
+}
+
+/** Somebody who puts old files over a folder, but not over its `.wn`, may take back their own changes. */
+function isProtected({ sign, versions }: Comparison, node: NodeId): boolean {
+  return sign === 'copied' || versions.lastChangeOf(node).isOthers;
+}
+
+function predatesEntry({ item, entry }: ModifiedFile): boolean {
+  return isDatedBefore(item.stat, entry.stamp?.ctimeMs ?? 0);
+}
+
+/** The changed files whose recorded version may never have been in this copy. */
+function suspectEdits(all: Comparison): readonly ModifiedFile[] {
+  return all.found.modified.flatMap((item) => {
+    const entry = all.state.entries.get(item.path);
+    if (entry?.type !== 'file' || entry.stamp === null || entry.hash === item.hash) return [];
+    const mayBeOlder =
+      predatesEntry({ item, entry }) ||
+      (all.sign === 'copied' && all.age.mayLack(item.path, entry.stamp.ctimeMs));
+    return mayBeOlder && isProtected(all, entry.node) ? [{ item, entry }] : [];
+  });
+}
+
+/** The files that are a version of their worknode, or of one that had their path before. */
+function outdatedFiles(
+  { age, versions, former }: Comparison,
+  suspects: readonly ModifiedFile[],
+): ReadonlyMap<ModifiedFile, NodeId> {
+  return new Map(
+    suspects.flatMap((file) => {
+      // An earlier version with a new time is one to which the user has gone back.
+      if (age.hasKeptTimes && !predatesEntry(file)) return [];
+      const { item, entry } = file;
+      const isHeld = (node: NodeId): boolean => versions.has(node, item);
+      const node = isHeld(entry.node) ? entry.node : former.at(item.path).findLast(isHeld);
+      return node === undefined ? [] : [[file, node] as const];
+    }),
+  );
+}
+
+/** The new files that are a version of a worknode which once had their path. */
+function leftOverFiles(all: Comparison): ReadonlyMap<ScannedItem, NodeId> {
+  const { replica, found, age, sign, versions, former } = all;
+  const files = found.added.filter(({ type }) => type === 'file');
+  return new Map(
+    files.flatMap((item) => {
+      const { path, stat } = item;
+      // The view may be ahead of the files, or the copy may have left a folder out.
+      if (replica.view.entry(path) !== null) return [];
+      const node = former.at(path).findLast((each) => {
+        const lastMs = Math.max(versions.lastChangeOf(each).timeMs, recordedMs(all, each));
+        const mayBeOlder = isDatedBefore(stat, lastMs) || (sign === 'copied' && !age.hasKeptTimes);
+        return mayBeOlder && isProtected(all, each) && versions.has(each, item);
+      });
+      return node === undefined ? [] : [[item, node] as const];
+    }),
+  );
+}
+
+function recordedMs({ state }: Comparison, node: NodeId): number {
+  return state.entryOf(node)?.stamp?.ctimeMs ?? 0;
+}
+
+/** A folder that is gone counts as a whole: if the copy had one of its files, the user has deleted it. */
+function missingEntries(all: Comparison, olderNodes: ReadonlySet<NodeId>): readonly TreeEntry[] {
+  const { dir, found, moves, age, sign } = all;
+  const movedByUser = new Set([...moves.moved.values()].map(({ node }) => node));
+  const gone = found.vanished.filter(({ path }) => tolerantly(() => statOf(dir, path)) === null);
+  const gonePaths = new Set(gone.map(({ path }) => path));
+  const topOf = (path: string): string =>
+    gonePaths.has(parentPath(path)) ? topOf(parentPath(path)) : path;
+  return [...groupBy(gone, ({ path }) => topOf(path))].flatMap(([top, entries]) => {
+    // The copy has the file where it was before a move.
+    if (entries.some(({ node }) => olderNodes.has(node))) return entries;
+    if (entries.some(({ node }) => movedByUser.has(node))) return [];
+    const arrivedMs = firstArrivalMs(entries);
+    if (!entries.some(({ node }) => isProtected(all, node))) return [];
+    if (arrivedMs !== null && age.surelyLacks(top, arrivedMs)) return entries;
+    if (sign !== 'copied' || arrivedMs === null || !age.mayLack(top, arrivedMs)) return [];
+    if (entries.some(({ node }) => age.cameBeforeNeighbour(top, node))) return [];
+    if (olderNodes.size > 0 || !age.hasLostName(parentPath(top))) return entries;
+    all.doubtful.push(top);
+    return [];
+  });
+}
+
+function firstArrivalMs(entries: readonly TreeEntry[]): number | null {
+  const files = entries.filter(({ type }) => type !== 'folder');
+  const times = (files.length > 0 ? files : entries).flatMap(({ stamp }) => stamp?.ctimeMs ?? []);
+  return times.length === 0 ? null : times.reduce((a, b) => Math.min(a, b));
+}
+
+/**
+ * A file that is nearer to an earlier version may be an edit of that version, or the user may have
+ * removed the newest lines. The first counts only if the file's time, or other files, show an old copy.
+ */
+function editOfOlder(all: Comparison, file: ModifiedFile, isOlder: boolean): EditOfOlder | null {
+  const { item, entry } = file;
+  const bytes = readForDecoding(all.dir, item.path);
+  const [mine, recorded] = [bytes && decodeText(bytes), textOfEntry(all.replica, entry)];
+  const isText = mine?.ok === true && recorded !== null;
+  const base = isText ? nearerVersion(all, file, mine.text, recorded) : null;
+  // The user has gone back to that version.
+  if (isText && base === mine.text) return null;
+  if (!isText || base === null || !(isOlder || predatesEntry(file))) {
+    if (isOlder || base !== null) all.doubtful.push(item.path);
+    return null;
+  }
+  const { text, clashes } = mergeFile(item.path, { base, earlier: recorded, later: mine.text });
+  return { ...file, merged: clashes.length > 0 ? null : encodeText(text, mine) };
+}
+
+/** The version that differs least from `text`; null if that is the recorded one, or if none is like it. */
+function nearerVersion(
+  { versions }: Comparison,
+  { item, entry }: ModifiedFile,
+  text: string,
+  recorded: string,
+): string | null {
+  let nearest: string | null = null;
+  let least = Math.min(wordDistance(recorded, text), wordDistance('', text));
+  for (const version of versions.of(entry.node, item.path, item.stat.mtimeMs)) {
+    const earlier = plainTextOf(version.read());
+    const distance = earlier === null ? Infinity : wordDistance(earlier, text);
+    if (distance < least) [nearest, least] = [earlier, distance];
+  }
+  return nearest;
+}

@@ -1,0 +1,177 @@
+/** A folder is copied while a sync comes between its files and its `.wn`, and is restored later. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { filesOn, shareFolder } from '../world/folders/devices.js';
+import { inWorld } from '../world/load.js';
+import type { SimMachine, SimWorld } from '../world/world.js';
+
+const PLAN = 'Title\n\nfirst point\n\nThe end.\n';
+const NEWER_PLAN = PLAN.replace('first point\n', 'first point\nsecond point\n');
+const picture = (name: string): string => `\0${name}`;
+
+/** The times of files are the system's, so only real time puts steps apart. */
+function shell(world: SimWorld, script: string): void {
+  execFileSync('sh', ['-ec', `sleep 0.06; ${script}; sleep 0.02`], { cwd: world.root });
+}
+
+async function devices(world: SimWorld): Promise<readonly [SimMachine, SimMachine]> {
+  const [desk, lap] = [world.machine('desk'), world.machine('lap')];
+  desk.write('plan.md', PLAN);
+  desk.write('photo.bin', picture('first'));
+  for (const name of ['gone', 'spare', 'list', 'drafts/idea'])
+    desk.write(`${name}.md`, `${name}\n`);
+  await shareFolder(world, 'folder', [lap]);
+  return [desk, lap];
+}
+
+/** An edit of a text and of a binary file, a new file, a new folder, a delete and a move. */
+async function work(desk: SimMachine, lap: SimMachine): Promise<void> {
+  desk.write('plan.md', NEWER_PLAN);
+  desk.write('photo.bin', picture('second'));
+  desk.write('offer.md', 'A new offer.\n');
+  desk.write('new/note.md', 'A new note.\n');
+  desk.remove('gone.md');
+  await desk.ok('commit', '-m', 'work');
+  await desk.ok('mv', 'drafts/idea.md', 'idea.md');
+  await lap.ok('sync');
+}
+
+/** Leaves in `saved` the files from before the work, and the `.wn` from after it. */
+async function saveTorn(desk: SimMachine, lap: SimMachine): Promise<void> {
+  shell(desk.world, `mkdir saved; cp -Rp ${lap.folder}/* saved`);
+  await work(desk, lap);
+  shell(desk.world, `cp -Rp ${lap.folder}/.wn saved`);
+}
+
+const RESTORES: Record<string, (folder: string) => string> = {
+  'with its times': (folder) => `rm -r ${folder}; cp -Rp saved ${folder}`,
+  'without its times': (folder) => `rm -r ${folder}; cp -R saved ${folder}`,
+  'by tar': (folder) =>
+    `rm -r ${folder}; mkdir ${folder}; tar -C saved -cf - . | tar -C ${folder} -xf -`,
+  'over the old folder': (folder) => `cp -Rp saved/. ${folder}`,
+  'as by rsync --delete, which skips an equal .wn': (folder) =>
+    `rm -r saved/.wn ${folder}/*; cp -Rp saved/. ${folder}; touch -r saved/plan.md ${folder}`,
+};
+const restore = ({ world, folder }: SimMachine): void =>
+  shell(world, RESTORES['with its times']!(folder));
+
+describe('a restored folder', () => {
+  for (const [how, script] of Object.entries(RESTORES)) {
+    it(`undoes nobody’s work if it comes back ${how}`, () =>
+      inWorld(async (world) => {
+        const [desk, lap] = await devices(world);
+        await saveTorn(desk, lap);
+        const wanted = filesOn(desk);
+        shell(world, script(lap.folder));
+        const { result, notices } = await lap.run('commit');
+        assert.equal(result.commit, null);
+        assert.match(notices, /copied or restored[^]*photo\.bin, plan\.md[^]*gone\.md/);
+        assert.deepEqual(filesOn(lap), wanted);
+
+        // From now on, the same changes are the user's.
+        lap.write('plan.md', PLAN);
+        lap.remove('offer.md');
+        assert.equal((await lap.run('sync', '-m', 'back')).notices, '');
+        assert.deepEqual([desk.read('plan.md'), desk.has('offer.md')], [PLAN, false]);
+      }));
+  }
+
+  it('keeps the edits, deletes and new files that were made in it', () =>
+    inWorld(async (world) => {
+      const [desk, lap] = await devices(world);
+      await saveTorn(desk, lap);
+      const { 'spare.md': _, ...before } = filesOn(desk);
+      restore(lap);
+      const own = { 'list.md': 'list\nmilk\n', 'mine.md': 'Mine.\n' };
+      for (const [path, text] of Object.entries(own)) lap.write(path, text);
+      lap.write('plan.md', `${PLAN}\nMy remark.\n`);
+      lap.remove('spare.md');
+      await lap.ok('sync', '-m', 'mine');
+      assert.deepEqual(filesOn(desk), {
+        ...before,
+        ...own,
+        'plan.md': `${NEWER_PLAN}\nMy remark.\n`,
+      });
+      assert.deepEqual(filesOn(lap), filesOn(desk));
+    }));
+
+  it('keeps both versions if an edit of an older one doesn’t merge', () =>
+    inWorld(async (world) => {
+      const [desk, lap] = await devices(world);
+      desk.write('list.md', 'Meet on Wednesday morning in Berlin.\n');
+      await desk.ok('commit');
+      await lap.ok('sync');
+      shell(world, `mkdir saved; cp -Rp ${lap.folder}/* saved`);
+      desk.write('list.md', 'Cancelled, because everybody is travelling.\n');
+      await work(desk, lap);
+      shell(world, `cp -Rp ${lap.folder}/.wn saved`);
+      restore(lap);
+      lap.write('list.md', 'Meet on Friday morning in Berlin.\n');
+      assert.match((await lap.run('sync', '-m', 'mine')).notices, /list \(restored\)\.md/);
+      assert.match(desk.read('list.md'), /^Cancelled/);
+      assert.match(desk.read('list (restored).md'), /Friday/);
+    }));
+
+  it('takes back no swap and no reuse of a name', () =>
+    inWorld(async (world) => {
+      const [desk, lap] = await devices(world);
+      shell(world, `mkdir saved; cp -Rp ${lap.folder}/* saved`);
+      for (const move of ['list.md x.md', 'spare.md list.md', 'x.md spare.md', 'plan.md plan-1.md'])
+        await desk.ok('mv', ...move.split(' '));
+      desk.write('plan.md', 'Something else.\n');
+      await desk.ok('commit');
+      await lap.ok('sync');
+      shell(world, `cp -Rp ${lap.folder}/.wn saved`);
+      restore(lap);
+      assert.equal((await lap.ok('commit')).commit, null);
+      assert.deepEqual(filesOn(lap), filesOn(desk));
+    }));
+
+  it('commits what is on disk if the copy is whole, even the newest work taken back', () =>
+    inWorld(async (world) => {
+      const [desk, lap] = await devices(world);
+      shell(world, 'true');
+      await work(desk, lap);
+      shell(world, `cp -Rp ${lap.folder} saved`);
+      restore(lap);
+      lap.write('plan.md', PLAN);
+      for (const path of ['offer.md', 'spare.md', 'new/note.md']) lap.remove(path);
+      shell(world, `cd ${lap.folder}; mv list.md x; mv idea.md list.md; mv x idea.md`);
+      const wanted = filesOn(lap);
+      await lap.ok('sync', '-m', 'back');
+      assert.deepEqual([filesOn(desk), filesOn(lap)], [wanted, wanted]);
+    }));
+
+  it('takes files that are newer than its .wn for the versions that a sync brings', () =>
+    inWorld(async (world) => {
+      const [desk, lap] = await devices(world);
+      shell(world, `mkdir saved; cp -Rp ${lap.folder}/.wn saved`);
+      await work(desk, lap);
+      lap.write('list.md', 'list\nuncommitted\n');
+      shell(world, `cp -Rp ${lap.folder}/* saved`);
+      desk.write('plan.md', NEWER_PLAN.replace('second point', 'second thought'));
+      desk.write('photo.bin', picture('third'));
+      desk.remove('offer.md');
+      await desk.ok('commit', '-m', 'more');
+      const wanted = { ...filesOn(desk), 'list.md': 'list\nuncommitted\n' };
+      restore(lap);
+      await lap.ok('sync', '-m', 'nightly');
+      assert.deepEqual([filesOn(desk), filesOn(lap)], [wanted, wanted]);
+      assert.deepEqual((await lap.ok('conflicts')).items, []);
+      assert.ok(!existsSync(`${lap.folder}/.wn/tree/unexplained.json`));
+    }));
+
+  it('is none if the user puts back one old file, or takes back their own work', () =>
+    inWorld(async (world) => {
+      const [desk, lap] = await devices(world);
+      shell(world, `mkdir saved; cp -Rp ${desk.folder}/* saved`);
+      await work(desk, lap);
+      shell(world, `cp -p saved/plan.md ${lap.folder}; cp -Rp saved/. ${desk.folder}`);
+      for (const machine of [desk, lap]) {
+        const wanted = filesOn(machine);
+        assert.equal((await machine.run('commit')).notices, '');
+        assert.deepEqual(filesOn(machine), wanted);
+      }
+    }));
+});
