@@ -32,6 +32,8 @@ interface ShellState {
   readonly cwd: string;
   /** Besides those of the machine. */
   readonly env: Readonly<Record<string, string>>;
+  /** Set if a person types the command. Questions take their answers from the start of `answers`. */
+  readonly terminal?: { readonly hasStdout: boolean; readonly answers: string[] };
 }
 
 /** Waits for reads and writes that are still in Node's thread pool, such as those of streams. */
@@ -242,8 +244,10 @@ export class SimCommand {
     shell: ShellState,
   ) {
     this.startMs = machine.clock.monotonicMs();
+    const { terminal } = shell;
     const sink = (stream: 'stdout' | 'stderr') =>
       memorySink({
+        isTty: terminal !== undefined && (stream === 'stderr' || terminal.hasStdout),
         write: async (chunk) => {
           this[stream] += Buffer.from(chunk).toString();
           this.output += Buffer.from(chunk).toString();
@@ -253,9 +257,21 @@ export class SimCommand {
       json: hasFlag(argv, '--json'),
       stdout: sink('stdout'),
       stderr: sink('stderr'),
+      ...(terminal && { interactive: true, prompter: this.#prompter(terminal.answers) }),
     });
     [this.process, this.#context] = [process, context];
     this.process.clock.after(0, () => void this.#run());
+  }
+
+  #prompter(answers: string[]): MemoryContext['prompter'] {
+    return {
+      ...memoryContext().prompter,
+      confirm: async (_context, { text }) => {
+        const answer = answers.shift() ?? '';
+        await this.#context.stderr.write(`${text}? [y/N] ${answer}\n`);
+        return answer === 'y';
+      },
+    };
   }
 
   get isRunning(): boolean {

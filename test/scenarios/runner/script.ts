@@ -18,6 +18,8 @@
  *
  *     ann$ wn … &                starts a command, and shows what it prints at once
  *     @advance 11s               lets time pass, and shows what started commands print meanwhile
+ *     @terminal [off]            from here on, a person types the commands in a window of 80 columns
+ *     @answer y                  is that person's answer to the next question; the default is no
  *     @cut ann ben, @heal        drops packets between two machines, or to `storage`; ends all cuts
  *     @clock ann -2h             sets a machine's wall clock wrong
  *     @stop ann, @kill ann, @suspend ann, @resume ann, @wait ann
@@ -88,7 +90,7 @@ export class Placeholders {
       .replaceAll(this.root, '[ROOT]')
       .replaceAll(`wn ${VERSION}`, 'wn [VERSION]')
       .replaceAll(`"version":"${VERSION}"`, '"version":"[VERSION]"')
-      .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z/g, '[TIME]')
+      .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)/g, '[TIME]')
       .replace(/(?<=\baside\/)\d{4}-\d\d-\d\dT\d{6}Z/g, '[TIME]')
       .replace(/\b\d+(\.\d+)? (ms|kB|MB|KiB|MiB)\b/g, '[N] $2')
       .replace(/(?<=^ended: (?:ticket )?)\w{8}(?=,)/gm, '[NAME]')

@@ -26,6 +26,8 @@ export interface Printed {
   readonly exit: number;
   /** The `error.code` that `--json` would show. */
   readonly code?: string | undefined;
+  /** True after `@terminal`. */
+  readonly isTerminal?: boolean;
 }
 
 /** Where the commands of a scenario run. */
@@ -54,6 +56,9 @@ interface TypedLine {
 
 /** The words of a `wn` command, the file after `>`, the line after `|`, and the `&`. */
 const WN_LINE = /^((?:[A-Z_]+=\S* )*wn\b.*?)(?: > (\S+)| \| (.*)|( &))?$/;
+
+/** A terminal of 80 columns breaks a longer line anywhere. */
+const FULL_ROW = /.{80}(?=.)/gu;
 
 export function exitLine({ exit, code }: Omit<Printed, 'output'>): string {
   return `[exit ${exit}${code === undefined ? '' : ` ${code}`}]\n`;
@@ -99,7 +104,9 @@ export class Shell {
   }
 
   #show(printed: Printed): string {
-    const lines = this.#placeholders.hide(printed.output).replace(/\n*$/, '\n').replace(/^\n$/, '');
+    const text = this.#placeholders.hide(printed.output);
+    const shown = printed.isTerminal === true ? text.replace(FULL_ROW, '$&\n') : text;
+    const lines = shown.replace(/\n*$/, '\n').replace(/^\n$/, '');
     return printed.exit === 0 ? lines : lines + exitLine(printed);
   }
 

@@ -24,6 +24,9 @@ export class SimulatedHost implements ScenarioHost {
   /** The commands that were started with `&` and haven't been shown to end, with what was shown. */
   readonly #background = new Map<SimCommand, number>();
 
+  /** The answers to the next questions. Null until `@terminal`. */
+  #answers: string[] | null = null;
+
   constructor(private readonly world: SimWorld) {}
 
   get root(): string {
@@ -42,7 +45,9 @@ export class SimulatedHost implements ScenarioHost {
     redirectsStdout,
     isBackground,
   }: Invocation): Promise<Printed> {
-    const command = this.world.machine(machine).startWith({ cwd, env }, argv);
+    const answers = isBackground ? null : this.#answers;
+    const terminal = answers && { terminal: { hasStdout: !redirectsStdout, answers } };
+    const command = this.world.machine(machine).startWith({ cwd, env, ...terminal }, argv);
     if (isBackground) {
       this.#background.set(command, 0);
       await this.world.advance(START_MS);
@@ -51,13 +56,21 @@ export class SimulatedHost implements ScenarioHost {
     }
     const { exit, failure } = await command.wait();
     const output = redirectsStdout ? command.stderr : command.output;
-    return { exit, code: failure?.code, output, redirected: command.stdout };
+    return {
+      exit,
+      code: failure?.code,
+      output,
+      redirected: command.stdout,
+      isTerminal: answers !== null,
+    };
   }
 
   async control(directive: string, [first = '', second = '']: readonly string[]): Promise<string> {
     const { world } = this;
     if (directive === 'log') return this.#logLine(first, second);
     if (directive === 'advance') await world.advance(millisecondsOf(first));
+    else if (directive === 'terminal') this.#answers = first === 'off' ? null : [];
+    else if (directive === 'answer') this.#answers!.push(first);
     else if (directive === 'cut') world.network.cut(first, second);
     else if (directive === 'heal') world.network.heal();
     else if (directive === 'clock') world.machine(first).clock.jump(millisecondsOf(second));
