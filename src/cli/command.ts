@@ -51,7 +51,7 @@ import {
   type CommandEnding,
   type Outcome,
 } from '../app/workspace/outcome.js';
-import { styleFor, TextOutput } from './output.js';
+import { styleFor, TextOutput, type Style } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint, withoutTickets } from './argumentHints.js';
 import { printCommandOutcome } from './present.js';
@@ -111,6 +111,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   protected trailing: readonly string[] = [];
   /** The value of `--get`. */
   #keyPath: string | undefined;
+  /** Taken while the repository is open, because paths are shown after it has been closed. */
+  #style: Style | undefined;
 
   constructor(
     argv: string[],
@@ -159,6 +161,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       const failure = withoutTickets(withArgumentHint(toWnError(error), this.argv, session));
       ending = endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
     }
+    this.#style = styleFor(this.context);
     if (this.#keyPath !== undefined) return this.#withValueChecked(ending, this.#keyPath);
     const { stdout, json, quiet, inBatch } = this.context;
     const isSilent = quiet && ending.exit === EXIT.done;
@@ -197,7 +200,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** The text for people. Empty if there is no result. */
   text(ending: CommandEnding<Result>): TextOutput {
     if (this.#keyPath !== undefined) return this.#valueText(ending.result, this.#keyPath);
-    const out = new TextOutput(styleFor(this.context));
+    const out = new TextOutput(this.#style ?? styleFor(this.context));
     const { reports } = this.constructor as unknown as CommandClass;
     const isSilent = reports && this.context.quiet && ending.exit === EXIT.done;
     if (ending.result !== undefined && !isSilent) this.render(ending.result, out);

@@ -12,6 +12,8 @@ export interface CommandContext extends Context {
   readonly stdout: OutputSink;
   /** Colours for stdout. Returns text unchanged if colours are off. */
   readonly style: Style;
+  /** True with `--verbose`. */
+  readonly verbose?: boolean;
 }
 
 /**
@@ -41,6 +43,7 @@ export function withGlobalFlags(context: CommandContext, flags: GlobalFlags): Co
     cwd: flags.directory === undefined ? context.cwd : folder(context.cwd, flags.directory),
     json,
     quiet: context.quiet || flags.quiet,
+    verbose: flags.verbose,
     interactive: context.interactive && !json,
     lockTimeoutMs,
   };

@@ -50,6 +50,10 @@ export const globalFlags = {
     helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print only errors and the data that you asked for.',
   }),
+  verbose: Flags.boolean({
+    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
+    description: 'At a terminal, also print keys, exact times and other details.',
+  }),
   'no-color': Flags.boolean({
     helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print no colours. NO_COLOR in the environment does the same.',

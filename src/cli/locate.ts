@@ -16,7 +16,16 @@ export interface LocatedCommand {
 }
 
 const LEADING_WITH_VALUE = new Set(['-C', '--directory', '--lock-timeout', '--get']);
-const LEADING = new Set(['--json', '-q', '--quiet', '--no-color', '-h', '--help', '--version']);
+const LEADING = new Set([
+  '--json',
+  '-q',
+  '--quiet',
+  '--verbose',
+  '--no-color',
+  '-h',
+  '--help',
+  '--version',
+]);
 
 /** Throws `usage` for an unknown command or leading flag. */
 export function locateCommand(argv: readonly string[], table: CommandTable): LocatedCommand {

@@ -5,7 +5,9 @@
  */
 import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerminal.js';
 import { shortTime } from '../app/results/authorship.js';
-import { localTimeText } from '../core/text/localTime.js';
+import { localTimeText, relativeTimeText } from '../core/text/localTime.js';
+import { wrapMessage } from '../core/text/wrapMessage.js';
+import type { CommandContext } from './context.js';
 
 /** Text that is already escaped and coloured. */
 export class StyledText {
@@ -23,6 +25,16 @@ type StyleName = (typeof STYLES)[number];
 export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>> & {
   /** False if a program may read the text, which then must not change. */
   readonly isTerminal: boolean;
+  /** True at a terminal without `--verbose`: names stand for keys, and details are left out. */
+  readonly isPlain: boolean;
+  /** The window's width. Infinity for a pipe. */
+  readonly columns: number;
+  /** Shows a path of the workspace. At a terminal, it starts at the current folder. */
+  readonly path: (path: string) => string;
+  /** Shows an absolute path. On a plain screen, `~` stands for the home folder. */
+  readonly folder: (absolutePath: string) => string;
+  /** Shows an ISO time as `2 min ago` or `in 3 days` on a plain screen, and else as `time` does. */
+  readonly when: (isoTime: string) => string;
   /** Shows an ISO time to the minute. */
   readonly time: (isoTime: string) => string;
   /** Shows an ISO time to the second, or as it is. */
@@ -46,7 +58,17 @@ export function lineOfFile(text: string): StyledText {
 
 function styleOf(paints: Readonly<Partial<Record<StyleName, Paint>>>): Style {
   const entries = STYLES.map((name) => [name, (text: OutputCell) => styled(text, paints[name])]);
-  const forPipes = { isTerminal: false, time: shortTime, exactTime: (iso: string) => iso };
+  const asItIs = (text: string): string => text;
+  const forPipes = {
+    isTerminal: false,
+    isPlain: false,
+    columns: Infinity,
+    path: asItIs,
+    folder: asItIs,
+    when: shortTime,
+    time: shortTime,
+    exactTime: asItIs,
+  };
   return { ...Object.fromEntries(entries), ...forPipes } as Style;
 }
 
@@ -59,12 +81,27 @@ export async function colourStyle(): Promise<Style> {
 }
 
 /** A terminal shows local times. Other output has UTC, because programs may read it. */
-export function styleFor({ style, stdout }: { style: Style; stdout: { isTty: boolean } }): Style {
-  const local = (unit: 'minute' | 'second') => (iso: string) =>
-    /^[0-8]\d{3}-/.test(iso) ? localTimeText(Date.parse(iso), unit) : shortTime(iso);
-  return stdout.isTty
-    ? { ...style, isTerminal: true, time: local('minute'), exactTime: local('second') }
-    : style;
+export function styleFor(context: CommandContext): Style {
+  const { style, stdout, clock, env } = context;
+  if (!stdout.isTty) return style;
+  const { session } = context.shared;
+  const isPlain = context.verbose !== true;
+  const showing = (text: (ms: number) => string) => (iso: string) =>
+    /^[0-8]\d{3}-/.test(iso) ? text(Date.parse(iso)) : shortTime(iso);
+  const time = showing((ms) => localTimeText(ms));
+  const home = env['HOME'] ?? '';
+  const isInHome = (path: string): boolean => home !== '' && `${path}/`.startsWith(`${home}/`);
+  return {
+    ...style,
+    isTerminal: true,
+    isPlain,
+    columns: stdout.columns > 0 ? stdout.columns : Infinity,
+    path: (path) => session?.pathFromCurrentFolder?.(path) ?? path,
+    folder: (path) => (isPlain && isInHome(path) ? `~${path.slice(home.length)}` : path),
+    when: isPlain ? showing((ms) => relativeTimeText(ms, clock.wallMs())) : time,
+    time,
+    exactTime: showing((ms) => localTimeText(ms, 'second')),
+  };
 }
 
 export class TextOutput {
@@ -78,6 +115,21 @@ export class TextOutput {
    */
   line(text: TemplateStringsArray | OutputCell = '', ...values: readonly unknown[]): void {
     this.#chunks.push(Array.isArray(text) ? join(text, values) : styled(text).text, '\n');
+  }
+
+  /** As `line`, for sentences. At a terminal, it breaks them at words, but never within a command. */
+  prose(text: TemplateStringsArray | OutputCell, ...values: readonly unknown[]): void {
+    const line = Array.isArray(text) ? join(text, values) : styled(text).text;
+    this.#chunks.push(wrapMessage(line, this.style.columns), '\n');
+  }
+
+  /** Adds what to type next: `To come back:  wn join TICKET`. A long command gets its own line. */
+  nextStep(purpose: string, command: string): void {
+    const { bold, columns } = this.style;
+    if (`${purpose}:  ${command}`.length <= columns)
+      return this.line`${purpose}:  ${bold(command)}`;
+    this.prose`${purpose}:`;
+    this.line`${/^ */.exec(purpose)![0]}  ${bold(command)}`;
   }
 
   /** Adds rows with aligned columns, separated by two spaces. The last column isn't padded. */

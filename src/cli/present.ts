@@ -7,6 +7,7 @@ import type { CommandContext } from './context.js';
 import { isDebugging } from '../app/workspace/debugLog.js';
 import { jsonDocumentOf, encodeJson, type CommandEnding } from '../app/workspace/outcome.js';
 import type { TextOutput } from './output.js';
+import { messageLine } from '../app/workspace/context.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
 /** Writes the text. A pager can do it, too. */
@@ -38,8 +39,8 @@ export async function printCommandOutcome(
  * Prints `wn: message` and `hint: …`. With WN_LOG=debug, adds the stack of an unexpected failure.
  */
 export async function printFailure(context: CommandContext, failure: WnError): Promise<void> {
-  let text = `wn: ${escapeTerminal(failure.message)}\n`;
-  if (failure.hint !== undefined) text += `hint: ${escapeTerminal(failure.hint)}\n`;
+  let text = messageLine(context.stderr, `wn: ${failure.message}`);
+  if (failure.hint !== undefined) text += messageLine(context.stderr, `hint: ${failure.hint}`);
   if (failure.exit === EXIT.failed && isDebugging(context)) {
     text += `${stackOf(failure)}\n`;
   }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { PLAIN_STYLE, styleFor } from '../../src/cli/output.js';
+import { styleFor } from '../../src/cli/output.js';
+import { memoryContext, memorySink } from '../cli/memory.js';
 import { localDay, localTimeText, parseLocalTime } from '../../src/core/text/localTime.js';
 import { parseDate } from '../../src/tree/fields/dates.js';
 import { workspaceOfTwo, type Machine } from './machine.js';
@@ -78,7 +79,7 @@ describe('finding the past', function () {
       assert.equal(parseDate(localTimeText(nowMs)), nowMs);
       const iso = '2025-11-04T03:00:07.000Z';
       const shown = (isTty: boolean) =>
-        styleFor({ style: PLAIN_STYLE, stdout: { isTty } }).exactTime(iso);
+        styleFor(memoryContext({ stdout: memorySink({ isTty }) })).exactTime(iso);
       assert.deepEqual([shown(true), shown(false)], ['2025-11-03 19:00:07-08:00', iso]);
       assert.equal(parseDate(shown(true)), Date.parse(iso));
     } finally {

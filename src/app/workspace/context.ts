@@ -10,6 +10,7 @@ import type { World } from '../../node/world/world.js';
 import type { ProgressPort } from '../../core/progress.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
+import { wrapMessage } from '../../core/text/wrapMessage.js';
 
 /**
  * An open repository. A single command closes it at its end. A batch keeps it open, and holds back
@@ -22,6 +23,8 @@ export interface RepositorySession {
    * A hint for a user in a subfolder who typed a path relative to the workspace's root. Else null.
    */
   pathAdvice?(argv: readonly string[]): string | null;
+  /** A path of the workspace, as the user would type it. Also works after `close`. */
+  pathFromCurrentFolder?(path: string): string;
   /** Replaces the hint of an error whose cause is the place of the repository's data. */
   withPlaceHint?(error: WnError): WnError;
   /**
@@ -114,7 +117,13 @@ export interface Context extends World {
 export async function notice(context: Context, text: string): Promise<void> {
   if (context.quiet) return;
   if (context.inBatch) (context.shared.notices ??= []).push(text);
-  else await context.stderr.write(`${escapeTerminal(text)}\n`);
+  else await context.stderr.write(messageLine(context.stderr, text));
+}
+
+/** Escapes a message and ends its line. For a terminal, also breaks it to fit the window. */
+export function messageLine({ isTty, columns }: OutputSink, text: string): string {
+  const line = escapeTerminal(text);
+  return `${isTty ? wrapMessage(line, columns) : line}\n`;
 }
 
 /** Flushes and closes the open repository. Can be called twice. */

@@ -168,6 +168,11 @@ export class Repository implements RepositorySession {
     return withSandboxHint(this.location, error);
   }
 
+  pathFromCurrentFolder(path: string): string {
+    const relative = relativeWithSlashes(this.context.cwd, join(this.location.root, path)) || '.';
+    return path.endsWith('/') ? `${relative}/` : relative;
+  }
+
   pathAdvice(argv: readonly string[]): string | null {
     const { view } = this.replica;
     const fromTop = argv.find((argument) => {
@@ -175,7 +180,7 @@ export class Repository implements RepositorySession {
       return path !== undefined && view.entry(path) === null && view.entry(argument) !== null;
     });
     if (fromTop === undefined) return this.tagAdvice(argv);
-    const meant = relativeWithSlashes(this.context.cwd, join(this.location.root, fromTop)) || '.';
+    const meant = this.pathFromCurrentFolder(fromTop);
     return `paths begin at the current folder, so write ${pathAsShellArgument(meant)}`;
   }
 

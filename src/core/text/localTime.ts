@@ -50,3 +50,25 @@ export function parseLocalTime(text: string, nowMs: number): number | null {
   const date = new Date(now.getFullYear(), now.getMonth(), now.getDate() + days);
   return date.setHours(hours, Number(minute), Number(second));
 }
+
+const DAY_MS = 86_400_000;
+const RELATIVE_DAYS_MAX = 30;
+
+/** `just now`, `2 min ago`, `in 3 hours`, `5 days ago`. More than a month away, the local date. */
+export function relativeTimeText(ms: number, nowMs: number): string {
+  const distanceMs = Math.abs(nowMs - ms);
+  if (distanceMs > RELATIVE_DAYS_MAX * DAY_MS) return localDay(ms);
+  if (distanceMs < 60_000) return ms - nowMs > 5_000 ? 'within a minute' : 'just now';
+  // A right that was just given for seven days should not end "in 6 days".
+  const whole = ms > nowMs ? Math.round : Math.floor;
+  const [minutes, hours, days] = [60_000, 3_600_000, DAY_MS].map((unit) =>
+    whole(distanceMs / unit),
+  );
+  const span =
+    minutes! < 60
+      ? `${minutes} min`
+      : hours! < 24
+        ? `${hours} hour${hours === 1 ? '' : 's'}`
+        : `${days} day${days === 1 ? '' : 's'}`;
+  return ms > nowMs ? `in ${span}` : `${span} ago`;
+}

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { splitWords } from '../../../src/core/text/shellWords.js';
 import { has } from '../../support/needs.js';
+import { assertPlainScreen, differsOnlyInWrapping } from './plainScreen.js';
 import { parseScript, Placeholders, readScript, type ScriptStep } from './script.js';
 import { needsShell, runUtilities } from './utilities.js';
 
@@ -100,11 +101,13 @@ export class Shell {
     const printed = await this.#type(machine, rest);
     if (WN_LINE.test(rest)) this.#last = { machine, line: rest, output: printed.output };
     if (printed.exit !== 0) this.#lastFailed = this.#last;
-    return this.#show(printed);
+    const shown = this.#show(printed, rest);
+    return printed.isTerminal === true && differsOnlyInWrapping(shown, below) ? below : shown;
   }
 
-  #show(printed: Printed): string {
+  #show(printed: Printed, line = ''): string {
     const text = this.#placeholders.hide(printed.output);
+    if (printed.isTerminal === true && !/ [|>] /.test(line)) assertPlainScreen(line, text);
     const shown = printed.isTerminal === true ? text.replace(FULL_ROW, '$&\n') : text;
     const lines = shown.replace(/\n*$/, '\n').replace(/^\n$/, '');
     return printed.exit === 0 ? lines : lines + exitLine(printed);
@@ -134,7 +137,7 @@ export class Shell {
   async #succeed(machine: string, line: string): Promise<string> {
     const printed = await this.#type(machine, line);
     assert.ok(printed.exit === 0, `${line} must succeed:\n${printed.output}`);
-    return this.#show(printed);
+    return this.#show(printed, line);
   }
 
   #cwd(machine: string): string {

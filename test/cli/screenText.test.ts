@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { styleFor, TextOutput } from '../../src/cli/output.js';
+import { printFailure } from '../../src/cli/present.js';
+import { WnError } from '../../src/core/errors.js';
+import { relativeTimeText } from '../../src/core/text/localTime.js';
+import { wrapMessage } from '../../src/core/text/wrapMessage.js';
+import { assertPlainScreen } from '../scenarios/runner/plainScreen.js';
+import { memoryContext, memorySink } from './memory.js';
+
+describe('text for a terminal', () => {
+  const wrapped = (text: string): string[] => wrapMessage(text, 30).split('\n');
+
+  it('breaks at words, and moves a command to the next line whole', () => {
+    assert.deepEqual(
+      wrapped("it isn't here; to get it: wn restore 'a, b.md' --at @; then commit"),
+      ["it isn't here; to get it:", "  wn restore 'a, b.md' --at @;", '  then commit'],
+    );
+  });
+
+  it('keeps a command that is wider than the window, but not a sentence about wn', () => {
+    const command = 'wn remote add backup server:a/long/path --name usb';
+    assert.deepEqual(wrapped(`add it: ${command}`), ['add it:', `  ${command}`]);
+    assert.deepEqual(wrapped('wn has no branches that anybody could check out'), [
+      'wn has no branches that',
+      '  anybody could check out',
+    ]);
+  });
+
+  it('counts no colour codes, and leaves a window of unknown width alone', () => {
+    const red = `\u001b[31m${'a'.repeat(20)}\u001b[39m and more`;
+    assert.deepEqual(wrapped(red), [red]);
+    assert.equal(wrapMessage('a b '.repeat(40), 0), 'a b '.repeat(40));
+  });
+
+  it('wraps an error only for a terminal', async () => {
+    const failure = new WnError('usage', 'word '.repeat(20).trim());
+    for (const isTty of [true, false]) {
+      const context = memoryContext({ stderr: memorySink({ isTty }) });
+      await printFailure(context, failure);
+      assert.equal(context.stderr.text.trimEnd().split('\n').length, isTty ? 2 : 1);
+    }
+  });
+
+  it('gives a long next step a line of its own', () => {
+    const stdout = memorySink({ isTty: true, columns: 30 });
+    const out = new TextOutput(styleFor(memoryContext({ stdout })));
+    out.nextStep('To send', 'wn sync');
+    out.nextStep('To come back', 'wn join TICKET --name ann');
+    assert.equal(out.content(), 'To send:  wn sync\nTo come back:\n  wn join TICKET --name ann\n');
+  });
+
+  it('tells times by their distance', () => {
+    const minutes = [-0.5, -2, -60, -1439, -1440, 0.5, 59.9, 7 * 1440 - 1];
+    assert.equal(
+      minutes.map((count) => relativeTimeText(count * 60_000, 0)).join(', '),
+      'just now, 2 min ago, 1 hour ago, 23 hours ago, 1 day ago, within a minute, in 1 hour, in 7 days',
+    );
+  });
+
+  it('is checked in each recorded screen', () => {
+    assertPlainScreen('wn request', 'Ask ann to run:  wn cap grant [SECRET1]');
+    assertPlainScreen('wn id --verbose', 'ann [KEY1]');
+    assert.throws(() => assertPlainScreen('wn id', 'ann [KEY1]'), /key or a cursor/);
+    assert.throws(() => assertPlainScreen('wn log', 'word '.repeat(17)), /too wide/);
+  });
+});
