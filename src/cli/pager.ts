@@ -1,11 +1,15 @@
 /** Shows long text in the user's pager: `$WN_PAGER`, `$PAGER`, or `less -FRX`. */
+import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import type { CommandContext } from './context.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
 import { SYSTEM } from '../node/system/current.js';
-import { spawn } from '../node/system/childProcess.js';
+import { spawn, spawnShell } from '../node/system/childProcess.js';
 
 /** The defaults that Git sets, too. These pagers need them to show colours. */
 const PAGER_DEFAULTS = { LESS: 'FRX', LV: '-c' };
+
+/** A pipeline, a redirection, a variable or `~`, which only a shell understands. */
+const SHELL_SYNTAX = /[|&;<>$`]|^~|^\w+=/;
 
 type Chunk = string | Uint8Array;
 
@@ -18,41 +22,44 @@ export async function showInPager(
   content: Chunk | AsyncIterable<Chunk>,
 ): Promise<void> {
   const chunks = typeof content === 'string' || content instanceof Uint8Array ? [content] : content;
-  const [program, ...args] = SYSTEM.programs.splitCommand(
-    context.env['WN_PAGER'] ?? context.env['PAGER'] ?? 'less -FRX',
-  );
-  const isPaged =
-    context.stdout.isTty && context.interactive && program !== undefined && program !== 'cat';
-  if (isPaged && (await runPager(program, args, context, chunks))) return;
+  const pager = context.stdout.isTty && context.interactive ? startPager(context) : null;
+  if (pager !== null && (await feedPager(pager, chunks))) return;
   for await (const chunk of chunks) await context.stdout.write(chunk);
 }
 
+/** Null if the user wants no pager. */
+function startPager({ env, cwd }: CommandContext): ChildProcess | null {
+  const line = env['WN_PAGER'] ?? env['PAGER'] ?? 'less -FRX';
+  const options: SpawnOptions = {
+    stdio: ['pipe', 'inherit', 'inherit'],
+    cwd,
+    env: { ...PAGER_DEFAULTS, ...env },
+  };
+  if (SHELL_SYNTAX.test(line)) return spawnShell(line, {}, options);
+  const [program, ...args] = SYSTEM.programs.splitCommand(line);
+  return program === undefined || program === 'cat' ? null : spawn(program, args, options);
+}
+
 /** Returns false if the pager couldn't be started. */
-async function runPager(
-  program: string,
-  args: readonly string[],
-  context: CommandContext,
+async function feedPager(
+  child: ChildProcess,
   chunks: Iterable<Chunk> | AsyncIterable<Chunk>,
 ): Promise<boolean> {
-  const child = spawn(program, args, {
-    stdio: ['pipe', 'inherit', 'inherit'],
-    cwd: context.cwd,
-    env: { ...PAGER_DEFAULTS, ...context.env },
-  });
   const closed = new Promise((resolve) => child.once('error', resolve).once('close', resolve));
-  if (child.pid === undefined) return false;
+  const { pid, stdin } = child;
+  if (pid === undefined || stdin === null) return false;
   // While the pager runs, Ctrl-C belongs to it, as in Git. There it ends a search, not the program.
   const listeners = replaceSigintListeners([() => undefined]);
   // The user may close the pager (`q`) before it has read everything, which is no error.
-  child.stdin.on('error', () => undefined);
+  stdin.on('error', () => undefined);
   try {
     for await (const chunk of chunks) {
-      const error = await new Promise((resolve) => child.stdin.write(chunk, resolve));
+      const error = await new Promise((resolve) => stdin.write(chunk, resolve));
       if (error != null) break;
     }
     return true;
   } finally {
-    child.stdin.end();
+    stdin.end();
     await closed;
     replaceSigintListeners(listeners);
   }

@@ -91,6 +91,15 @@ describe('the pager', () => {
     rmSync(folder, { recursive: true });
   });
 
+  it('may be a pipeline', async function () {
+    needs(this, 'a POSIX shell');
+    const folder = mkdtempSync(join(tmpdir(), 'wn-pager-'));
+    const OUT = join(folder, 'out');
+    await showInPager(atTerminal('cat | tr a-z A-Z > "$OUT"', { OUT }), 'text\n');
+    assert.equal(readFileSync(OUT, 'utf8'), 'TEXT\n');
+    rmSync(folder, { recursive: true });
+  });
+
   it('is told to show colours, unless the user has said how it shows text', async function () {
     needs(this, 'a POSIX shell');
     const folder = mkdtempSync(join(tmpdir(), 'wn-pager-'));
