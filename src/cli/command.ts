@@ -55,6 +55,7 @@ import { styleFor, TextOutput, type Style } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint, withoutTickets } from './argumentHints.js';
 import { printCommandOutcome } from './present.js';
+import { cutPageWarning, isCutUnseen } from './cutList.js';
 import { missingValueError, resultValueText } from './resultValue.js';
 import { withTerminalDetails } from './terminalDetails.js';
 import { GRACE_MS } from './interrupt.js';
@@ -156,6 +157,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       this.#take(parsed instanceof Promise ? await parsed : parsed);
       const returned = await this.execute();
       ending = returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
+      const warning = cutPageWarning(ending.result);
+      if (warning !== null && isCutUnseen(this.argv, this.context)) await this.notice(warning);
     } catch (error) {
       const { session } = this.context.shared;
       const failure = withoutTickets(withArgumentHint(toWnError(error), this.argv, session));

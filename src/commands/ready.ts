@@ -1,5 +1,6 @@
 /** Lists the tasks that can start now. */
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
+import { cutListWarning, isCutUnseen } from '../cli/cutList.js';
 import { listTasks, type TaskSummary } from '../app/tasks/findTasks.js';
 
 interface ReadyResult {
@@ -31,7 +32,10 @@ export default class Ready extends WnCommand<typeof Ready, ReadyResult> {
     const { folder } = this.args;
     const words = [...(folder === undefined ? [] : [folder.replace(/\/?$/, '/')]), 'ready'];
     const options = { words, limit: this.flags.limit };
-    return listTasks(this.context, await this.repository(), options, this.notice);
+    const result = await listTasks(this.context, await this.repository(), options, this.notice);
+    if (result.total > result.tasks.length && isCutUnseen(this.argv, this.context))
+      await this.notice(cutListWarning(result.tasks.length, result.total));
+    return result;
   }
 
   protected render({ tasks, total }: ReadyResult, out: TextOutput): void {

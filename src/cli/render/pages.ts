@@ -49,5 +49,6 @@ export function renderNextPageHint(
   shown = items.length,
 ): void {
   if (next === null) return;
-  out.line`${out.style.dim(`${shown} of ${total}; more: --after ${next}`)}`;
+  const more = out.style.isPlain ? 'for all, add -n 0' : `more: --after ${next}`;
+  out.line`${out.style.dim(`${shown} of ${total}; ${more}`)}`;
 }
