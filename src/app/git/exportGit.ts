@@ -33,13 +33,15 @@ import { withOldVersionsLeftOut, type WithOldVersionsLeftOut } from '../results/
 import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
 
-/** The most Git commits that an export writes. It squashes a longer history to fit. */
+/** The most Git commits that an export writes by default. It squashes a longer history to fit. */
 const GIT_EXPORTED_COMMITS_MAX = 500;
 
 export interface GitExportResult extends WithOldVersionsLeftOut {
   readonly folder: string;
   /** Commits that changed files. */
   readonly commits: number;
+  /** Present if several commits in a row made one Git commit: how many did, and of how many in all. */
+  readonly joined?: { readonly each: number; readonly of: number };
   /** Absent if there are none. */
   readonly tags?: readonly string[];
   /** Tags whose files this copy can't compute, or whose name Git can't have beside another one. */
@@ -64,6 +66,7 @@ export async function exportGit(
   context: Context,
   repository: Repository,
   name: string,
+  { keepsEach = false } = {},
 ): Promise<GitExportResult> {
   const [{ env, cwd }, { replica }] = [context, repository];
   const folder = resolve(cwd, name);
@@ -76,7 +79,9 @@ export async function exportGit(
   const all = listTags(replica);
   const tags = await replica.progress.interruptible(() => exportableTags(replica, all));
   const script = new FastImportScript(replica, closeFolder);
-  const input = script.commands(tags);
+  const steps = listSteps(replica);
+  const groupSize = keepsEach ? 1 : Math.ceil(steps.length / GIT_EXPORTED_COMMITS_MAX);
+  const input = script.commands(squash(steps, groupSize), tags);
   await runGit({ env, args: ['-C', folder, 'fast-import', '--quiet'], input });
   if (script.commits > 0) await runGit({ env, args: ['-C', folder, 'checkout', '-q', BRANCH] });
   const names = new Set(tags.map(({ tag }) => tag.name));
@@ -84,6 +89,7 @@ export async function exportGit(
   return {
     folder,
     commits: script.commits,
+    ...(groupSize > 1 && { joined: { each: groupSize, of: steps.length } }),
     ...nonEmpty({ tags: [...names].sort(), tagsLeftOut }),
     ...(await withOldVersionsLeftOut(replica)),
   };
@@ -119,9 +125,11 @@ class FastImportScript {
   ) {}
 
   /** One Git commit for each step that changed files, oldest first. */
-  async *commands(tags: readonly ExportedTag[]): AsyncGenerator<string | Uint8Array> {
+  async *commands(
+    steps: readonly ExportStep[],
+    tags: readonly ExportedTag[],
+  ): AsyncGenerator<string | Uint8Array> {
     const { replica } = this;
-    const steps = squashToLimit(listSteps(replica));
     let before: StateAtMoment | null = null;
     const waiting = tags.toReversed();
     for (const [index, { time, strong, author, message }] of steps.entries()) {
@@ -205,10 +213,9 @@ function signatureOf(name: string, time: Hlc): string {
 
 /**
  * Squashes consecutive commits of a long history. Computing one past state takes time in proportion
- * to the history, so exporting every commit would be too slow.
+ * to the history, so exporting every commit is slow.
  */
-function squashToLimit(steps: readonly ExportStep[]): readonly ExportStep[] {
-  const size = Math.ceil(steps.length / GIT_EXPORTED_COMMITS_MAX);
+function squash(steps: readonly ExportStep[], size: number): readonly ExportStep[] {
   if (size <= 1) return steps;
   return Array.from({ length: Math.ceil(steps.length / size) }, (_, index) => {
     const group = steps.slice(index * size, (index + 1) * size);

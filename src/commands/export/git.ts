@@ -2,7 +2,14 @@
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { exportGit, type GitExportResult } from '../../app/git/exportGit.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { Args, partlyIf, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
+import {
+  Args,
+  Flags,
+  partlyIf,
+  WnCommand,
+  type Outcome,
+  type TextOutput,
+} from '../../cli/command.js';
 import { renderOldVersionsLeftOut } from '../../cli/render/oldVersions.js';
 import { omittedContentsText } from '../../app/results/oldVersions.js';
 
@@ -12,19 +19,31 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   static override readonly description =
     'Each commit that changed files becomes a Git commit, with its time, its message and the name of ' +
     'its device. They stand in one line, the oldest first. The last one has your files as of the ' +
-    "last commit here. In a history of more than 500 commits, several in a row make one. Tags become Git tags. Nothing changes here.\n\nGit's repository is separate from then on. This needs " +
+    "last commit here. In a history of more than 500 commits, several in a row make one, unless you add --each. Tags become Git tags. Nothing changes here.\n\nGit's repository is separate from then on. This needs " +
     'the program git.';
   static override readonly args = {
     folder: Args.string({ required: true, description: 'A new or empty folder.' }),
   };
+  static override readonly flags = {
+    each: Flags.boolean({ description: 'Keep each commit of a long history, which takes longer.' }),
+  };
   static override readonly examples = ['wn export git ~/code/notes'];
   static override readonly reports = true;
-  static override readonly result = '{folder, commits, tags?, tagsLeftOut?, oldVersionsLeftOut?}';
+  static override readonly result =
+    '{folder, commits, joined?: {each, of}, tags?, tagsLeftOut?, oldVersionsLeftOut?}';
 
   protected async execute(): Promise<Outcome<GitExportResult>> {
     checkIsFolder(this.args.folder);
     const repository = await this.flushedRepository();
-    const result = await exportGit(this.context, repository, this.args.folder);
+    const result = await exportGit(this.context, repository, this.args.folder, {
+      keepsEach: this.flags.each,
+    });
+    if (result.joined !== undefined) {
+      const { each, of } = result.joined;
+      await this.notice(
+        `the history has ${of} commits, so wn joined every ${each} into one; to keep each, export to a new folder: wn export git FOLDER --each`,
+      );
+    }
     return partlyIf(result, whatIsMissing(result, await omittedContentsText(repository.replica)));
   }
 
