@@ -74,7 +74,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'With 1, wn writes on network drives, as with the setting disk.onlyWriter. No other machine may run wn there.',
   ],
   ['WN_PASSPHRASE_FILE', 'File with the passphrase of a key.'],
-  ['WN_PAGER, PAGER', 'Program that shows long text on a terminal. Default: less -FRX.'],
+  [
+    'WN_PAGER, PAGER',
+    'Program or pipeline that shows long text on a terminal. Default: less -FRX.',
+  ],
   [
     'WN_LOG',
     'With debug, wn prints each connection, exchange, decision and retry, and the stack of an internal error.',
@@ -84,5 +87,5 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
 ];
 
 export const REVISIONS =
-  'A REV is a tag, TAG@{1} (its previous place), the beginning of a commit id, HEAD, REV~2, @ (now), @~3 (three of your commits back), a stamp, or a ' +
+  'A REV is a tag, TAG@{1} (its previous place), the beginning of a commit id, HEAD, REV~2, a remote (what it had at the last exchange), @ (now), @~3 (three of your commits back), a stamp, or a ' +
   'time (2026-11-20T10:00Z, "2h ago", "tuesday 12:00"). A DURATION is 500ms, 5s, 15m, 8h or 7d.';

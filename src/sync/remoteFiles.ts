@@ -4,6 +4,7 @@
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../core/encoding/checkedJson.js';
 import type { Path, Storage } from '../core/ports.js';
+import type { AdvertisedLogHead } from '../repo/history/api.js';
 
 export const REMOTE_STATE_EXTENSIONS = [
   /** The remote's state at the last exchange. */
@@ -53,4 +54,16 @@ export async function readJsonCache<T>(storage: Storage, path: Path): Promise<T 
 
 export function writeJsonCache(storage: Storage, path: Path, what: object): Promise<void> {
   return storage.replace(path, encodeCheckedJson(what), false);
+}
+
+/** A remote's state at the last exchange. */
+export interface SavedRemoteState {
+  readonly lastOkAt: string;
+  readonly have: readonly AdvertisedLogHead[];
+  /** True if `have` is that of a followed anchor, which may not have passed the newest commits on. */
+  readonly isAssumed?: boolean;
+}
+
+export function loadRemoteState(storage: Storage, name: string): Promise<SavedRemoteState | null> {
+  return readJsonCache(storage, remoteStatePath(name, 'json'));
 }

@@ -14,11 +14,13 @@ import { readConfig, type Remote } from '../../repo/config/api.js';
 import { countCommitsBeyond, includes, type AdvertisedLogHead } from '../../repo/history/api.js';
 import { peerCheckpointPath } from '../../sync/checkpointStore.js';
 import {
+  loadRemoteState,
   readJsonCache,
   writeJsonCache,
   remoteStatePath,
   REMOTE_STATE_EXTENSIONS,
   remoteDownloadsPath,
+  type SavedRemoteState,
 } from '../../sync/remoteFiles.js';
 import { isOrderLog } from '../../repo/purge/api.js';
 import { showWallTime } from '../../core/model/hlc.js';
@@ -47,21 +49,11 @@ export interface RemoteStatus {
   readonly failure?: SyncFailure;
 }
 
-/** A remote's state at the last exchange. */
-export interface SavedRemoteState {
-  readonly lastOkAt: string;
-  readonly have: readonly AdvertisedLogHead[];
-  /** True if `have` is that of a followed anchor, which may not have passed the newest commits on. */
-  readonly isAssumed?: boolean;
-}
+export { loadRemoteState, type SavedRemoteState };
 
 /** The currently configured remotes. Another process may have changed them. */
 export async function readConfiguredRemotes({ ports }: Replica): Promise<readonly Remote[]> {
   return withoutUntrustedCommands(await readConfig(ports.storage), ports).remotes;
-}
-
-export function loadRemoteState(storage: Storage, name: string): Promise<SavedRemoteState | null> {
-  return readJsonCache(storage, remoteStatePath(name, 'json'));
 }
 
 const MET = 'remotes/met/';

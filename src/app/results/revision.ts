@@ -1,6 +1,7 @@
 /**
  * Parses REV, a point in history: a tag, `TAG@{1}` (its previous place), the id of a commit or of a
- * tagged state or its beginning, `@` (now), `@~3` (three own commits back), a printed stamp, or a time.
+ * tagged state or its beginning, `@` (now), `@~3` (three own commits back), a printed stamp, a time,
+ * or one of Git's spellings: `HEAD~2`, `main`, `origin/main`, `@{u}`, `2.weeks.ago`.
  * Each resolves to a frontier. The frontier of a commit holds the commit and everything its author
  * had seen.
  */
@@ -10,6 +11,7 @@ import { showId } from '../../core/model/ids.js';
 import {
   commitByPrefix,
   commitsNewestFirst,
+  commonFrontier,
   frontierAtTime,
   frontierNow,
   isIdPrefix,
@@ -33,6 +35,10 @@ import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from '../../repo/strong/api.js';
 import { countWithNoun } from './counted.js';
 import { parseLocalTime } from '../../core/text/localTime.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { parseGitTime } from '../../core/text/gitTime.js';
+import { frontierOfLogHeads } from '../../repo/runs.js';
+import { loadRemoteState } from '../../sync/remoteFiles.js';
 
 export interface Revision extends Moment {
   /** The named commit, or null for a time or a tag. For `@`, this device's newest commit. */
@@ -43,11 +49,22 @@ export interface Revision extends Moment {
   readonly strong: StrongCommit | null;
   /** The move whose state is meant, if the text names a tag or a tagged state. */
   readonly tag?: TagPlace;
+  /** The name of the remote, if the text names one. */
+  readonly remote?: string;
 }
 
+/** `A..B` or `A...B`, but not a path such as `../a`. */
+export const RANGE = /^(?!\.+$)(.*?[^./]|)(\.{2,3})([^./].*|)$/;
+
 const OWN = /^@(?:~(\d{1,9}))?$/;
-/** Git's `REV~2`, `REV~` and `REV^`. */
-const ANCESTOR = /^(.{1,200})(?:~(\d{0,9})|\^)$/;
+/** Git's `REV~2`, `REV~`, `REV^` and `REV^1`. */
+const ANCESTOR = /^(.{1,200})(?:~(\d{0,9})|\^1?)$/;
+/** With no branches, Git's usual names for one all mean the whole history. */
+const BRANCH = /^(?:main|master)$/;
+const REMOTE_BRANCH = /^(?:(?:refs\/)?remotes\/)?([^/]+)(?:\/(?:main|master|HEAD))?$/;
+const UPSTREAM = /^(?:HEAD|main|master)?@\{(?:u|upstream|push)\}$/;
+/** Git's `HEAD@{yesterday}`. */
+const AT_TIME = /^(?:HEAD|main|master)?@\{(.+)\}$/;
 const TAG_PLACE = /^(.+)@\{(\d{1,9})\}$/;
 const STAMP = /^(\d{1,15})\.(\d{1,5})$/;
 const TIME = /^\d{4}-\d\d-\d\d/;
@@ -70,9 +87,11 @@ export async function resolveRevision(
   const { history } = replica;
   const own = OWN.exec(text);
   if (own !== null) return ownRevision(replica, own[1]);
-  if (text === 'HEAD') {
-    const now = ownRevision(replica, undefined);
-    return { ...now, commit: commitBack(replica, now.frontier, 0) };
+  if (text === 'HEAD') return atHead(replica);
+  if (RANGE.test(text)) {
+    throw new WnError('usage', `${text} is a range, and only one revision fits here`, {
+      hint: `to list its commits: wn log ${shellQuoteIfNeeded(text)}`,
+    });
   }
   const [, base, steps] = ANCESTOR.exec(text) ?? [];
   if (base === '@') return ownRevision(replica, '1');
@@ -87,6 +106,9 @@ export async function resolveRevision(
   // A name such as `beta` could also begin the id of a commit that arrives later.
   const tag = tagPlaceNamed(replica, text);
   if (tag !== null) return atTag(replica, tag);
+  // These come after the tags, because a tag may have such a name.
+  const known = await resolveGitName(replica, text, nowMs);
+  if (known !== null) return known;
   if (!isIdPrefix(text)) {
     const hint = isTagName(text) ? `${HINT}; ${TAGS_HINT}` : HINT;
     throw new WnError('usage', `not a revision: ${text}`, { hint });
@@ -100,6 +122,51 @@ export async function resolveRevision(
   throw new WnError('not_found', `no commit here begins with ${text}`, {
     hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
   });
+}
+
+async function resolveGitName(
+  replica: Replica,
+  text: string,
+  nowMs: number,
+): Promise<Revision | null> {
+  const names = replica.config.remotes.map(({ name }) => name);
+  const remote = REMOTE_BRANCH.exec(text)?.[1];
+  if (remote !== undefined && names.includes(remote)) return atRemote(replica, remote);
+  if (BRANCH.test(text)) return atHead(replica);
+  if (UPSTREAM.test(text)) {
+    const upstream = names.includes('origin') ? 'origin' : names[0];
+    if (upstream !== undefined) return atRemote(replica, upstream);
+    throw new WnError('not_found', `${text} means a remote, and this copy has none`, {
+      hint: 'to add one: wn remote add NAME ADDRESS',
+    });
+  }
+  const inBraces = AT_TIME.exec(text)?.[1];
+  const ms = parseGitTime(inBraces ?? text, nowMs);
+  if (ms !== null) return atTime(replica.history, endOf(ms));
+  const time = inBraces === undefined ? null : timeOf(inBraces, nowMs);
+  return time === null ? null : atTime(replica.history, time);
+}
+
+function atHead(replica: Replica): Revision {
+  const now = ownRevision(replica, undefined);
+  return { ...now, commit: commitBack(replica, now.frontier, 0) };
+}
+
+/** What the remote had at the last exchange, as far as this copy has it, too. Asks nobody. */
+async function atRemote(replica: Replica, remote: string): Promise<Revision> {
+  const { history, ports } = replica;
+  const state = await loadRemoteState(ports.storage, remote);
+  if (state === null) {
+    throw new WnError('not_found', `this copy doesn’t know yet what ${remote} has`, {
+      hint: `it knows after the first exchange: wn pull ${remote}`,
+    });
+  }
+  const shared = commonFrontier([frontierNow(history), frontierOfLogHeads(state.have)]);
+  const frontier = new Map(
+    [...shared].filter(([log, seq]) => seq >= (history.log(log)?.firstSeq ?? 0)),
+  );
+  const time = endOf(Date.parse(state.lastOkAt));
+  return { frontier, commit: commitBack(replica, frontier, 0), time, strong: null, remote };
 }
 
 /** Finds a strong commit by the id that `wn log` prints. */
