@@ -49,6 +49,11 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       description:
         'With HOST:DIR as the target: upload this wn to that machine, or update it there.',
     }),
+    fresh: Flags.boolean({
+      exclusive: ['as', 'install'],
+      description:
+        'If the folder is a workspace already: move its history to .wn-former, and merge its files into the new copy.',
+    }),
     as: Flags.string({
       helpValue: 'NAME',
       exclusive: ['serve-command'],
@@ -104,8 +109,9 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       return finish(joined);
     }
     if (dir !== undefined && looksLikeAddress(dir)) {
-      for (const flag of ['without', 'config'] as const) {
-        if (!this.flags[flag]?.length) continue;
+      for (const flag of ['without', 'config', 'fresh'] as const) {
+        const value = this.flags[flag];
+        if (value !== true && !(value && value.length > 0)) continue;
         throw new WnError('usage', `--${flag} is for a copy on this machine`, {
           hint: 'nothing was changed; leave it out, or run wn clone or wn join with it on that machine',
         });
@@ -122,7 +128,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
         hint: 'nothing was changed; add --as NAME or --grant, or leave them out',
       });
     }
-    const options = { dir, serveCommand, grant, limits, settings };
+    const options = { dir, serveCommand, grant, limits, settings, isFresh: this.flags.fresh };
     return finish(await cloneAndGetRight(context, address, options));
   }
 

@@ -1,16 +1,23 @@
 /** Makes a ticket: one line that lets another device join. */
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { defaultFetchAddresses, resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
+import {
+  adviceOnAddresses,
+  defaultFetchAddresses,
+  resolveFetchAddresses,
+} from '../app/rights/fetchAddresses.js';
 import { declareTicketAddresses } from '../app/anchors/declareAddress.js';
 import { pushCommitsForTicket } from '../app/remotes/pushForNewDevice.js';
 import {
   issueTicket,
   revokeTicketIfPrintFails,
   DEFAULT_TICKET_LIFETIME_MS,
+  type IssuedTicket,
 } from '../app/rights/tickets.js';
 import { ENDS_EARLY_SHAPE, grantEndText, type GrantEnd } from '../app/results/grantEnd.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
+import { styleFor } from '../cli/output.js';
+import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { showId } from '../core/model/ids.js';
 
 const TICKET = 'the right that the ticket gives';
@@ -49,7 +56,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
       helpValue: 'ADDRESS',
       description:
         'Address at which others can fetch the workspace, or the name of a remote. Default: the ' +
-        'anchors and storages, or else this folder.',
+        'anchors and storages, or else the first SSH remote, or else this folder.',
     }),
     out: Flags.string({
       helpValue: 'FILE',
@@ -85,26 +92,57 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     const undeclared = isDue
       ? await declareTicketAddresses(this.context, repository, issued.addresses)
       : [];
-    const warnings = [...issued.warnings, ...unreached, ...undeclared];
+    const advice = via === undefined ? adviceOnAddresses(repository, issued.addresses) : [];
+    const warnings = [...issued.warnings, ...advice, ...unreached, ...undeclared];
     await this.notices(warnings);
+    if (styleFor(this.context).isPlain && !this.context.json && !this.context.quiet)
+      return resultOf(issued, file, warnings);
     // Scripts read the ticket from standard output.
     if (file === null) await this.notice(grantEndText(TICKET, issued));
-    return {
-      ticket: file === null ? issued.ticket : null,
-      cap: showId(issued.cap),
-      addresses: issued.addresses,
-      file,
-      expires: issued.expires,
-      ...(issued.endsEarly && { endsEarly: issued.endsEarly }),
-      warnings,
-    };
+    return resultOf(issued, file, warnings);
   }
 
   protected render(result: InviteResult, out: TextOutput): void {
-    if (result.ticket !== null) out.line(result.ticket);
+    if (out.style.isPlain && !this.context.quiet) this.renderScreen(result, out);
+    else if (result.ticket !== null) out.line(result.ticket);
     else if (!this.context.quiet) {
       out.line`ticket written to ${result.file ?? ''}`;
       out.line(grantEndText(TICKET, result, out.style.exactTime));
     }
   }
+
+  private renderScreen(result: InviteResult, out: TextOutput): void {
+    const { style } = out;
+    const { ticket, file, expires, endsEarly } = result;
+    const { act, path, out: typedFile = '' } = this.flags;
+    const terms = `${act}${path === undefined ? '' : ` in ${path}`}`;
+    const end = expires === null ? 'It never ends.' : `That right ends ${style.when(expires)}.`;
+    const made =
+      file === null ? 'This ticket is a secret' : `Wrote a secret ticket to ${typedFile}`;
+    out.prose`${made}. Anybody who has it may join and ${terms}. ${end}`;
+    if (endsEarly) out.prose(grantEndText('That right', result, style.exactTime));
+    if (ticket !== null) out.line(ticket);
+    if (file === null) out.nextStep('On the other device, run this and paste it', 'wn join');
+    else
+      out.nextStep(
+        'Copy it to the other device, and run there',
+        `wn join ${shellQuoteIfNeeded(basename(file))}`,
+      );
+  }
+}
+
+function resultOf(
+  issued: IssuedTicket,
+  file: string | null,
+  warnings: readonly string[],
+): InviteResult {
+  return {
+    ticket: file === null ? issued.ticket : null,
+    cap: showId(issued.cap),
+    addresses: issued.addresses,
+    file,
+    expires: issued.expires,
+    ...(issued.endsEarly && { endsEarly: issued.endsEarly }),
+    warnings,
+  };
 }

@@ -81,7 +81,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     fresh: Flags.boolean({
       description:
         'With a ticket: move this copy’s history to .wn-former, and fetch the workspace again. Your files ' +
-        'and settings stay. If this copy is the only voter, run wn anchors recover afterwards.',
+        'and settings stay. If you name the folder, it may be of another workspace. If this copy is the only voter, run wn anchors recover afterwards.',
     }),
     ...newCopyFlags,
     ...meetingFlags,

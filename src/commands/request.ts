@@ -1,15 +1,7 @@
 /** Prints a request for a right, which a member can grant with `wn cap grant`. */
 import { WnCommand, type TextOutput } from '../cli/command.js';
-import { deviceKey } from '../app/workspace/repository.js';
-import { encodeCapRequest } from '../caps/request.js';
-import { toHex } from '../core/bytes.js';
-import { showDevice } from '../core/model/ids.js';
-
-interface RequestResult {
-  readonly request: string;
-  readonly device: string;
-  readonly name: string;
-}
+import { styleFor } from '../cli/output.js';
+import { requestRight, type RequestResult } from '../app/members/request.js';
 
 export default class RequestCommand extends WnCommand<typeof RequestCommand, RequestResult> {
   static override readonly summary = 'Ask to join a workspace, or for more rights';
@@ -17,23 +9,32 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
   static override readonly description =
     'Prints a line with the public key and the name of this device. Send the line to a member who ' +
     'may invite others. That member runs wn cap grant LINE, which prints what to run here next.\n\n' +
+    'In a copy whose right has expired, wn also prints the command that renews it.\n\n' +
     'The line is no secret, because only this device can use the answer. wn itself sends nothing.';
   static override readonly examples = [
     'wn request',
     'wn request | ssh desk wn -C notes cap grant -',
   ];
-  static override readonly result = '{request, device, name}';
+  static override readonly result = '{request, device, name, renewal?}';
 
   protected async execute(): Promise<RequestResult> {
-    const { publicKey, name } = await deviceKey(this.context);
-    const device = toHex(publicKey);
+    const result = await requestRight(this.context);
+    const { renewal } = result;
+    if (styleFor(this.context).isPlain && !this.context.json) return result;
     await this.notice(
-      'send this line to a member who may invite others; that member runs: wn cap grant LINE',
+      renewal === undefined
+        ? 'send this line to a member who may invite others; that member runs: wn cap grant LINE'
+        : `your right has expired; a member who may invite others renews it with: ${renewal}; afterwards, run here: wn sync`,
     );
-    return { request: encodeCapRequest({ device, name }), device: showDevice(device), name };
+    return result;
   }
 
-  protected render({ request }: RequestResult, out: TextOutput): void {
-    out.line(request);
+  protected render({ request, renewal }: RequestResult, out: TextOutput): void {
+    if (!out.style.isPlain) return out.line(request);
+    if (renewal !== undefined)
+      out.line('Your access has ended. Your files and edits are safe here.');
+    out.nextStep('Ask a member who may invite others to run', renewal ?? `wn cap grant ${request}`);
+    if (renewal === undefined) out.line('That command prints what to run here next.');
+    else out.nextStep('Afterwards, run here', 'wn sync');
   }
 }

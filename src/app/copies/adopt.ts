@@ -2,7 +2,7 @@
  * Makes copies of a workspace that exists elsewhere: `wn join` with a ticket, `wn clone` for a
  * device that is already a member.
  */
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { decodeTicket, isInvitation, redeemTicket, type Ticket } from '../../caps/ticket.js';
@@ -40,7 +40,7 @@ import {
   isNonEmptyFolder,
   prepareLocation,
 } from './create.js';
-import type { Context } from '../workspace/context.js';
+import { notice, type Context } from '../workspace/context.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import { memberResult } from '../members/list.js';
 import { ownMember } from '../members/names.js';
@@ -48,7 +48,11 @@ import { checkDeviceName } from '../rights/devices.js';
 import type { OpenedConnection } from '../remotes/exchangeContext.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
-import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
+import {
+  findRepositoryOrNull,
+  repositoryLocationAt,
+  type RepositoryLocation,
+} from '../workspace/location.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import { findWorkspaceInStorage, type WorkspaceInStorage } from './stored.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
@@ -82,6 +86,7 @@ import { asInvited, checkNoRunner, enrolDevice } from './joinAsMember.js';
 import { isJoinUnfinished, noteJoinBegun, noteJoinFinished } from './unfinishedJoin.js';
 import { needsTakeOver, syncWithSources, takeOverCopy } from './takeOver.js';
 import { withDataSetAside } from './setDataAside.js';
+import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
 
 export interface JoinOrCloneOptions {
   /**
@@ -111,15 +116,34 @@ export async function joinWorkspace(
   if (options.runnerName !== undefined) checkDeviceName(options.runnerName);
   const ticket = decodeTicket(ticketText, context.clock.wallMs());
   checkNoRunner(ticket, options.runnerName);
-  const copy = await findExistingCopy(context, ticket, options.dir, safeFolderName(ticket.name));
-  if (options.isFresh === true && copy !== null) {
+  const { dir, isFresh = false } = options;
+  const folder = safeFolderName(ticket.name);
+  const copy = await findExistingCopy(context, ticket, dir, folder, isFresh && dir !== undefined);
+  if (isFresh && copy !== null) {
     return withDataSetAside(context, copy, (former) => {
       const settings = { ...former, ...options.settings };
       return joinWorkspace(context, ticketText, { ...options, dir: copy.root, settings });
     });
   }
   const join = () => joinWith(context, ticket, copy, options);
-  return isInvitation(ticket) ? asInvited(context, copy, join) : join();
+  const joined = await (isInvitation(ticket) ? asInvited(context, copy, join) : join());
+  if (copy === null && dir === undefined) await warnIfNested(context, joined.path, null);
+  return joined;
+}
+
+/** A user who names no folder may have expected the workspace around it to join. */
+export async function warnIfNested(
+  context: Context,
+  path: string,
+  source: readonly string[] | null,
+): Promise<void> {
+  const around = findRepositoryOrNull(dirname(path), {});
+  if (around === null) return;
+  const hint = mergeIntoOtherHint(around.root, source);
+  await notice(
+    context,
+    `warning: the new copy is inside the workspace ${around.root}, and doesn’t sync with it; if you meant them to be one, delete the new copy; ${hint}`,
+  );
 }
 
 async function joinWith(
@@ -300,7 +324,7 @@ export function originRemote(
 export function targetFolder(context: Context, dir: string | undefined, byDefault: string): string {
   const root = resolve(context.cwd, dir ?? byDefault);
   // Fails before another device grants a right. A user may be repeating a clone that was killed.
-  const advice = `name another folder, or finish a clone that was stopped there: wn -C ${shellQuoteIfNeeded(root)} pull`;
+  const advice = `name another folder, or finish a clone that was stopped there: wn -C ${shellQuoteIfNeeded(root)} pull; if it is another workspace, add --fresh to merge its files into this one`;
   checkLocation(root, isNonEmptyFolder(root), advice);
   if (dir === undefined)
     checkEmpty(

@@ -35,6 +35,7 @@ import { loadStorageState, saveStorageState } from '../../sync/storage/memory.js
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { loadMissingKeySince } from '../remotes/remotes.js';
 import { findWorkspaceInStorage } from './stored.js';
+import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
 import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
 
 export interface RightSummary {
@@ -81,20 +82,21 @@ export interface MembershipRenewalResult extends Omit<JoinResult, 'expires'>, Ri
 /**
  * Finds an existing copy of the ticket's workspace: in `dir` if that is given. Otherwise looks at
  * or above the current folder, then in the subfolder `name`. Throws `exists` if another workspace
- * is there.
+ * is there, unless that is to be replaced.
  */
 export async function findExistingCopy(
   context: Context,
   { ws }: Pick<Ticket, 'ws'>,
   dir: string | undefined,
   name: string,
+  replacesOther = false,
 ): Promise<RepositoryLocation | null> {
   const around = dir === undefined ? findRepositoryOrNull(context.cwd, context.env) : null;
   if (around !== null && (await workspaceAt(context, around)) === ws) return around;
   const there = repositoryLocationAt(resolve(context.cwd, dir ?? name));
-  if (there === null || (await workspaceAt(context, there)) === ws) return there;
+  if (there === null || replacesOther || (await workspaceAt(context, there)) === ws) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
-    hint: 'nothing was changed; to make a copy of your own, name a new folder: wn join TICKET DIR',
+    hint: `nothing was changed; to make a copy of your own, name a new folder: wn join TICKET DIR; ${mergeIntoOtherHint(there.root, null)}`,
   });
 }
 

@@ -7,6 +7,7 @@ import { memberOfDevice } from '../../repo/rights/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
 import { widestCapOf } from '../results/capabilities.js';
+import { mergeIntoOtherHint } from './twoWorkspaces.js';
 import { parseAddressOfKind } from './connect/address.js';
 import { newAnchorHintSuffix } from './advice.js';
 
@@ -28,11 +29,18 @@ export function isDeviceRefused(error: WnError): boolean {
  * Returns other errors as they are.
  */
 export function explainDenial(
-  { replica }: Repository,
+  repository: Repository,
   remote: Remote,
   error: WnError | null,
 ): WnError | null {
   if (error?.code !== 'denied') return error;
+  const { replica, location } = repository;
+  if (isDeviceRefused(error) && holdsOtherWorkspace(repository, remote)) {
+    return new WnError('denied', `${remote.url} holds another workspace`, {
+      hint: `nothing was exchanged; ${mergeIntoOtherHint(location.root, [remote.url, '--grant'])}`,
+      details: error.details,
+    });
+  }
   if (isRefusedByRemote(error)) {
     const { message, details } = error;
     const own = isDeviceRefused(error) ? memberOfDevice(replica.authority, replica.device) : null;
@@ -48,6 +56,21 @@ export function explainDenial(
     remote,
     lastDeviceAtRemote(replica.ports.storage, remote.name),
     error,
+  );
+}
+
+/**
+ * A host doesn't say why it refuses. But each copy of a workspace without a list of members admits
+ * the founder, so a host that has never done so has another workspace.
+ */
+function holdsOtherWorkspace({ replica, location }: Repository, { name, url }: Remote): boolean {
+  const { authority, author, device, ports } = replica;
+  return (
+    authority.genesis()?.creator === device &&
+    authority.roster.head === null &&
+    author.held.length > 0 &&
+    lastDeviceAtRemote(ports.storage, name) === null &&
+    parseAddressOfKind('ssh', url, location.root) !== null
   );
 }
 

@@ -114,7 +114,7 @@ export function whyInvalidText(why = ''): string {
 const WRITER = ['create', 'delete', 'read', 'write'];
 
 /** Uses the words of `--act`, where `write` includes `read`, `create` and `delete`. */
-function actsText(act: readonly string[]): string {
+export function actsText(act: readonly string[]): string {
   if (act.length === countRights(ALL_RIGHTS)) return 'everything';
   const isWriter = WRITER.every((right) => act.includes(right));
   const rest = isWriter ? act.filter((right) => !WRITER.includes(right)) : act;

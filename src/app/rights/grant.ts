@@ -5,15 +5,18 @@
  */
 import { delegateCap } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
+import { DENY_MESSAGES } from '../../caps/reasons.js';
 import type { CapRequest } from '../../caps/request.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Replica } from '../../repo/replica.js';
 import { grantWarnings } from './tickets.js';
 import { IMPORT_KEY_HINT, type DeviceKeyArgument } from '../workspace/deviceArgument.js';
 import type { Repository } from '../workspace/repository.js';
-import { rightResult, type RightResult } from '../results/capabilities.js';
+import { actsText, rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
+import { firstFew } from '../results/counted.js';
 import type { GrantEnd } from '../results/grantEnd.js';
 import { planDelegation, type DelegationOptions } from './delegation.js';
 
@@ -48,6 +51,7 @@ export async function grantRequestedRights(
     });
   }
   const { terms } = planDelegation(replica, options);
+  const former = expiredRightFlags(replica, request.device);
   const granted = await grantToDevice(repository, request, options);
   const isNew = replica.authority.deviceOf(request.device).name === null;
   const addresses = options.via.length > 0 ? options.via : [location.root];
@@ -60,8 +64,45 @@ export async function grantRequestedRights(
     addresses,
     // A known device has a copy already, so it only needs to sync.
     next: isNew ? `wn clone ${shellQuoteIfNeeded(addresses[0] ?? '')}` : 'wn sync',
-    warnings: isNew ? warnings : [],
+    warnings: isNew ? warnings : otherTermsWarning(granted, former),
   };
+}
+
+/** A renewal with the default terms could take a right away, or open more folders than before. */
+function otherTermsWarning(granted: DeviceGrant, former: readonly string[] | null): string[] {
+  if (former === null || former.join(' ') === flagsOfRight(granted).join(' ')) return [];
+  const again = ['wn cap grant', granted.device, ...former].join(' ');
+  return [
+    `the expired right of ${granted.deviceName} had other terms; to renew those instead: wn cap revoke ${granted.cap.slice(0, 10)}, then: ${again}`,
+  ];
+}
+
+/** The flags of `wn cap grant` for the device's last right, if that has expired. Else null. */
+export function expiredRightFlags(replica: Replica, device: DeviceId): readonly string[] | null {
+  const last = widestCapOf(replica, device);
+  const right = last && rightResult(replica, last);
+  return right?.why === DENY_MESSAGES.expired ? flagsOfRight(right) : null;
+}
+
+function flagsOfRight({ act, path }: RightResult): readonly string[] {
+  const acts = actsText(act);
+  return [
+    ...(acts === 'write' ? [] : ['--act', acts === 'everything' ? act.join(',') : acts]),
+    ...(path ? ['--path', shellQuoteIfNeeded(path)] : []),
+  ];
+}
+
+/** What is left to do after a grant with the default addresses. */
+export function adviceAfterGrant(
+  { replica, location }: Repository,
+  { addresses, next }: GrantResult,
+): readonly string[] {
+  const names = replica.config.remotes.map(({ name }) => name);
+  if (names.length === 0) return [];
+  if (addresses[0] === location.root)
+    return [`if that device syncs through ${firstFew(names)}, first send the right there: wn sync`];
+  // This copy doesn't know a device that has joined since its last sync.
+  return next === 'wn sync' ? [] : ['if that device has a copy already, it only runs: wn sync'];
 }
 
 /** Commits a capability for a device's own key. Throws `denied`. */

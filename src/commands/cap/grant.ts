@@ -2,9 +2,13 @@
 import { pushCommitsForTicket } from '../../app/remotes/pushForNewDevice.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { readDeviceKeyArgument } from '../../app/workspace/deviceArgument.js';
-import { resolveFetchAddresses } from '../../app/rights/fetchAddresses.js';
+import { defaultFetchAddresses, resolveFetchAddresses } from '../../app/rights/fetchAddresses.js';
 import { rightText } from '../../app/results/capabilities.js';
-import { grantRequestedRights, type GrantResult } from '../../app/rights/grant.js';
+import {
+  grantRequestedRights,
+  adviceAfterGrant,
+  type GrantResult,
+} from '../../app/rights/grant.js';
 import { ENDS_EARLY_SHAPE, grantEndText } from '../../app/results/grantEnd.js';
 import { rightFlags } from '../../cli/options/rightFlags.js';
 import { DEFAULT_TICKET_LIFETIME_MS } from '../../app/rights/tickets.js';
@@ -18,8 +22,8 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
     'A request is no secret, unlike a ticket: only the device that made it gets the right. The ' +
     'device keeps its other rights.\n\n' +
     'An Ed25519 key of SSH works in place of a request; see wn help id.\n\n' +
-    'The device receives the right from the copy at the address. If that isn’t this folder, run ' +
-    'wn sync here first.\n\n' +
+    'wn pushes your commits with the right to the addresses, where the device receives it. If the ' +
+    'device’s earlier right has expired and was another one, wn says how to grant that again.\n\n' +
     'The right write includes read, create and delete. Name others as well, as in --act ' +
     'write,strong.';
   static override readonly args = {
@@ -38,7 +42,8 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
     via: Flags.string({
       multiple: true,
       helpValue: 'ADDRESS',
-      description: 'Address at which that device can fetch the workspace, or the name of a remote.',
+      description:
+        'Address at which that device can fetch the workspace, or the name of a remote. Default: as in wn invite.',
     }),
   };
   static override readonly examples = [
@@ -51,7 +56,8 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
   protected async execute(): Promise<GrantResult> {
     const request = await readDeviceKeyArgument(this.context, this.args.request);
     const repository = await this.repository();
-    const { act, path, expires, via } = this.flags;
+    const { act, path, expires } = this.flags;
+    const via = this.flags.via ?? (await defaultFetchAddresses(repository));
     const granted = await grantRequestedRights(repository, request, {
       act,
       path: path === undefined ? null : repository.path(path),
@@ -59,7 +65,8 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
       via: resolveFetchAddresses(via, repository.replica, this.context.cwd),
     });
     const unreached = await pushCommitsForTicket(this.context, repository, granted.addresses);
-    const warnings = [...granted.warnings, ...unreached];
+    const advice = this.flags.via === undefined ? adviceAfterGrant(repository, granted) : [];
+    const warnings = [...granted.warnings, ...unreached, ...advice];
     await this.notices(warnings);
     return { ...granted, warnings };
   }

@@ -95,6 +95,31 @@ describe('one SSH server with only Node.js', function () {
     assert.equal(read(lap.root, 'a.md'), 'one\n');
   });
 
+  it('is where a plain ticket leads, and where its right is renewed', async () => {
+    const [ben, ticket] = [device('ben'), join(folder, 'ticket')];
+    await desk.json(['invite', '--act', 'read', '--out', ticket]);
+    await ben.json(['join', ticket, '.']);
+    assert.equal(read(ben.root, 'a.md'), 'one\n');
+    const { result } = await ben.json(['request']);
+    await desk.json(['cap', 'grant', String(result?.['request'])]);
+    ben.write('b.md', 'ben\n');
+    await ben.json(['sync', '-m', 'mine']);
+    assert.equal(read(home, 'notes/b.md'), 'ben\n');
+  });
+
+  it('takes in a folder that wn init has made a second workspace', async () => {
+    const second = device('second');
+    second.write('own.md', 'mine\n');
+    await second.json(['init']);
+    await second.json(['commit', '-m', 'import']);
+    await second.json(['remote', 'add', 'origin', url]);
+    const text = await second.refuses(['pull'], 12, 'denied');
+    assert.match(text, /holds another workspace/);
+    await second.json(hinted(text, /wn (clone .* --fresh)/));
+    await second.json(['sync', '-m', 'mine']);
+    assert.deepEqual([read(home, 'notes/own.md'), read(second.root, 'a.md')], ['mine\n', 'one\n']);
+  });
+
   it('decides after the command that the error names, and keeps claims', async () => {
     await desk.json(['claim', 'a.md', '--for', '1h']);
     let text = '';

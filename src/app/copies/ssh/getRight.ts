@@ -1,4 +1,5 @@
 /** `wn clone HOST:DIR` on a new device: gets a right through the SSH login, then makes the copy. */
+import { resolve } from 'node:path';
 import { encodeCapRequest } from '../../../caps/request.js';
 import { toHex } from '../../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
@@ -6,15 +7,18 @@ import { defaultFolderName, parseAddressOfKind } from '../../remotes/connect/add
 import { isRefusedByRemote } from '../../remotes/refusals.js';
 import type { DeviceGrant, GrantResult } from '../../rights/grant.js';
 import type { Context } from '../../workspace/context.js';
+import { repositoryLocationAt } from '../../workspace/location.js';
 import { deviceKey } from '../../workspace/repository.js';
 import {
   cloneWorkspace,
   originRemote,
   safeFolderName,
   targetFolder,
+  warnIfNested,
   type JoinOrCloneOptions,
 } from '../adopt.js';
 import type { JoinResult } from '../renewal.js';
+import { withDataSetAside } from '../setDataAside.js';
 import { runOnHost, type SshLogin } from './runOnHost.js';
 
 /** The values of `--act`, `--path` and `--for`. */
@@ -40,6 +44,29 @@ const DEFAULT_ACTS = ['write,strong,delegate', 'write,delegate', 'read,delegate'
 
 /** Like `cloneWorkspace`, but offers to get a right if a host refuses this device. */
 export async function cloneAndGetRight(
+  context: Context,
+  source: string,
+  options: CloneOptions,
+): Promise<CloneResult> {
+  const { dir, isFresh = false, grant } = options;
+  if (isFresh && dir === undefined) {
+    throw new WnError('usage', '--fresh needs the folder whose history it replaces', {
+      hint: 'nothing was changed; name the folder after the address, or . for this one',
+    });
+  }
+  const former = isFresh ? repositoryLocationAt(resolve(context.cwd, dir ?? '.')) : null;
+  if (former !== null) {
+    return withDataSetAside(context, former, (kept) =>
+      cloneWithRight(context, source, { ...options, settings: { ...kept, ...options.settings } }),
+    );
+  }
+  const cloned = await cloneWithRight(context, source, options);
+  if (dir === undefined)
+    await warnIfNested(context, cloned.path, [source, ...(grant ? ['--grant'] : [])]);
+  return cloned;
+}
+
+async function cloneWithRight(
   context: Context,
   source: string,
   options: CloneOptions,
@@ -81,6 +108,8 @@ async function requestRight(
   const request = encodeCapRequest({ device: toHex(publicKey), name });
   const args = [
     ...['-C', login.address.path, 'cap', 'grant', request, `--expires=${Math.ceil(forMs / 1000)}s`],
+    // The new device fetches from that copy, so the host needn't push to its own remotes.
+    '--via=.',
     ...(path === undefined ? [] : [`--path=${path}`]),
   ];
   const acts = act === undefined ? DEFAULT_ACTS : [act];

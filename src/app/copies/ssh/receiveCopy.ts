@@ -41,7 +41,7 @@ export async function receiveCopy(
     const { ws, device } = repository.replica;
     if (ws !== options.workspace) {
       throw new WnError('exists', `${root} holds another workspace`, {
-        hint: 'nothing was changed; name another folder',
+        hint: 'nothing was changed; name another folder, or merge your files into that workspace: wn clone HOST:DIR . --grant --fresh',
       });
     }
     const request = encodeCapRequest({ device, name: (await deviceKey(context, location)).name });
