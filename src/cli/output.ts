@@ -6,7 +6,7 @@
 import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerminal.js';
 import { shortTime } from '../app/results/authorship.js';
 import { localTimeText, relativeTimeText } from '../core/text/localTime.js';
-import { wrapMessage } from '../core/text/wrapMessage.js';
+import { visibleWidth, wrapMessage } from '../core/text/wrapMessage.js';
 import type { CommandContext } from './context.js';
 
 /** Text that is already escaped and coloured. */
@@ -148,6 +148,28 @@ export class TextOutput {
           : cell.text + ' '.repeat((widths[column] ?? 0) - cell.width),
       );
       this.#chunks.push(padded.join('  ').trimEnd(), '\n');
+    }
+  }
+
+  /**
+   * As `table`, for a window that may be too narrow. Drops up to `optionalColumns` from the right
+   * until the rows fit, and then breaks the text of the last column.
+   */
+  fittedTable(rows: readonly (readonly OutputCell[])[], optionalColumns = 0): void {
+    const { columns } = this.style;
+    if (columns === Infinity) return this.table(rows);
+    const whole = new TextOutput(this.style);
+    whole.table(rows);
+    const lines = String(whole.content()).split('\n').slice(0, -1);
+    if (optionalColumns > 0 && lines.some((line) => visibleWidth(line) > columns)) {
+      return this.fittedTable(
+        rows.map((row) => row.slice(0, -1)),
+        optionalColumns - 1,
+      );
+    }
+    for (const [at, line] of lines.entries()) {
+      const start = visibleWidth(line) - styled(rows[at]!.at(-1)).width;
+      this.#chunks.push(wrapMessage(line, columns, start < columns / 2 ? start : 2), '\n');
     }
   }
 

@@ -4,6 +4,7 @@
  */
 import type { OutputSink } from '../app/workspace/context.js';
 import { interruptedError } from '../app/workspace/failure.js';
+import { sizeText } from '../app/results/inWords.js';
 import type { Clock } from '../core/ports.js';
 import type { ProgressPort } from '../core/progress.js';
 import {
@@ -21,6 +22,7 @@ const STALE_MS = 1_000;
 const LAST_WORK_MS = 500;
 const NEW_COPY_GARBAGE_BYTES = 32_000_000;
 const IMPORT_FILES_MIN = 2_000;
+const LONG_TRANSFER_BYTES = 200_000;
 const BAR_CHARS = 24;
 const CLEAR_LINE = '\r\u001b[2K';
 
@@ -46,11 +48,19 @@ export class CommandProgress implements ProgressPort {
   ) {}
 
   show(label: string, done: number, total?: number): void {
+    if (this.terminal !== null) this.#draw(() => `${label} ${progressText(done, total)}`);
+  }
+
+  showBytes(label: string, bytes: number): void {
+    if (bytes >= LONG_TRANSFER_BYTES) this.#draw(() => `${label} ${sizeText(bytes)}`);
+  }
+
+  #draw(line: () => string): void {
     if (this.terminal === null) return;
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
-    this.#write(`${label} ${progressText(done, total)}`.slice(0, this.terminal.columns - 1));
+    this.#write(line().slice(0, this.terminal.columns - 1));
     this.#cancelTimer?.();
     this.#cancelTimer = this.clock.after(STALE_MS, () => this.clear());
   }

@@ -2,6 +2,7 @@
 import { backUp, type BackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
+import { sizeText } from '../app/results/inWords.js';
 import { renderOldVersionsLeftOut } from '../cli/render/oldVersions.js';
 
 export default class Backup extends WnCommand<typeof Backup, BackupResult> {
@@ -31,9 +32,13 @@ export default class Backup extends WnCommand<typeof Backup, BackupResult> {
 
   protected render(result: BackupResult, out: TextOutput): void {
     const { file, bytes, commits, missing } = result;
-    out.line`${file}: ${countWithNoun(commits, 'commit')}, ${countWithNoun(bytes, 'byte')}`;
+    const count = countWithNoun(commits, 'commit');
+    if (out.style.isPlain)
+      out.prose`Saved ${count} (${sizeText(bytes)}) to ${out.style.folder(file)}.`;
+    else out.line`${file}: ${count}, ${countWithNoun(bytes, 'byte')}`;
     renderOldVersionsLeftOut(result, out);
-    if (missing === 0) return;
-    out.line`${out.style.yellow('!')} ${countWithNoun(missing, 'chunk')} of files are missing here and in the backup`;
+    if (missing > 0)
+      out.prose`${out.style.yellow('!')} ${countWithNoun(missing, 'chunk')} of files are missing here and in the backup`;
+    if (out.style.isPlain) out.nextStep('To bring it back', 'wn restore-backup FILE DIR');
   }
 }

@@ -1,4 +1,5 @@
 /** Claims a task for one owner at a time. */
+import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { basename } from 'node:path';
 import {
   Args,
@@ -140,12 +141,19 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     });
   }
 
-  protected render({ path, token, fields = {}, body }: ShownClaim, out: TextOutput): void {
+  protected render({ path, token, until, fields = {}, body }: ShownClaim, out: TextOutput): void {
     if (this.trailing.length > 0) return; // the user only wants the command's own output
-    out.line`${out.style.bold(path)} token ${token}`;
+    const { style } = out;
+    const shown = style.path(path);
+    if (style.isPlain)
+      out.prose`Claimed ${style.bold(shown)} with token ${token}. The claim ends ${style.when(until)}.`;
+    else out.line`${style.bold(shown)} token ${token}`;
     renderFields(fields, out);
-    if (body == null) return;
-    out.line();
-    out.block(body);
+    if (body != null) {
+      out.line();
+      out.block(body);
+    }
+    if (style.isPlain)
+      out.nextStep('When you are done', `wn release ${pathAsShellArgument(shown)}`);
   }
 }

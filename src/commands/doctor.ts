@@ -54,11 +54,20 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   }
 
   protected render({ findings }: DoctorResult, out: TextOutput): void {
-    const isQuiet = this.context.quiet;
-    renderFindingTable(
-      findings.filter(({ level }) => level !== 'ok' || !isQuiet),
-      out,
-      this.flags.all,
-    );
+    const { all } = this.flags;
+    const { quiet } = this.context;
+    const isBrief = out.style.isPlain && !all;
+    const bad = findings.filter(({ level }) => level !== 'ok');
+    // After a problem, the error's line has the numbers.
+    if (isBrief && !quiet && bad.every(({ level }) => level === 'warning'))
+      out.line(
+        bad.length === 0
+          ? 'All is well.'
+          : `No problem, but ${countWithNoun(bad.length, 'warning')}.`,
+      );
+    renderFindingTable(isBrief || quiet ? bad : findings, out, all);
+    const passed = new Set(findings.map(({ check }) => check));
+    for (const { check } of bad) passed.delete(check);
+    if (isBrief && !quiet && passed.size > 0) out.prose`Passed: ${[...passed].join(', ')}.`;
   }
 }

@@ -32,7 +32,9 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
 
   protected render({ paths, left }: DownResult, out: TextOutput): void {
     if (paths.length === 0) out.line('nothing to stop: wn up doesn’t run here');
-    for (const path of paths) out.line`${path} no longer syncs in the background`;
-    if (left.length > 0) out.line`still up: ${left.join(', ')}`;
+    for (const path of paths)
+      out.prose`${out.style.folder(path)} no longer syncs in the background`;
+    if (left.length > 0) out.prose`still up: ${left.map(out.style.folder).join(', ')}`;
+    if (out.style.isPlain && paths.length > 0) out.nextStep('To start again', 'wn up');
   }
 }

@@ -131,17 +131,17 @@ export default class List extends WnCommand<typeof List, ListResult> {
 
   protected render({ items, total, next }: ListResult, out: TextOutput): void {
     const { style } = out;
-    out.table(
+    out.fittedTable(
       items.map(({ path, fields, claim, deletedAt }) => {
-        const row = [path, style.dim(fieldsText(fields))];
-        if (deletedAt !== undefined) return [`deleted ${style.time(deletedAt)}`, ...row];
+        const row = [style.path(path), style.dim(fieldsText(fields))];
+        if (deletedAt !== undefined) return [`deleted ${style.when(deletedAt)}`, ...row];
         if (claim === undefined) return row;
         return [...row, `claimed by ${deviceNameOrShortKey(claim.owner, claim.ownerName)}`];
       }),
     );
     for (const { path, body } of items) {
       if (body == null) continue;
-      out.line`${style.bold(path)}`;
+      out.line`${style.bold(style.path(path))}`;
       out.block(body);
     }
     if (items.length === 0) out.line('nothing found');

@@ -139,13 +139,13 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
   protected render(joined: PairedDevice, out: TextOutput): void {
     const name = out.style.bold(joined.deviceName);
     if (joined.fetched)
-      out.line`${name} joined${joined.member === undefined ? '' : ` as a device of ${joined.member}`}, with the right ${rightText(joined, out.style.time)}`;
+      out.prose`${name} joined${joined.member === undefined ? '' : ` as a device of ${joined.member}`}, with the right ${rightText(joined, out.style.time)}`;
     else {
-      out.line`${name} has the right ${rightText(joined, out.style.time)}, but didn’t fetch the whole workspace`;
+      out.prose`${name} has the right ${rightText(joined, out.style.time)}, but didn’t fetch the whole workspace`;
       out.line('see what wn join printed there; for new words, run wn pair again');
     }
-    if (joined.endsEarly) out.line(grantEndText('that right', joined, out.style.exactTime));
-    out.line`if that isn’t your device: wn device revoke ${joined.device}`;
+    if (joined.endsEarly) out.prose(grantEndText('that right', joined, out.style.exactTime));
+    out.prose`if that isn’t your device: wn device revoke ${joined.device}`;
   }
 }
 

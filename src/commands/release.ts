@@ -76,6 +76,7 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
   }
 
   protected render({ path, token }: ReleaseResult, out: TextOutput): void {
-    out.line`released ${path}, token ${token}`;
+    if (out.style.isPlain) out.prose`Released ${out.style.path(path)}. Others can claim it now.`;
+    else out.line`released ${path}, token ${token}`;
   }
 }

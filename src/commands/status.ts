@@ -19,6 +19,14 @@ import { styleFor } from '../cli/output.js';
 import { renderBackground } from '../cli/render/background.js';
 import { renderOverriddenChanges, renderUnsyncedPaths } from '../cli/render/committed.js';
 import { renderFindingLines } from '../cli/render/findings.js';
+import {
+  otherFindings,
+  renderEndedAccess,
+  renderNextSteps,
+  renderRemoteSummary,
+  type EndedAccess,
+} from '../cli/render/statusScreen.js';
+import { accessEndOf } from '../app/rights/accessEnd.js';
 import { showId } from '../core/model/ids.js';
 import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
 import { baseName, joinPath, parentPath, matchesPathFilter } from '../tree/paths/names.js';
@@ -83,6 +91,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   static override readonly result =
     '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, nearby?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
+  #endedAccess: EndedAccess | null = null;
+
   protected async execute(): Promise<Outcome<StatusResult>> {
     const repository = await this.repository();
     const { replica } = repository;
@@ -98,6 +108,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
         matchesPathFilter(folder, under) ||
         under?.some((path) => matchesPathFilter(path, [folder])),
     );
+    const end = accessEndOf(replica);
+    this.#endedAccess = end && { ...end, name: replica.config.name };
     const follows = repository.work.followed.name;
     const result = {
       ...files,
@@ -124,27 +136,36 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   protected render(result: StatusResult, out: TextOutput): void {
     const { style } = out;
     const nowMs = this.context.clock.wallMs();
-    if (result.clean) out.line('nothing changed since the last commit');
+    const ended = style.isPlain ? this.#endedAccess : null;
+    if (ended !== null) renderEndedAccess(ended, out);
+    if (!style.isPlain) {
+      if (result.clean) out.line('nothing changed since the last commit');
+    } else if (!result.clean) out.line('Not committed:');
+    else if (ended === null) out.line('Nothing changed since the last commit.');
     for (const [{ path, change, from }, inside] of byFolder(result.changes)) {
       const mark = style[change === 'deleted' ? 'red' : 'green'](MARKS[change]);
-      const what = from === undefined ? path : `${from} → ${path}`;
-      out.line`${mark} ${what}${inside === 0 ? '' : style.dim(`  with ${inside} in it`)}`;
+      const what = (from === undefined ? [path] : [from, path]).map(style.path).join(' → ');
+      out.line`${style.isPlain ? '  ' : ''}${mark} ${what}${inside === 0 ? '' : style.dim(`  with ${inside} in it`)}`;
     }
     renderIgnored(result, out);
     if (result.without)
-      out.line`this copy leaves out ${result.without.join(', ')}; see: wn config ${WITHOUT}`;
+      out.prose`this copy leaves out ${result.without.join(', ')}; see: wn config ${WITHOUT}`;
     if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}`;
     renderOverriddenChanges(result.overridden, out);
     const { all, device } = this.flags;
-    renderFindingsAndRemotes(result, nowMs, out, all);
+    if (style.isPlain) {
+      renderFindingLines(otherFindings(result, ended), out, all);
+      if (ended === null) renderRemoteSummary(result, out);
+    } else renderFindingsAndRemotes(result, nowMs, out, all);
     if (device !== undefined && result.devices.length === 0)
-      out.line`wn up has met no device that matches ${device}; to search all members: wn device list NAME`;
-    else renderBackground(result, nowMs, out, all);
+      out.prose`wn up has met no device that matches ${device}; to search all members: wn device list NAME`;
+    else if (ended === null) renderBackground(result, nowMs, out, all);
+    if (style.isPlain) renderNextSteps(result, ended, out);
   }
 }
 
 function renderIgnored({ ignored = [], unsynced }: StatusResult, out: TextOutput): void {
-  for (const { path, why } of ignored) out.line`${path}: ${why}`;
+  for (const { path, why } of ignored) out.prose`${out.style.path(path)}: ${why}`;
   renderUnsyncedPaths(
     unsynced?.filter((path) => !ignored.some((each) => each.path === path)),
     out,
@@ -166,7 +187,7 @@ function renderFindingsAndRemotes(
   );
   let rest = findings.filter(isLast);
   for (const remote of remotes) {
-    out.line(remoteStatusText(remote, nowMs, out.style.time));
+    out.prose(remoteStatusText(remote, nowMs, out.style.time));
     renderFindingLines(
       rest.filter(({ subject }) => subject === remote.name),
       out,

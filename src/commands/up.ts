@@ -78,8 +78,8 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
   }
 
   protected render(result: UpResult, out: TextOutput): void {
-    out.line`${upText(result)} To add a device: wn pair`;
+    out.prose`${upText(result)} To add a device: wn pair`;
     if (result.address !== undefined) out.line`listening: ${result.address}`;
-    for (const note of result.notes) out.line`${note}`;
+    for (const note of result.notes) out.prose`${note}`;
   }
 }

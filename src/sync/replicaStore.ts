@@ -54,6 +54,7 @@ const CHUNKS_PER_STEP = 64;
 
 export class ReplicaStore implements SyncStore, BundleSource {
   private chunksReceived = 0;
+  private bytesReceived = 0;
   private expected: readonly AdvertisedLogHead[] = [];
   private strongExchange: StrongLogStore | undefined;
 
@@ -221,6 +222,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
     const refused = await takeChunksAndHeal(this.replica, chunks);
     const stepsBefore = Math.floor(this.chunksReceived / CHUNKS_PER_STEP);
     this.chunksReceived += chunks.length;
+    for (const { bytes } of chunks) this.bytesReceived += bytes.byteLength;
+    this.replica.progress.showBytes?.('receiving files:', this.bytesReceived);
     if (Math.floor(this.chunksReceived / CHUNKS_PER_STEP) > stepsBefore)
       await this.replica.progress.step('receiving chunks', this.chunksReceived);
     return refused;

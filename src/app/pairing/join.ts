@@ -1,4 +1,5 @@
 /** The joiner's side of a pairing: gets its right, fetches the workspace, and keeps the way there. */
+import { countFiles } from '../results/fileCount.js';
 import { resolve } from 'node:path';
 import { orNull, withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS } from '../../core/limits.js';
@@ -9,7 +10,6 @@ import { waitAtMost } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Connection } from '../../node/net/connection.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
-import type { Replica } from '../../repo/replica.js';
 import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js';
 import type { PairingMessageOf } from '../../sync/pairing/messages.js';
 import type { PairingWords } from '../../sync/pairing/words.js';
@@ -120,7 +120,7 @@ async function acceptOffer(
     return {
       ...joined,
       expires: lastEnd(replica.author.allHeld),
-      files: countFiles(replica.view, ''),
+      files: countFiles(replica.view),
     };
   });
 }
@@ -148,13 +148,6 @@ async function withSessions<Result>(
     multiplexer.close();
     await running;
   }
-}
-
-function countFiles(view: Replica['view'], folder: string): number {
-  return (view.children(folder) ?? []).reduce(
-    (sum, { type, path }) => sum + (type === 'folder' ? countFiles(view, path) : 1),
-    0,
-  );
 }
 
 /** The inviter's address by the way that has just worked. */

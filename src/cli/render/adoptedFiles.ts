@@ -5,18 +5,22 @@ import type { AdoptedFilesResult } from '../../app/results/adoptedFiles.js';
 
 export function renderAdoptedFiles(shown: AdoptedFilesResult, out: TextOutput): void {
   const { equal, merged, newHere, newThere, differ, former = [] } = shown;
-  out.line`${countWithNoun(equal, 'file')} equal`;
-  out.line`${countWithNoun(merged.length, 'file')} merged${listed(merged)}`;
-  out.line`${countWithNoun(newHere, 'file')} new here`;
-  out.line`${countWithNoun(newThere, 'file')} new from the workspace`;
-  out.line`${countWithNoun(differ.length, 'file')} ${differ.length === 1 ? 'differs' : 'differ'}`;
+  const counts = [
+    [equal, 'equal'],
+    [merged.length, `merged${listed(merged)}`],
+    [newHere, 'new here'],
+    [newThere, 'new from the workspace'],
+    [differ.length, differ.length === 1 ? 'differs' : 'differ'],
+  ] as const;
+  for (const [count, what] of counts)
+    if (count > 0 || !out.style.isPlain) out.prose`${countWithNoun(count, 'file')} ${what}`;
   for (const { path, kept } of differ.slice(0, PATHS_SHOWN)) {
-    out.line`${out.style.yellow('!')} ${path} is theirs; yours is ${kept}`;
+    out.prose`${out.style.yellow('!')} ${path} is theirs; yours is ${kept}`;
   }
   if (differ.length > PATHS_SHOWN) out.line`… and ${differ.length - PATHS_SHOWN} more`;
   for (const { path, now } of former.slice(0, PATHS_SHOWN)) {
     const what = now === null ? 'deleted' : `moved to ${now}`;
-    out.line`${out.style.yellow('!')} ${path} was ${what} in the workspace; delete yours, or your next commit adds it again`;
+    out.prose`${out.style.yellow('!')} ${path} was ${what} in the workspace; delete yours, or your next commit adds it again`;
   }
   if (former.length > PATHS_SHOWN) {
     out.line`… and ${former.length - PATHS_SHOWN} more; wn status lists them as added`;

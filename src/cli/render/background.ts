@@ -20,11 +20,11 @@ export function renderBackground(
     out.line('syncs in the background; to add a device: wn pair');
   const isCut = !showsAll && out.style.isTerminal && devices.length > DEVICE_LINES_MAX;
   const listed = isCut ? mostTelling(devices) : devices;
-  out.table(listed.map((each) => [nameOf(each), wayText(each), stateText(each, nowMs)]));
+  out.fittedTable(listed.map((each) => [nameOf(each), wayText(each), stateText(each, nowMs)]));
   if (listed.length === devices.length) return;
   const rest = devices.filter((each) => !listed.includes(each));
   for (const [state, group] of groupBy(rest, groupText))
-    out.line`${countWithNoun(group.length, 'more device')} ${state}: ${firstFew(group.map(nameOf), NAMES_SHOWN)}`;
+    out.prose`${countWithNoun(group.length, 'more device')} ${state}: ${firstFew(group.map(nameOf), NAMES_SHOWN)}`;
   out.line(out.style.dim('to see one: wn status --device NAME; to list all: wn status --all'));
 }
 

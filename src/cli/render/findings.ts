@@ -2,8 +2,10 @@
 import type { CopyFinding, FindingKind } from '../../app/findings/finding.js';
 import { groupSimilar, NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { countWithNoun } from '../../app/results/counted.js';
+import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
-import type { TextOutput } from '../output.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Style, TextOutput } from '../output.js';
 
 /** Other lines begin with `!`. */
 const MARKS: Partial<Record<FindingKind, string>> = {
@@ -24,6 +26,7 @@ const OF_DEVICES: LineLimit = {
   linesMax: 8,
   more: (count) => `${count} more of this kind; to list all: wn status --all`,
 };
+const PATHS_PER_CAUSE_MAX = 5;
 const LIMITS: Partial<Record<FindingKind, LineLimit>> = {
   denied: {
     linesMax: 5,
@@ -43,16 +46,51 @@ export function renderFindingLines(
   showsAll: boolean,
 ): void {
   const shown = findings.filter(({ line }) => line !== null);
-  for (const [kind, group] of groupBy(shown, (each) => each.kind)) {
+  for (const [kind, ofKind] of groupBy(shown, (each) => each.kind)) {
     const limit = showsAll ? undefined : LIMITS[kind];
+    const group =
+      out.style.isPlain && !showsAll
+        ? withEachCauseOnce(ofKind, out.style)
+        : ofKind.map((each) => fromCurrentFolder(each, out.style));
     for (const { line, message } of group.slice(0, limit?.linesMax)) {
       const mark = kind === 'pending' && line === message ? '' : (MARKS[kind] ?? '!');
-      if (mark === '') out.line`${line}`;
-      else out.line`${out.style.yellow(mark)} ${line}`;
+      if (mark === '') out.prose`${line}`;
+      else out.prose`${out.style.yellow(mark)} ${line}`;
     }
     if (limit !== undefined && group.length > limit.linesMax)
       out.line`… and ${limit.more(group.length - limit.linesMax)}`;
   }
+}
+
+/** Rewrites the path of a finding where it begins the line, and where a command names it. */
+function replacePath(
+  { check, subject, line }: CopyFinding,
+  first: string,
+  inCommand: string,
+): string {
+  if (check !== 'files' || subject === '' || !line?.startsWith(subject)) return line ?? '';
+  const quoted = shellQuoteIfNeeded(subject).replace(/[^\w]/g, '\\$&');
+  const argument = new RegExp(`(?<=\\bwn [a-z]+(?: --[a-z-]+)* )${quoted}(?=$|[ ;,])`, 'g');
+  return first + line.slice(subject.length).replace(argument, () => inCommand);
+}
+
+function fromCurrentFolder(finding: CopyFinding, style: Style): CopyFinding {
+  const path = finding.check === 'files' ? style.path(finding.subject) : finding.subject;
+  if (path === finding.subject) return finding;
+  return { ...finding, line: replacePath(finding, path, shellQuoteIfNeeded(path)) };
+}
+
+/** Files with the same trouble share a line. */
+function withEachCauseOnce(findings: readonly CopyFinding[], style: Style): readonly CopyFinding[] {
+  const groups = groupBy(findings, (each) => replacePath(each, '', 'PATH'));
+  return [...groups.values()].map((group) => {
+    const first = group[0]!;
+    if (group.length === 1) return fromCurrentFolder(first, style);
+    const paths = group.map(({ subject }) => style.path(subject));
+    const more = paths.length > PATHS_PER_CAUSE_MAX ? '; to list all: wn status --all' : '';
+    const line = replacePath(first, namesInProse(paths, PATHS_PER_CAUSE_MAX), 'PATH');
+    return { ...first, line: line + more };
+  });
 }
 
 interface TableRow {
@@ -64,6 +102,8 @@ interface TableRow {
 }
 
 const COLOURS = { ok: 'green', warning: 'yellow', problem: 'red' } as const;
+/** The checks write their messages for JSON, with times in UTC. */
+const END_TIME = /(?<=\b(?:ends|ended) )\d{4}-\d\d-\d\d[T ][\d:.]+Z/g;
 const ROWS_PER_CHECK_MAX = 10;
 
 /** Unless `showsAll`, similar findings share a row. */
@@ -82,8 +122,12 @@ export function renderFindingTable(
     const hidden = new Set(showsAll ? [] : worstFirst.slice(ROWS_PER_CHECK_MAX));
     for (const { shown, rest } of rows.filter((row) => !hidden.has(row))) {
       const { level, message, repair } = shown;
-      out.line`${out.style[COLOURS[level]](level.padEnd(7))}  ${check.padEnd(8)}  ${message}`;
-      if (repair !== undefined) out.line`         repair:   ${repair}`;
+      const text = out.style.isPlain
+        ? message.replace(END_TIME, (time) => out.style.when(time))
+        : message;
+      out.fittedTable([[out.style[COLOURS[level]](level.padEnd(7)), check.padEnd(8), text]]);
+      if (repair !== undefined && out.style.isPlain) out.prose`  repair: ${repair}`;
+      else if (repair !== undefined) out.line`         repair:   ${repair}`;
       if (rest !== null) out.line`         … and ${rest}`;
     }
     if (hidden.size > 0) out.line`         … and ${hidden.size} more`;

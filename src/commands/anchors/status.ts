@@ -8,6 +8,8 @@ import {
 } from '../../app/anchors/groupStatus.js';
 import { anchorLagText } from '../../app/anchors/holdings.js';
 import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
+import { renderAnchorsScreen } from '../../cli/render/anchorsScreen.js';
+import type { Remote } from '../../repo/config/api.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupStatusResult> {
   static override readonly summary = 'Show who votes, who answers, and who lags';
@@ -23,12 +25,17 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   static override readonly result =
     '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?}';
 
+  #remotes: readonly Remote[] = [];
+
   protected async execute(): Promise<GroupStatusResult> {
     const repository = await this.repository();
-    return fetchGroupStatus(this.context, repository, this.flags.timeout);
+    const status = await fetchGroupStatus(this.context, repository, this.flags.timeout);
+    this.#remotes = repository.replica.config.remotes;
+    return status;
   }
 
   protected render(shown: GroupStatusResult, out: TextOutput): void {
+    if (out.style.isPlain) return renderAnchorsScreen(shown, this.#remotes, out);
     const { members, leader, commit, lost, needsRecovery = false, forked = false } = shown;
     for (const { device, name, address, role, state, storage, problem, lacks } of members) {
       if (storage === true) {

@@ -1,7 +1,7 @@
 /** Lists the devices of a workspace. */
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import type { Style } from '../../cli/output.js';
-import { rightText } from '../../app/results/capabilities.js';
+import { rightText, type RightResult } from '../../app/results/capabilities.js';
 import { listDevices, listDevicesByTicket, type DeviceResult } from '../../app/rights/devices.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
@@ -16,6 +16,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
     'last one. For all rights, run wn cap list.\n\n' +
     'A new device appears once its first commit has arrived: run wn sync. Its version of wn ' +
     'appears once it has synced with this copy over a direct connection.\n\n' +
+    'At a terminal, ids, versions and exact times need --verbose. ' +
     'The runners of one ticket (wn join --as) share a line, and so do more than eight devices of ' +
     'one ticket. The line ends with the ticket’s id for wn cap revoke. --json lists each device.';
   static override readonly args = {
@@ -47,24 +48,51 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
 
   protected render(page: Page<DeviceResult>, out: TextOutput): void {
     const { style } = out;
-    out.table(
-      page.items.map((item) => [
-        item.self ? '*' : ' ',
-        style.bold(nameText(item)),
-        item.right === null ? 'no right' : rightText(item.right, out.style.time),
-        grantedByText(item),
-        activityText(item, style),
-        style.dim(item.count === undefined ? item.device : `ticket ${item.ticket ?? ''}`),
-      ]),
-    );
+    if (style.isPlain) renderPlainRows(page.items, out);
+    else
+      out.table(
+        page.items.map((item) => [
+          item.self ? '*' : ' ',
+          style.bold(nameText(item)),
+          item.right === null ? 'no right' : rightText(item.right, out.style.time),
+          grantedByText(item),
+          activityText(item, style),
+          style.dim(item.count === undefined ? item.device : `ticket ${item.ticket ?? ''}`),
+        ]),
+      );
     renderNextPageHint(page, out);
     const { text } = this.args;
     const hasMore = page.next !== null || page.items.some(({ count }) => count !== undefined);
     if (text !== undefined && page.total === 0)
-      out.line`no device matches ${text}; a new one appears after: wn sync`;
+      out.prose`no device matches ${text}; a new one appears after: wn sync`;
     else if (text === undefined && hasMore && style.isTerminal)
       out.line(style.dim('to find a device: wn device list NAME'));
   }
+}
+
+function renderPlainRows(devices: readonly DeviceResult[], out: TextOutput): void {
+  const { bold, dim, when } = out.style;
+  out.fittedTable(
+    devices
+      .map((item) => [
+        `${item.self ? '*' : ' '} ${nameText(item)}`,
+        item.right === null ? 'no right' : plainRightText(item.right, out.style),
+        item.lastWriteAt === null ? 'never wrote' : `wrote ${when(item.lastWriteAt)}`,
+        dim(grantedByText(item)),
+      ])
+      .map(([name, ...rest]) => [bold(name!), ...rest]),
+    2,
+  );
+  // A command needs an id where a name doesn't identify one device.
+  const names = new Set(
+    devices.flatMap(({ name, count }) => (count === undefined ? (name ?? []) : [])),
+  );
+  if (names.size < devices.length) out.nextStep('To see the ids', 'wn device list --verbose');
+}
+
+function plainRightText(right: RightResult, { when }: Style): string {
+  const end = right.valid && right.expires !== null ? `, ends ${when(right.expires)}` : '';
+  return rightText({ ...right, expires: null }) + end;
 }
 
 function nameText({ name, count }: DeviceResult): string {

@@ -6,6 +6,7 @@ import { prepareRemote } from '../../app/remotes/newRemote.js';
 import { completeAddress } from '../../app/remotes/changeAddress.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 import { serveCommandFlag } from '../../cli/options/newCopy.js';
+import { addressText } from '../../cli/render/addresses.js';
 
 interface RemoteAddResult {
   readonly name: string;
@@ -60,6 +61,9 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
   }
 
   protected render({ name, url }: RemoteAddResult, out: TextOutput): void {
-    out.line`${out.style.bold(name)} is ${url}`;
+    const { style } = out;
+    if (!style.isPlain) return out.line`${style.bold(name)} is ${url}`;
+    out.prose`Added the remote ${style.bold(name)}: ${addressText(url, style)}`;
+    out.nextStep('To sync with it', `wn sync ${name}`);
   }
 }

@@ -6,6 +6,8 @@ const COLUMNS_MIN = 20;
 const WORD = /(?:(?<!\w)(?:'[^']*'|"[^"]*")|\S)+ */g;
 const PROGRAM =
   /^\(?(wn|git|ssh|ssh-\w+|sudo|npm|mv|cp|rm|cd|mkdir|chmod|chown|export|systemctl|loginctl|[A-Z_]+=\S*) $/;
+/** In `no wn repository`, the program's name begins no command. */
+const BEFORE_NOUN = /^(no|an?|the|this|its|another|newer|older|own) $/;
 const CLAUSE_END = /[\w'"…@*/][;,:.)]+ *$/;
 const PLAIN_WORD = /^[a-z]+[;,:.)]* *$/;
 // eslint-disable-next-line no-control-regex -- colours take no room
@@ -42,7 +44,7 @@ function* unbreakablePieces(text: string, width: number): Generator<string> {
   const bare = words.map((word) => word.replace(COLOUR, ''));
   for (let start = 0; start < words.length;) {
     let end = start + 1;
-    if (PROGRAM.test(bare[start]!)) {
+    if (PROGRAM.test(bare[start]!) && !BEFORE_NOUN.test(bare[start - 1] ?? '')) {
       while (end < words.length && !CLAUSE_END.test(bare[end - 1]!)) end += 1;
       // The clause may be a sentence that only begins with a command.
       const isTooWide = visibleWidth(bare.slice(start, end).join('').trimEnd()) > width;

@@ -17,8 +17,8 @@ export function assertPlainScreen(line: string, screen: string): void {
   }
 }
 
-/** Where a message breaks depends on the length of the temporary folder that it names. */
+/** Where a message breaks depends on the length of the temporary folder and the time zone in it. */
 export function differsOnlyInWrapping(screen: string, recorded: string): boolean {
   const [one, other] = [screen, recorded].map((text) => text.replace(/\s+/g, ' '));
-  return screen.includes('[ROOT]') && one === other;
+  return /\[(ROOT|TIME)\]/.test(screen) && one === other;
 }

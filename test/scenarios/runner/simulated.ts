@@ -45,13 +45,14 @@ export class SimulatedHost implements ScenarioHost {
     redirectsStdout,
     isBackground,
   }: Invocation): Promise<Printed> {
-    const answers = isBackground ? null : this.#answers;
+    const answers = this.#answers;
     const terminal = answers && { terminal: { hasStdout: !redirectsStdout, answers } };
     const command = this.world.machine(machine).startWith({ cwd, env, ...terminal }, argv);
     if (isBackground) {
       this.#background.set(command, 0);
       await this.world.advance(START_MS);
-      if (command.isRunning) return { exit: 0, output: this.#newOutput(command) };
+      if (command.isRunning)
+        return { exit: 0, output: this.#newOutput(command), isTerminal: answers !== null };
       this.#background.delete(command);
     }
     const { exit, failure } = await command.wait();

@@ -156,7 +156,7 @@ async function prepareHost(
     const wouldHelp =
       login.remote.servePath === undefined &&
       (reason === WN_MISSING_REASON || reason === WN_TOO_OLD_REASON);
-    if (!wouldHelp || !(await confirmUpload(context, received))) throw received;
+    if (!wouldHelp || !(await confirmUpload(context, login.address.host, received))) throw received;
   }
   const outcome = await installOnHost(context, login);
   return { ...outcome, received: await receiveOnHost(context, repository, login) };

@@ -10,6 +10,7 @@ import {
   stderrSuffix,
   NODE_MISSING_REASON,
   uploadCommand,
+  WN_MISSING_REASON,
 } from '../../../node/ssh/remoteCommand.js';
 import { uploadScript } from '../../../node/ssh/uploadScript.js';
 import { readStandaloneFile } from '../../../node/standalone.js';
@@ -29,8 +30,16 @@ export interface InstallOutcome {
 }
 
 /** Asks the user at a terminal. Without one, returns false. */
-export async function confirmUpload(context: Context, why: WnError): Promise<boolean> {
-  const text = `${why.message}. Upload version ${VERSION} to ~/${UPLOAD_FOLDER} there`;
+export async function confirmUpload(
+  context: Context,
+  host: string,
+  why: WnError,
+): Promise<boolean> {
+  const what =
+    why.details['reason'] === WN_MISSING_REASON
+      ? `${host} has no wn. Install it`
+      : `${why.message}. Install ${VERSION}`;
+  const text = `${what} there, in ~/${UPLOAD_FOLDER}`;
   return context.interactive && context.prompter.confirm(context, { text, flag: '--install' });
 }
 

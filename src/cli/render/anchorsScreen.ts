@@ -1,0 +1,89 @@
+/** Shows `wn anchors status` on a plain screen. */
+import {
+  whyVoteless,
+  type GroupStatusResult,
+  type MemberStatusResult,
+} from '../../app/anchors/groupStatus.js';
+import { anchorLagText } from '../../app/anchors/holdings.js';
+import { deviceNameOrShortKey } from '../../app/results/authorship.js';
+import { namesInProse } from '../../app/results/inWords.js';
+import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
+import { groupBy } from '../../core/collections.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Remote } from '../../repo/config/api.js';
+import type { TextOutput } from '../output.js';
+import { addressText } from './addresses.js';
+
+/** An anchor goes by the name of its remote, as in the output of `wn sync`. */
+export function renderAnchorsScreen(
+  status: GroupStatusResult,
+  remotes: readonly Remote[],
+  out: TextOutput,
+): void {
+  const { members, lost, needsRecovery = false, forked = false } = status;
+  const { style } = out;
+  const mark = style.yellow('!');
+  const nameOf = ({ device, name, address }: MemberStatusResult): string =>
+    remotes.find(({ url }) => url === address)?.name ?? deviceNameOrShortKey(device, name);
+  const [first] = members;
+  if (members.length === 1 && first?.address === '' && !needsRecovery && !forked) {
+    out.prose`There are no anchors. The device ${nameOf(first)} alone decides on strong commits and claims.`;
+    out.nextStep('To add an anchor', 'wn anchors add ADDRESS');
+  } else {
+    out.fittedTable(
+      members.map((each) => [
+        style.bold(nameOf(each)),
+        each.address === '' ? 'no address' : addressText(each.address, style),
+        stateText(each),
+      ]),
+    );
+    out.prose(outcomeText(status));
+  }
+  for (const [problem, group] of groupBy(members, (each) => each.problem))
+    if (problem !== undefined) out.prose`${mark} ${namesInProse(group.map(nameOf))}: ${problem}`;
+  for (const member of members) {
+    const { device, hint, rightless } = member;
+    const name = nameOf(member);
+    const isRemote = remotes.some(({ url }) => url === member.address);
+    const argument = isRemote ? shellQuoteIfNeeded(name) : device;
+    if (hint !== undefined && !forked)
+      out.prose`${mark} ${name} can’t vote: ${whyVoteless(member)}; to let it vote again: ${hint.replace(device, () => argument)}`;
+    if (rightless === true) {
+      const next = needsRecovery ? 'recover' : `remove ${argument}`;
+      out.prose`${mark} ${name} is still a voter, though its right has ended; to remove it: wn anchors ${next}`;
+    }
+  }
+  if (forked) out.prose`${mark} ${FORKED_TEXT}; ${FORKED_REPAIR}`;
+  for (const { file, entries } of lost)
+    out.prose`${mark} the recovered group lacks ${entries} of the decisions that this copy had: they are void, and kept in ${file}`;
+  const isOneSilent = members.some(
+    ({ state, address }) => state === 'unreachable' && address !== '',
+  );
+  if (isOneSilent && !needsRecovery && !forked)
+    out.nextStep('If one has moved, or is lost for good', 'wn help anchors');
+}
+
+function stateText({ state, role, lacks, storage, ssh }: MemberStatusResult): string {
+  if (state === 'unreachable') return 'doesn’t answer';
+  if (state === 'voteless') return 'can’t vote';
+  if (storage === true || ssh === true) return 'decides';
+  const data = lacks === undefined ? 'up to date' : `lacks ${anchorLagText(lacks)}`;
+  return state === 'leader' ? `${data}, leads` : role === 'learner' ? `${data}, no voter` : data;
+}
+
+function outcomeText({ members, leader, needsRecovery, forked }: GroupStatusResult): string {
+  const voters = members.filter(({ role }) => role === 'voter');
+  const voting = voters.filter(({ state }) => state === 'leader' || state === 'follower').length;
+  const needed = Math.floor(voters.length / 2) + 1;
+  if (needsRecovery === true || forked === true) return 'Strong commits don’t work.';
+  if (voting < needed) {
+    const why = voters.length === 1 ? '' : ` They need ${needed} of the ${voters.length} voters.`;
+    return `Strong commits don’t work now.${why}`;
+  }
+  if (leader === null) return 'Strong commits wait until the anchors have elected a leader.';
+  const spare = voting - needed;
+  if (spare > 0)
+    return `Strong commits work. ${spare === 1 ? 'One anchor' : `${spare} anchors`} may fail.`;
+  if (voters.length === 1) return 'Strong commits work.';
+  return `Strong commits work, but no ${voting < voters.length ? 'other ' : ''}anchor may fail.`;
+}
