@@ -38,8 +38,9 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'and prints one command to keep their version and one to take the winner’s. Afterwards, only strong commits can change what this one ' +
     'wrote, until you run wn strong release.\n\n' +
     'A strong commit also takes what wn up or a schedule has committed for you since your last ' +
-    'wn commit: all of that at the given paths, and without a path that of the last 5 minutes. ' +
-    'If it finds only older changes, or more than 10 files, it exits with 2 and asks for paths.\n\n' +
+    'wn commit: all of that at the given paths. Without a path, it takes your uncommitted changes, ' +
+    'or else the file that was saved last. If that save is older than 5 minutes, or another file ' +
+    'may be meant, it exits with 2 and asks for paths.\n\n' +
     'If there is no quorum, wn commits nothing and exits with 13. If it says that the outcome is ' +
     'unknown, run wn commit --resume. That finds the outcome and answers as the first command ' +
     'would have. For several requests, settled lists the answers, oldest first, and the exit code ' +

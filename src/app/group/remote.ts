@@ -74,6 +74,9 @@ interface Reached {
 }
 
 export class RemoteDecider implements Decider {
+  /** The contact that answered the last request. */
+  lastDecider: Remote | null = null;
+
   constructor(
     private readonly context: Context,
     private readonly copy: LedgerCopy,
@@ -98,6 +101,7 @@ export class RemoteDecider implements Decider {
         submit,
       ).catch((error: unknown) => this.explainRefusal(error, member, limits));
       await this.copy.fetchUpTo(source, index, limits).catch(asUnknownOutcome);
+      this.lastDecider = member.remote;
       // A copy takes only chunks that it knows a use for, so these can't go before their entry.
       if (requests.some(refersToChunks))
         await this.options.carrier.send(member.remote, limits.timeoutMs).catch(rethrowIfBug);

@@ -54,7 +54,7 @@ export interface CommitCommandResult {
   readonly outcome?: 'accepted';
   readonly receipt?: string;
   readonly bound?: readonly BoundFile[];
-  /** Files with older autosaves, which stay ordinary commits because no path named them. */
+  /** Files with earlier autosaves, which stay ordinary commits because no path named them. */
   readonly undecided?: readonly string[];
   /** The values that the group gave to fields changed with `++`, `--`, `+=` or `-=`. */
   readonly values?: Readonly<Record<string, unknown>>;

@@ -40,9 +40,9 @@ import {
   acceptedRequestReport,
   commitDeferredEdits,
   NOTHING_COMMITTED,
-  recordStrongCommitMessage,
   relativeFieldNames,
 } from './strongCommit.js';
+import { recordStrongCommitMessage } from './strongMessage.js';
 
 type FieldOp = Extract<Op, { op: 'field' }>;
 type FieldWrite = Extract<StrongWrite, { action: 'set' }>;
@@ -191,7 +191,7 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
     const stored = { message: isAfterCommit ? null : message, reported, isAfterCommit };
     const strong = await this.send(guarded, stored);
     await work.updateFiles();
-    await recordStrongCommitMessage(work, stored.message, strong.index);
+    await recordStrongCommitMessage(this.group, stored.message, strong.index);
     return strong;
   }
 

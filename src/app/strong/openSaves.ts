@@ -22,7 +22,7 @@ import {
   type SaveRecord,
 } from '../../tree/commit/saveRecord.js';
 
-/** A strong commit without a path takes only saves that are this recent, of at most so many files. */
+/** A strong commit without a path takes only saves that are this recent. */
 export const RECENT_SAVE_MS = 5 * 60_000;
 const UNNAMED_FILES_MAX = 10;
 /** Without a path, older saves aren't even mentioned. */
@@ -43,7 +43,10 @@ export interface SavedFile {
 }
 
 export interface ChosenSaves {
+  /** Without a path, `meantSaves.ts` chooses among these. */
   readonly taken: readonly SavedFile[];
+  /** Files with recent saves of typed syncs that don't count, unless they have lost a race. */
+  readonly synced: readonly SavedFile[];
   /** Files with saves that are too old to be taken without being named. */
   readonly older: readonly SavedFile[];
   /** All files of which no save is taken, newest first. */
@@ -77,7 +80,8 @@ export function chooseSaves(
   const passedOver = new Map(others.map(({ node, saves }) => [node, saves[0]?.seq ?? 0]));
   for (const [node, seq] of record.passedOver?.files ?? []) passedOver.set(node, seq);
   for (const { node } of taken) passedOver.delete(node);
-  return { taken, older: withSaves(others, counts), passedOver: [...passedOver] };
+  const synced = hasUncommitted ? [] : withSaves(others, isRecent);
+  return { taken, synced, older: withSaves(others, counts), passedOver: [...passedOver] };
 }
 
 /** Whether a path has an open save. If an autosave has deleted the file, nothing else knows the path. */
@@ -148,7 +152,7 @@ function* savesNewestFirst(
   }
 }
 
-/** Throws `usage` if a commit without a path would bind too many saved files to list. */
+/** Throws `usage` if a commit without a path finds too many files in one save to list them. */
 export function refuseManyUnnamed(files: readonly SavedFile[]): void {
   if (files.length <= UNNAMED_FILES_MAX) return;
   throw unnamedError(`${files.length} files were committed for you in the last minutes`, files);

@@ -13,11 +13,8 @@ import { commitCommandResult, type CommitCommandResult } from '../results/commit
 import { claimResult, withEarlierWork, type ClaimResult } from '../claims/claims.js';
 import { claimFromOutcome } from '../group/requests/claimsHere.js';
 import { fieldsNotWrittenError } from './sendWrites.js';
-import {
-  acceptedRequestReport,
-  NOTHING_COMMITTED,
-  recordStrongCommitMessage,
-} from './strongCommit.js';
+import { acceptedRequestReport, NOTHING_COMMITTED } from './strongCommit.js';
+import { recordStrongCommitMessage } from './strongMessage.js';
 import { failedExpectationText, withValueOfFailedField } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
 import {
@@ -124,7 +121,7 @@ async function resultOfRequest(
   await work.updateFiles();
   if (pending.purpose === 'commit') {
     const strong = await acceptedRequestReport(group, settled, pending.signed, pending.reported);
-    await recordStrongCommitMessage(work, pending.message, settled.index, pending.overrules);
+    await recordStrongCommitMessage(group, pending.message, settled.index, pending.overrules);
     return commitCommandResult({ ...NOTHING_COMMITTED, ops, strong });
   }
   const claim = claimFromOutcome(replica, settled);

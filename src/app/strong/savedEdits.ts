@@ -22,13 +22,9 @@ import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
 import { STRONG_TEXT_BYTES_MAX, wholeContentValue } from '../../tree/scan/readContent.js';
 import { renderNode } from '../../tree/text/renderFile.js';
 import { deletedMeanwhileError, lostRaceError } from '../../tree/commit/lostRace.js';
-import {
-  chooseSaves,
-  onlyOlderSavesError,
-  RECENT_SAVE_MS,
-  refuseManyUnnamed,
-  type SavedFile,
-} from './openSaves.js';
+import { chooseSaves, onlyOlderSavesError, RECENT_SAVE_MS, type SavedFile } from './openSaves.js';
+import { meantSaves } from './meantSaves.js';
+import { isProse } from '../../tree/text/content.js';
 import { readSaveRecord, type OpenSince, type SaveRecord } from '../../tree/commit/saveRecord.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 
@@ -47,7 +43,7 @@ interface SavedField {
 }
 
 export interface TakenSaves {
-  /** The paths of older saves, which stay ordinary commits. */
+  /** The paths of saves that stay ordinary commits, because they are older or weren't meant. */
   readonly older: readonly string[];
   /** The saves that a later commit can still take, if it names their file. */
   readonly passedOver: readonly OpenSince[];
@@ -85,16 +81,21 @@ export async function addSavesToDraft(
   const record = readSaveRecord(replica);
   if (record === null) return NO_SAVES;
   const under = paths?.includes('') === true ? undefined : paths;
-  const { taken, older, passedOver } = chooseSaves(replica, record, under, draft.size > 0);
-  const edits = editsOf(replica, taken);
-  if (under === undefined) refuseManyUnnamed(edits);
-  if (!force) refuseOvertaken(replica, draft, record, under, edits);
+  const { taken, synced, older, passedOver } = chooseSaves(replica, record, under, draft.size > 0);
+  const recent = editsOf(replica, taken);
+  if (!force) refuseOvertaken(replica, draft, record, under, recent);
+  await addAbsorbedEdits(replica, draft, record, under, recent);
+  const edits = under === undefined ? unnamedEdits(replica, draft, recent, synced) : recent;
+  const spared = under === undefined ? recent.filter((edit) => !hasNode(edits, edit.node)) : [];
   for (const edit of edits) await addEdit(replica, draft, edit, force);
   const left = editsOf(replica, older).filter(({ node }) => !draft.writesTo(node));
   if (draft.size === 0 && left.length > 0) throw onlyOlderSavesError(left);
   return {
-    older: left.map(({ path }) => path),
-    passedOver: passedOver.filter(([node]) => !draft.writesTo(node) && !draft.isDeleted(node)),
+    older: [...spared, ...left].map(({ path }) => path),
+    passedOver: [
+      ...spared.map(({ node, saves }): OpenSince => [node, saves[0]?.seq ?? 0]),
+      ...passedOver.filter(([node]) => !hasNode(edits, node)),
+    ].filter(([node]) => !draft.writesTo(node) && !draft.isDeleted(node)),
     files: edits,
     valuesBefore(node, path) {
       const { fields = [] } = edits.find((edit) => edit.node === node) ?? {};
@@ -105,6 +106,32 @@ export async function addSavesToDraft(
       );
     },
   };
+}
+
+/** A save that has lost a race counts even if it isn't the last, or both racers would exit with 0. */
+function unnamedEdits(
+  replica: Replica,
+  draft: StrongDraft,
+  recent: readonly SavedEdit[],
+  synced: readonly SavedFile[],
+): readonly SavedEdit[] {
+  const lost = [...recent, ...editsOf(replica, synced)].filter((edit) => {
+    const rival = edit.isCreated ? decidedNamesake(replica, edit) : null;
+    return winningEntry(replica, draft, edit, rival) !== null;
+  });
+  if (lost.length > 0 && draft.size === 0) return lost;
+  const candidates = recent
+    .filter(({ node }) => !hasNode(lost, node))
+    .map((edit) => ({ ...edit, isProseEdit: isProseEdit(edit) }));
+  return [...lost, ...meantSaves(draft, candidates)];
+}
+
+function isProseEdit({ path, fields }: SavedEdit): boolean {
+  return isProse(path) && fields.every((field) => typeof field.path[0] !== 'string');
+}
+
+function hasNode(files: readonly SavedFile[], node: NodeId): boolean {
+  return files.some((file) => file.node === node);
 }
 
 /** Leaves out files with nothing to decide: moves, new folders, and files that came and went. */
@@ -158,13 +185,53 @@ function refuseOvertaken(
   under: readonly string[] | undefined,
   edits: readonly SavedEdit[],
 ): void {
-  const sinceMs = under === undefined ? replica.ports.clock.wallMs() - RECENT_SAVE_MS : 0;
-  for (const { node, path, index, timeMs } of overtaken) {
-    // A later edit was made on the version with the decision.
-    const isEditedSince = draft.writesTo(node) || edits.some((edit) => edit.node === node);
-    if (isEditedSince || timeMs < sinceMs || !matchesPathFilter(path, under)) continue;
+  // An old race must not stop the commit of something else.
+  const isForOthers = under === undefined && draft.size + edits.length > 0;
+  const sinceMs = isForOthers ? replica.ports.clock.wallMs() - RECENT_SAVE_MS : 0;
+  for (const { node, path, index, timeMs, byOrdinary } of overtaken) {
+    const ownSeq = replica.view.record(node).touches.get(replica.author.log ?? '') ?? -1;
+    // A later edit was made on the version with the decision. A save is checked by itself.
+    const isSettled =
+      byOrdinary?.isMerged === true
+        ? ownSeq !== byOrdinary.ownSeq || !draft.writesTo(node)
+        : draft.writesTo(node) || hasNode(edits, node) || timeMs < sinceMs;
+    if (isSettled || !matchesPathFilter(path, under)) continue;
     const [newest] = replica.strong.history.commits({ node });
-    if (newest?.author !== replica.device) throw lostRaceError(replica, { node, path }, index);
+    if (newest === undefined || newest.author === replica.device) continue;
+    if (byOrdinary === undefined) throw lostRaceError(replica, { node, path }, index);
+    if (newest.index > index) throw lostRaceError(replica, { node, path }, newest.index);
+  }
+}
+
+/**
+ * Adds the uncommitted edits that have vanished because the same change arrived as an ordinary commit.
+ * Otherwise this commit would succeed without deciding anything, and so would the other device's.
+ */
+async function addAbsorbedEdits(
+  replica: Replica,
+  draft: StrongDraft,
+  { overtaken }: SaveRecord,
+  under: readonly string[] | undefined,
+  recent: readonly SavedEdit[],
+): Promise<void> {
+  const lastSaveMs = recent[0]?.saves.at(-1)?.timeMs ?? 0;
+  const sinceMs = Math.max(lastSaveMs, replica.ports.clock.wallMs() - RECENT_SAVE_MS);
+  if (under === undefined && draft.size > 0) return;
+  for (const { node, path, timeMs, byOrdinary } of overtaken) {
+    const isMeant = under === undefined ? timeMs >= sinceMs : matchesPathFilter(path, under);
+    if (byOrdinary?.isMerged !== false || !isMeant || !replica.view.record(node).shown) continue;
+    if (draft.writesTo(node) || draft.isDeleted(node) || hasNode(recent, node)) continue;
+    const last = { log: replica.author.writingLog(), seq: byOrdinary.ownSeq };
+    for (const field of byOrdinary.fields) {
+      const value = await valueToWrite(
+        replica,
+        { node, path },
+        { path: field, last },
+        replica,
+        null,
+      );
+      draft.put({ node, path: field, ...value });
+    }
   }
 }
 
@@ -293,8 +360,8 @@ function shownValue({ view }: FoldedState, node: NodeId, path: FieldPath): Value
 /** Keeps what others have changed, where it merges with the user's edit. */
 async function valueToWrite(
   replica: Replica,
-  { node, path: file }: SavedEdit,
-  { path, last }: SavedField,
+  { node, path: file }: Pick<SavedEdit, 'node' | 'path'>,
+  { path, last }: Pick<SavedField, 'path' | 'last'>,
   mine: FoldedState,
   lostTo: number | null,
 ): Promise<{ readonly type: number; readonly value: Value | undefined }> {

@@ -8,7 +8,6 @@ import { effectsOf } from '../../consensus/strong/outcome.js';
 import { decodeRequest, parseSignedRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
 import { orNull } from '../../core/errors.js';
-import { isDeviceRefused } from '../../core/retry.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
@@ -32,6 +31,7 @@ import { beginDeciding } from '../../tree/commit/decidingLock.js';
 import { LostRaceError } from '../../tree/commit/lostRace.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
+import { commitAfterDecision, recordStrongCommitMessage } from './strongMessage.js';
 import { withChoices } from './loserChoices.js';
 import { failedExpectationText, parseExpectation, requireExpectation } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -151,10 +151,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       stored: { purpose: 'commit', message, overrules, reported } as const,
     };
     const { strong, ops } = await commitStrong(this.group, proposal, this.options.timeoutMs);
-    await this.group.write(async () => {
-      await recordStrongCommitMessage(own, message, strong.index, overrules);
-      await commitDeferredEdits(own, draft);
-    });
+    await recordStrongCommitMessage(this.group, message, strong.index, overrules);
+    await this.group.write(() => commitDeferredEdits(own, draft));
     return { ...NOTHING_COMMITTED, ops, refused, strong };
   }
 
@@ -237,39 +235,9 @@ export function mayOverrule({ view }: Replica, write: StrongWrite): boolean {
   );
 }
 
-/**
- * Commits the message of a strong commit to this device's own log, since the strong log has none.
- * The new commit's past also records what the author had seen, for earlier versions of wn, which
- * know no marks. So if the write overrules others, it is made even without a message.
- */
-export async function recordStrongCommitMessage(
-  work: WorkCopy,
-  message: string | null,
-  index: number,
-  overrules = false,
-): Promise<void> {
-  if (message === null && !overrules) return;
-  await commitAfter(work, message, (draft) => draft.add({ op: 'seen', index }));
-}
-
 /** Commits the edits that a strong draft has left to an ordinary commit. */
 export async function commitDeferredEdits(work: WorkCopy, { later }: StrongDraft): Promise<void> {
-  for (const fill of later) await commitAfter(work, null, fill);
-}
-
-async function commitAfter(
-  work: WorkCopy,
-  message: string | null,
-  fill: (draft: OpSink) => void,
-): Promise<void> {
-  try {
-    await work.change(message, fill, { skipsCheck: true });
-  } catch (error) {
-    // The group has already accepted the strong commit, so a refusal here must not fail the
-    // command. This commit can fail while the log waits for its time, or because this device's
-    // right has ended.
-    if (!isDeviceRefused(error)) throw error;
-  }
+  for (const fill of later) await commitAfterDecision(work, null, fill);
 }
 
 /** The facts to report about an accepted request: its receipt, and the `reported` fields. */

@@ -67,7 +67,7 @@ function renderUndecidedFiles({ undecided = [] }: CommitCommandResult, out: Text
   if (first === undefined) return;
   const more = undecided.length - 1;
   const what = more === 0 ? first : `${first} and ${countWithNoun(more, 'more file')}`;
-  out.line`the group didn’t decide the autosaves of ${what}, which are older than 5 minutes`;
+  out.line`the group didn’t decide the autosaves of ${what}, which stay ordinary commits`;
 }
 
 export function renderClaimedFiles(all: readonly ClaimedFile[] | undefined, out: TextOutput): void {

@@ -47,7 +47,7 @@ export interface StrongCommitInfo {
   /** The written files that other devices have claimed. */
   readonly claimed: readonly ClaimedFile[];
   readonly bound: readonly BoundFile[];
-  /** Files whose autosaves were too old to be taken without being named. */
+  /** Files whose autosaves weren't taken, because no path named them. */
   readonly undecided?: readonly string[];
 }
 

@@ -2,13 +2,20 @@
  * Notices that a decision of the group has the same bytes as an uncommitted edit, as when two devices
  * both change `build: 7` to `build: 8`. The file then counts as unchanged. Without a note, the loser's
  * strong commit would find nothing to do, and succeed.
+ *
+ * If the winner's schedule was faster than its strong commit, the same change first arrives as an
+ * ordinary commit, and merges into the loser's file. That gets a note, too.
  */
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { forEachInSteps } from '../../core/progress.js';
+import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { pathKey } from '../../crdt/registry.js';
 import { editedFields } from '../text/editedFields.js';
 import { renderNode } from '../text/renderFile.js';
+import { plainTextOf } from '../text/plainText.js';
+import { changeSamePlace } from '../text/samePlace.js';
+import { bytesBefore } from '../write/mergeWholeContent.js';
 import { compareWithDisk } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { noteOvertakenEdits, type OvertakenEdit } from './saveRecord.js';
@@ -16,7 +23,7 @@ import { noteOvertakenEdits, type OvertakenEdit } from './saveRecord.js';
 /** Call it under the lock, before changes are written to disk. */
 export async function findOvertakenEdits(input: WritePlanInput): Promise<void> {
   const { replica, state } = input;
-  if (replica.strong.index === 0 || state.entries.size === 0) return;
+  if (state.entries.size === 0) return;
   const edits: OvertakenEdit[] = [];
   await forEachInSteps(replica.progress, 'comparing', replica.dirtyNodes(), (node) => {
     // The file may be unreadable.
@@ -27,16 +34,39 @@ export async function findOvertakenEdits(input: WritePlanInput): Promise<void> {
 }
 
 function overtakenEditOf(input: WritePlanInput, node: NodeId): OvertakenEdit | null {
-  const { replica, dir, state } = input;
-  const strong = state.pathOf(node) === null ? null : replica.view.record(node).strong;
-  const known = strong === null ? undefined : state.entryOf(node);
-  if (strong === null || known?.type !== 'file') return null;
+  const { replica, dir, state, schema } = input;
+  const known = state.entryOf(node);
+  if (known?.type !== 'file') return null;
   const seen = compareWithDisk(dir, known);
   if (seen.is !== 'edited') return null;
-  const shown = renderNode(replica, node, known.path);
-  if (shown?.type !== 'file' || shown.hash !== seen.file.hash) return null;
-  const write = editedFields(input, known)
-    .map((field) => strong.fields.get(pathKey(field)))
-    .find((field) => field?.released === null && field.author !== replica.device);
-  return write ? { node, path: known.path, index: write.index, timeMs: input.nowMs() } : null;
+  const { path } = known;
+  const shown = renderNode(replica, node, path);
+  if (shown?.type !== 'file' || shown.hash === known.hash) return null;
+  const { strong, touches } = replica.view.record(node);
+  const fields = editedFields(input, known);
+  const writes = fields.flatMap((at) => strong?.fields.get(pathKey(at)) ?? []);
+  const isSame = shown.hash === seen.file.hash;
+  const edit = { node, path, timeMs: input.nowMs() };
+  const won = writes.find(({ released, author }) => released === null && author !== replica.device);
+  if (won !== undefined) return isSame ? { ...edit, index: won.index } : null;
+  if (writes.some(({ author }) => author === replica.device) || schema.isLog(path)) return null;
+  const overlap = isSame
+    ? 'all'
+    : overlapOf(path, [bytesBefore(replica, known), shown.read(), seen.file.bytes]);
+  if (overlap === 'none') return null;
+  const ownSeq = touches.get(replica.author.log ?? '') ?? -1;
+  const byOrdinary = { isMerged: overlap === 'part', ownSeq, fields };
+  return { ...edit, index: replica.strong.index, byOrdinary };
+}
+
+/** How much of the user's edit is at places that the arriving version changes, too. */
+function overlapOf(
+  path: string,
+  versions: readonly [base: Uint8Array | null, theirs: Uint8Array | null, mine: Uint8Array | null],
+): 'none' | 'part' | 'all' {
+  const [base = null, earlier = null, later = null] = versions.map(plainTextOf);
+  if (base === null || earlier === null || later === null) return 'none';
+  if (!changeSamePlace(base, earlier, later)) return 'none';
+  const { text, clashes } = mergeFile(path, { base, earlier, later });
+  return clashes.length === 0 && text === earlier ? 'all' : 'part';
 }

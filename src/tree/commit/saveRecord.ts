@@ -9,6 +9,7 @@ import { utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
 import type { Commit } from '../../core/model/commit.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
+import type { FieldPath } from '../../core/model/op.js';
 import { AUTOSAVE_MESSAGE, commitsOfChange } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { matchesPathFilter } from '../paths/names.js';
@@ -21,13 +22,21 @@ const ITEMS_MAX = 200;
 /** `typed`: by a sync that the user ran with `-m` or `--commit`. */
 export type SaveKind = 'automatic' | 'typed';
 
-/** An uncommitted edit that is no edit any more, because another device had the same one decided. */
+/** An uncommitted edit that another device has made, too, so that the file no longer shows the race. */
 export interface OvertakenEdit {
   readonly node: NodeId;
   readonly path: string;
-  /** The entry of the strong log that wrote the same. */
+  /** The entry of the strong log that wrote the same. With `byOrdinary`, the last entry so far. */
   readonly index: number;
   readonly timeMs: number;
+  /** Set if the other edit came as an ordinary commit. The race is lost once the group decides it. */
+  readonly byOrdinary?: {
+    /** True if the file has further edits, which stay uncommitted. */
+    readonly isMerged: boolean;
+    /** The seq of this copy's last commit on the worknode; -1 if there is none. */
+    readonly ownSeq: number;
+    readonly fields: readonly FieldPath[];
+  };
 }
 
 /** A worknode, and the seq of its first open save. */

@@ -42,7 +42,7 @@ export function mergeWithWholeContent(
 }
 
 /** The bytes on disk when the file last matched its worknode. */
-function bytesBefore(replica: Replica, known: TreeEntry): Uint8Array | null {
+export function bytesBefore(replica: Replica, known: TreeEntry): Uint8Array | null {
   if (known.base === null) return wholeContentWithHash(replica, known);
   const base = recordedOrCurrentBase(replica, known.node, known.base);
   const text = lastTextOnDisk(replica, known, base);

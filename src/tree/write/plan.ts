@@ -31,6 +31,7 @@ import {
 } from './onDisk.js';
 import { isOnlyInICloud, ONLY_IN_ICLOUD } from '../scan/placeholders.js';
 import { spareOpenFiles } from './openFiles.js';
+import { hasRacedWithDecision } from './racedEdits.js';
 import { isUpToDate } from './upToDate.js';
 import { renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
@@ -462,12 +463,13 @@ function stepTo(
     return { ...step, entry: known, executable: mode, mine: seen.file, edited, writes: false };
   }
   const united =
-    bytes &&
+    bytes !== null &&
+    !hasRacedWithDecision(planning, known, shown, bytes) &&
     (mergeEdits(planning, entry, known, bytes) ?? {
       bytes: mergeWithWholeContent(replica, schema, known, shown, bytes),
       base: entry.base,
     });
-  if (united?.bytes != null) {
+  if (united && united.bytes !== null) {
     const [mine, base] = [fileBytesOf(united.bytes), united.base];
     return { ...step, entry: { ...entry, base }, executable: mode, mine, edited, merged: true };
   }

@@ -1,0 +1,71 @@
+/**
+ * Records and sends the message of a strong commit. The strong log has no messages, so an ordinary
+ * commit holds it. That commit names the decision's entry, and so can't go with the request.
+ */
+import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { rethrowIfBug } from '../../core/errors.js';
+import type { Commit } from '../../core/model/commit.js';
+import { isDeviceRefused } from '../../core/retry.js';
+import type { Remote } from '../../repo/config/api.js';
+import type { OpSink } from '../../repo/draft.js';
+import type { WorkCopy } from '../../tree/commit/workCopy.js';
+import type { ConsensusClient } from '../group/client.js';
+import { voterRemotes } from '../group/contacts.js';
+import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { notice } from '../workspace/context.js';
+
+/**
+ * The new commit's past also records what the author had seen, for earlier versions of wn, which know
+ * no marks. So if the write overrules others, the commit is made even without a message.
+ */
+export async function recordStrongCommitMessage(
+  group: ConsensusClient,
+  message: string | null,
+  index: number,
+  overrules = false,
+): Promise<void> {
+  if (message === null && !overrules) return;
+  const commit = await group.write(() =>
+    commitAfterDecision(group.repository.own, message, (draft) => draft.add({ op: 'seen', index })),
+  );
+  if (commit !== null && message !== null) await sendToDecider(group, commit);
+}
+
+/** Null if this device can't commit now. */
+export async function commitAfterDecision(
+  work: WorkCopy,
+  message: string | null,
+  fill: (draft: OpSink) => void,
+): Promise<Commit | null> {
+  try {
+    return (await work.change(message, fill, { skipsCheck: true })).commit;
+  } catch (error) {
+    // The group has already accepted the strong commit, so a refusal here must not fail the
+    // command. This commit can fail while the log waits for its time, or because this device's
+    // right has ended.
+    if (!isDeviceRefused(error)) throw error;
+    return null;
+  }
+}
+
+/** Others have the decision at once, and the copy of a CI job may never sync again. */
+async function sendToDecider(group: ConsensusClient, { log, header }: Commit): Promise<void> {
+  const commits = new Map([[log, header.seq]]);
+  const deciders = await decidersElsewhere(group);
+  for (const remote of deciders) {
+    const delivery = group.route.carrier.deliver(remote, commits, STRONG_TIMEOUT_MS);
+    if ((await delivery.catch(rethrowIfBug)) === undefined) return;
+  }
+  if (deciders.length > 0)
+    await notice(group.context, 'the change is decided, but its message isn’t sent yet: wn sync');
+}
+
+/** None if this copy decides alone: then a sync takes the decision and the message together. */
+async function decidersElsewhere(group: ConsensusClient): Promise<readonly Remote[]> {
+  const { repository, route } = group;
+  // A guest has no connections. Its host syncs for it.
+  if (repository.hostDecider !== null) return [];
+  const asked = decidingRemoteOf(repository) ?? route.remote.lastDecider;
+  if (asked) return [asked];
+  return voterRemotes(repository, (await route.copy.open()).state.configuration);
+}
