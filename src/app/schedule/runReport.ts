@@ -17,6 +17,8 @@ type Reported = Readonly<Record<string, readonly string[]>>;
 /** Stands for the exit code among the things that failed. */
 const ENDING = 'ending';
 
+const ONE_TIME_NEWS = ['late', 'keptBack', 'madePrivate', 'healed', 'takenOut'];
+
 export interface RunReport {
   /** False if the run has nothing to say that an earlier one hasn't said. */
   readonly isNews: boolean;
@@ -43,13 +45,10 @@ export async function takeRunReport(context: Context, run: ScheduledRun): Promis
   };
 }
 
-/** New conflicts, and files that stay private, got overwritten changes back, or lost revoked work. */
+/** New conflicts, and files that stay here, became private, got overwritten changes back, or lost revoked work. */
 export function hasOneTimeNews({ ending, hasNewConflicts = false }: ScheduledRun): boolean {
   const result = 'exit' in ending ? (ending.result ?? {}) : ending;
-  return (
-    hasNewConflicts ||
-    Object.keys(result).some((key) => ['late', 'keptBack', 'healed', 'takenOut'].includes(key))
-  );
+  return hasNewConflicts || Object.keys(result).some((key) => ONE_TIME_NEWS.includes(key));
 }
 
 /**

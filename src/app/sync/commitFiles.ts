@@ -1,5 +1,7 @@
 /** Commits the changes on disk, for `wn commit` and the library. */
+import { nonEmpty } from '../../core/collections.js';
 import { restampFutureCommits } from '../../tree/commit/clockAhead.js';
+import { takePathsMadePrivate } from '../../tree/commit/madePrivate.js';
 import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
@@ -7,7 +9,8 @@ import type { CommittedSecret } from '../../tree/scan/accidents.js';
 import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
-import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
+import { commitResult, partlyIfSkipped, type CommitCommandResult } from '../results/committed.js';
+import type { WithMadePrivate } from '../results/madePrivate.js';
 import { takeUnreportedOverrides } from '../results/overridden.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
@@ -30,7 +33,7 @@ export async function commitFiles(
   context: Context,
   repository: Repository,
   request: CommitFilesRequest,
-): Promise<Outcome<CommitCommandResult>> {
+): Promise<Outcome<CommitCommandResult & WithMadePrivate>> {
   const { message = null, force = false, allowsMassChange = false, trustsClock = false } = request;
   repository.existing(request.paths.filter((path) => !isSavedAndGone(repository, path)));
   const under = repository.under(request.paths);
@@ -55,7 +58,7 @@ export async function commitFiles(
       : pathsClashingInCommit(repository.replica, { log: commit.log, seq: commit.header.seq });
   const overridden = await takeUnreportedOverrides(context, repository);
   await refreshConflictsFile(repository);
-  return commitCommandResult(
+  const result = commitResult(
     { ...committed, ...(remade > 0 && { remade }) },
     {
       clashing,
@@ -65,6 +68,8 @@ export async function commitFiles(
       keptBack: await takeUntoldKeptBack(repository.replica.ports.storage, under),
     },
   );
+  const madePrivate = await takePathsMadePrivate(repository.replica);
+  return partlyIfSkipped({ ...result, ...nonEmpty({ madePrivate }) });
 }
 
 /** A strong commit can still decide such a file, and an ordinary one can close its saves. */

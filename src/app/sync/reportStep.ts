@@ -4,6 +4,7 @@ import { EXIT, WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
+import { takePathsMadePrivate } from '../../tree/commit/madePrivate.js';
 import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { takeUnreportedOverrides } from '../results/overridden.js';
@@ -44,6 +45,7 @@ export async function reportSync(
   const { tolerateMs = 0 } = options;
   const overridden = await takeUnreportedOverrides(context, repository);
   const keptBack = await takeUntoldKeptBack(repository.replica.ports.storage);
+  const madePrivate = await takePathsMadePrivate(repository.replica);
   // The exchange may have brought claims that this copy didn't know when it committed.
   const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
@@ -67,7 +69,7 @@ export async function reportSync(
       changed: receivedFiles(repository.replica, received),
       commit: committed.commit,
     }),
-    ...nonEmpty({ late, blocked, keptBack, overridden }),
+    ...nonEmpty({ late, blocked, keptBack, madePrivate, overridden }),
     ...(await withUntoldTakenOut(repository.replica, 'output')),
     ...nonEmpty({ claimed }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
@@ -127,7 +129,7 @@ async function judgeResult(
     const hasLocalResults =
       partly !== null ||
       overridden.length + claimed.length > 0 ||
-      (result.keptBack ?? result.takenOut) !== undefined;
+      (result.keptBack ?? result.madePrivate ?? result.late ?? result.takenOut) !== undefined;
     throw withNotes(
       only.error,
       [refusal ?? [], notes, ofHook].flat(),

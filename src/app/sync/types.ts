@@ -1,4 +1,5 @@
 /** What a sync is asked to do, and what it reports. */
+import type { WithMadePrivate } from '../results/madePrivate.js';
 import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
@@ -62,7 +63,8 @@ export interface RemoteResult extends Pick<
   readonly toleratedMs?: number;
 }
 
-export interface SyncResult extends FileUpdateTotals, WithRefusedCommits, WithGaps {
+export interface SyncResult
+  extends FileUpdateTotals, WithRefusedCommits, WithGaps, WithMadePrivate {
   readonly remotes: readonly RemoteResult[];
   readonly conflicts: number;
   /** Paths that the commit before the exchange left out, so that other members don't get them. */

@@ -15,7 +15,12 @@ import { listenForCommands, UP_LOCK_PATH, type LinkPort } from '../remotes/conne
 import { tryIntroduceDevice } from '../remotes/exchangeAll.js';
 import { deciderOfCopy, errorOfSession } from '../servers/copyHost.js';
 import { SessionServer, type Caller, type ServedWorkspace } from '../servers/sessionServer.js';
-import { ConflictWatch, watchProblems, watchTakenOut } from '../trouble/watchTrouble.js';
+import {
+  ConflictWatch,
+  watchMadePrivate,
+  watchProblems,
+  watchTakenOut,
+} from '../trouble/watchTrouble.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { checkWorkspaceIsThere, type RepositoryLocation } from '../workspace/location.js';
@@ -206,6 +211,7 @@ export class UpWorkspace {
     }).start();
     watchPurges(live);
     watchTakenOut(live, options.log);
+    watchMadePrivate(live, options.log);
     watchDamage(live, options.log);
     leaveStartingPoints(live);
     await this.saveState();

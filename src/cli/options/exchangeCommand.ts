@@ -70,7 +70,7 @@ export function syncOptionsFromFlags(
 }
 
 export const EXCHANGE_SHAPE =
-  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], ' +
+  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], madePrivate?: [{path, hint}], ' +
   'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}]';
 
 export abstract class ExchangeCommand extends WnCommand<

@@ -10,6 +10,7 @@ import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
 import {
   renderClaimedFiles,
   renderKeptBack,
+  renderMadePrivate,
   renderOverriddenChanges,
   renderSkippedPaths,
   renderUnsyncedPaths,
@@ -53,6 +54,7 @@ export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput
   renderStaleSaves(result.late, out);
   renderSkippedPaths(result.refused, out);
   renderKeptBack(result.keptBack, out);
+  renderMadePrivate(result.madePrivate, out);
   renderOverriddenChanges(result.overridden, out);
   renderTakenOut(result.takenOut, out);
   renderClaimedFiles(result.claimed, out);

@@ -40,6 +40,26 @@ describe('the private bit', function () {
     assert.equal((await desk.ok('show', 'www')).private, true);
   });
 
+  for (const command of ['commit', 'commit --strong', 'sync -m x', 'schedule run --commit -q']) {
+    it(`is reported once by wn ${command} when a stored file gets it`, async () => {
+      const on = command.startsWith('commit') ? desk : lap;
+      for (const path of ['a.conf', 'new.conf']) {
+        fs.writeFileSync(join(on.folder, 'tmp'), `${path} is new\n`, { mode: 0o600 });
+        fs.renameSync(join(on.folder, 'tmp'), join(on.folder, path));
+      }
+      const { text, result } = await on.run(...command.split(' '));
+      const back = command.includes('--strong') ? 'commit --strong a.conf' : 'commit a.conf';
+      const hint = `chmod go+rX a.conf && wn ${back}`;
+      assert.deepEqual(result.madePrivate, [{ path: 'a.conf', hint }]);
+      assert.ok(text.includes('a.conf has become private') && text.includes(hint), text);
+      assert.equal((await on.ok('commit')).madePrivate, undefined);
+      chmod(on, 'a.conf', 0o644);
+      await on.ok(...back.split(' '));
+      await lap.ok('sync');
+      assert.deepEqual([modes(desk, 'a.conf'), modes(lap, 'a.conf')], ['644', '644']);
+    });
+  }
+
   it('closes a folder that both devices have made, and opens it again', async () => {
     for (const on of [desk, lap]) on.write(`.ssh/${on.name}`, 'a\n');
     chmod(lap, '.ssh', 0o700);
