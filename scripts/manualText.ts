@@ -10,6 +10,8 @@ export const INTRODUCTION = [
     'merges them. It needs no server.',
   'wn finds the workspace in the current folder or in one above it. Paths are relative to the ' +
     'current folder. Results go to standard output, notices and progress to standard error.',
+  'At a terminal, wn shows names in place of keys, tells times as “2 min ago”, and fits its lines ' +
+    'to the window. --verbose adds keys, exact times and other details. Output to a pipe always has them.',
 ];
 
 export const JSON_CONTRACT = [

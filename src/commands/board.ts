@@ -1,4 +1,5 @@
 /** Shows the workspace in the browser. */
+import { styleFor } from '../cli/output.js';
 import { Flags, ServerCommand } from '../cli/command.js';
 import { printOrRevokeTickets } from '../cli/unprintedTickets.js';
 import { createAnchorSignInUrl, createMemberSignInUrl } from '../board/guestAddress.js';
@@ -94,7 +95,12 @@ export default class Board extends ServerCommand<typeof Board> {
     const wish = { port, phone: phone ? this.phone() : null };
 
     const context = await withoutForeignToken(this.context);
-    await serveBoard(context, wish, (said) => this.printAddress(said), this.notice);
+    const ready = async (urls: BoardSignInUrls): Promise<void> => {
+      if (styleFor(this.context).isPlain && !context.json)
+        await this.notice('The board runs until you press Ctrl-C. Open it in a browser:');
+      await this.printAddress(urls);
+    };
+    await serveBoard(context, wish, ready, this.notice);
   }
 
   private rights(): DelegationOptions {

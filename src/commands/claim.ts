@@ -145,8 +145,9 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     if (this.trailing.length > 0) return; // the user only wants the command's own output
     const { style } = out;
     const shown = style.path(path);
+    const end = style.when(until).replace('just now', 'within a minute');
     if (style.isPlain)
-      out.prose`Claimed ${style.bold(shown)} with token ${token}. The claim ends ${style.when(until)}.`;
+      out.prose`Claimed ${style.bold(shown)} with token ${token}. The claim ends ${end}.`;
     else out.line`${style.bold(shown)} token ${token}`;
     renderFields(fields, out);
     if (body != null) {

@@ -1,4 +1,5 @@
 /** Makes another copy of a workspace, here or on a host that SSH reaches. */
+import { resolve } from 'node:path';
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { countWithNoun } from '../app/results/counted.js';
@@ -13,6 +14,7 @@ import { grantEndText } from '../app/results/grantEnd.js';
 import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/newCopy.js';
+import { renderClonedScreen, withFileCount } from '../cli/render/newCopyScreen.js';
 
 type Cloned = CloneResult | HostCloneResult;
 
@@ -106,7 +108,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       await this.notice(
         `these limits don’t hold for programs that can read your own keys: ${as} has its own in ${joined.path}`,
       );
-      return finish(joined);
+      return withFileCount(context, await finish(joined));
     }
     if (dir !== undefined && looksLikeAddress(dir)) {
       for (const flag of ['without', 'config', 'fresh'] as const) {
@@ -116,7 +118,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
           hint: 'nothing was changed; leave it out, or run wn clone or wn join with it on that machine',
         });
       }
-      return cloneToHost(context, address, dir, { limits, serveCommand, install });
+      const cloned = await cloneToHost(context, address, dir, { limits, serveCommand, install });
+      return withFileCount(context, cloned, resolve(context.cwd, address));
     }
     if (install) {
       throw new WnError('usage', '--install is for a copy that you make on another machine', {
@@ -129,10 +132,11 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       });
     }
     const options = { dir, serveCommand, grant, limits, settings, isFresh: this.flags.fresh };
-    return finish(await cloneAndGetRight(context, address, options));
+    return withFileCount(context, await finish(await cloneAndGetRight(context, address, options)));
   }
 
   protected render(result: Cloned, out: TextOutput): void {
+    if (out.style.isPlain) return renderClonedScreen(result, this.context.cwd, out);
     const { path, commits, name, granted, folder, unwritten, note } = result;
     const remote = 'remote' in result ? result.remote : null;
     if ('installed' in result && result.installed !== undefined)

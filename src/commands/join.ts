@@ -22,6 +22,7 @@ import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import type { GivenSettings } from '../app/copies/newCopySettings.js';
 import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/newCopy.js';
 import { LITERAL_TICKET_WARNING } from '../app/rights/tickets.js';
+import { renderJoinedScreen, withFileCount } from '../cli/render/newCopyScreen.js';
 
 /** `up` is present if the new copy syncs in the background. */
 type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
@@ -116,7 +117,8 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     if (literal) await this.notice(LITERAL_TICKET_WARNING);
     const { via, as: runnerName, fresh: isFresh, 'serve-command': serveCommand } = this.flags;
     const options = { dir: given.dir, serveCommand, via, runnerName, settings, isFresh };
-    return finish(await joinWorkspace(this.context, text, options));
+    const joined = await joinWorkspace(this.context, text, options);
+    return withFileCount(this.context, await finish(joined));
   }
 
   private async pair(
@@ -147,37 +149,48 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   }
 
   protected render(result: Joined, out: TextOutput): void {
+    if (out.style.isPlain && !('renewed' in result) && !('inviter' in result))
+      return renderJoinedScreen(result, this.context.cwd, out);
     const { path, commits, name, folder, unwritten, note, member } = result;
     if ('renewed' in result) {
       const what = result.renewed ? 'renewed' : 'the earlier right stays valid for';
       const unless = result.renewed ? '' : ' (unless somebody has ended it: that comes with it)';
-      out.line`${what} ${out.style.bold(name)}: it may ${rightText(result, out)}; go on with: wn sync${unless}`;
-      for (const right of result.besides) out.line`as before it may ${rightText(right, out)}`;
+      out.prose`${what} ${out.style.bold(name)}: it may ${rightText(result, out)}; go on with: wn sync${unless}`;
+      for (const right of result.besides) out.prose`as before it may ${rightText(right, out)}`;
     } else if ('inviter' in result) renderPaired(result, out);
     else out.line`joined ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${path}`;
     if (member !== undefined)
-      out.line`this device belongs to ${out.style.bold(member.name)}: ${termsText(member, out.style.time)}`;
+      out.prose`this device belongs to ${out.style.bold(member.name)}: ${termsText(member, out.style.when)}`;
     const { expires = null } = result;
     if (expires !== null && member === undefined && !('renewed' in result))
-      out.line(grantEndText('this device’s right', { expires }, out.style.exactTime));
+      out.prose(grantEndText('this device’s right', { expires }, endTimeIn(out)));
     if (folder !== undefined) renderAdoptedFiles(folder, out);
     renderUnwrittenPaths(unwritten, out);
-    if (note !== undefined) out.line(note);
+    if (note !== undefined) out.prose(note);
   }
 }
 
 function renderPaired({ name, inviter, files, path, up }: JoinedByWords, out: TextOutput): void {
   const count = countWithNoun(files, 'file');
-  out.line`joined ${out.style.bold(name)} from ${inviter.name}: ${count}, in ${path}`;
-  if (up === undefined) out.line`to keep it in sync: wn -C ${shellQuoteIfNeeded(path)} up`;
-  else for (const line of [upText(up), ...up.notes]) out.line`${line}`;
+  out.prose`joined ${out.style.bold(name)} from ${inviter.name}: ${count}, in ${out.style.folder(path)}`;
+  if (up === undefined) out.prose`to keep it in sync: wn -C ${shellQuoteIfNeeded(path)} up`;
+  else for (const line of [upText(up), ...up.notes]) out.prose`${line}`;
+}
+
+function endTimeIn({ style }: TextOutput): (isoTime: string) => string {
+  return style.isPlain ? style.when : style.exactTime;
 }
 
 /**
  * Describes a right for the user. A right's folder limits only writing; members read everything.
  */
 function rightText({ act, below, expires }: RightSummary, out: TextOutput): string {
-  const until = expires === null ? '' : ` until ${out.style.exactTime(expires)}`;
+  const until =
+    expires === null
+      ? ''
+      : out.style.isPlain
+        ? ` (ends ${out.style.when(expires)})`
+        : ` until ${out.style.exactTime(expires)}`;
   if (!below) return `${act}${until}`;
   if (act === 'read') return `read everything${until}`;
   const rest = act.replace(/^read,/, '');

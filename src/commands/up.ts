@@ -78,8 +78,10 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
   }
 
   protected render(result: UpResult, out: TextOutput): void {
-    out.prose`${upText(result)} To add a device: wn pair`;
+    const { isPlain } = out.style;
+    out.prose`${upText(result)}${isPlain ? '' : ' To add a device: wn pair'}`;
     if (result.address !== undefined) out.line`listening: ${result.address}`;
     for (const note of result.notes) out.prose`${note}`;
+    if (isPlain) out.nextStep('To add a device', 'wn pair');
   }
 }

@@ -10,10 +10,11 @@ import { parseAddressOfKind, parseRelayLocation, showRelayLocation } from './add
 export const NO_INTERNET_HINT =
   'to reach devices in other networks, run on each: wn config discovery.internet true';
 
-const EXPLANATION = `To reach your devices in other networks, wn can use a public directory (the HyperDHT).
-Its computers belong to strangers. They see this device's IP address and those of
-the devices that call it, but no names and no files. wn also asks your router to
-open one port for it. Otherwise wn uses only the local network and your own servers.
+const EXPLANATION = `To reach your devices in other networks, wn can use a public directory (the
+HyperDHT). Its computers belong to strangers. They see this device's IP address
+and those of the devices that call it, but no names and no files. wn also asks
+your router to open one port for it. Otherwise wn uses only the local network
+and your own servers.
 To change your answer later: wn config discovery.internet true (or false)
 `;
 

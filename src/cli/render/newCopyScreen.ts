@@ -1,0 +1,96 @@
+/** Shows the outcome of `wn clone` and `wn join` on a plain screen. */
+import type { JoinResult } from '../../app/copies/renewal.js';
+import type { HostCloneResult } from '../../app/copies/ssh/cloneToHost.js';
+import type { CloneResult } from '../../app/copies/ssh/getRight.js';
+import { rightText } from '../../app/results/capabilities.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import { countFiles } from '../../app/results/fileCount.js';
+import { grantEndText } from '../../app/results/grantEnd.js';
+import { repositoryLocationAt } from '../../app/workspace/location.js';
+import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import { withRepositoryAt } from '../../app/workspace/repository.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
+import type { CommandContext } from '../context.js';
+import { styleFor, type TextOutput } from '../output.js';
+import { renderAdoptedFiles } from './adoptedFiles.js';
+import { renderUnwrittenPaths } from './committed.js';
+import { termsText } from './members.js';
+
+type Counted<Result> = Result & { readonly files?: number };
+
+/**
+ * Adds the number of files for a plain screen, if the copy has them all. `folder` is a workspace on this
+ * machine that has the same files.
+ */
+export async function withFileCount<Result extends JoinResult>(
+  context: CommandContext,
+  outcome: Outcome<Result>,
+  folder?: string,
+): Promise<Outcome<Counted<Result>>> {
+  const isShown = styleFor(context).isPlain && !context.json && !context.quiet;
+  if (!isShown || outcome instanceof ResultWithExitCode) return outcome;
+  const location = repositoryLocationAt(folder ?? outcome.path);
+  if (location === null) return outcome;
+  const files = await withRepositoryAt(context, location, async ({ replica }) =>
+    new OmittedFolders(replica).paths.length > 0 ? null : countFiles(replica.view),
+  ).catch(rethrowIfBug);
+  return files === null || files instanceof WnError ? outcome : { ...outcome, files };
+}
+
+export function renderClonedScreen(
+  result: Counted<CloneResult | HostCloneResult>,
+  cwd: string,
+  out: TextOutput,
+): void {
+  const { bold, folder, when } = out.style;
+  const { name, path, files, granted } = result;
+  const what = files === undefined ? `"${name}"` : countWithNoun(files, 'file');
+  const remote = 'remote' in result ? result.remote : null;
+  if (remote === null) out.prose`Copied ${what} to ${folder(path)}.`;
+  else out.prose`Copied ${what} to ${remote.url}, now the remote ${bold(remote.name)}.`;
+  if ('installed' in result && result.installed !== undefined)
+    out.prose`Installed wn ${result.installed.version} there.`;
+  // Without a limit, the new device has what the user expects of an own device.
+  if (granted !== undefined && (granted.path !== '' || !granted.act.includes('delegate')))
+    out.prose`The right of ${granted.deviceName}: ${rightText({ ...granted, expires: null })}.`;
+  const end = granted ?? { ...result, expires: result.expires ?? null };
+  if (end.expires !== null) out.prose`${grantEndText('The new copy’s access', end, when)}.`;
+  if (remote !== null && result.folder !== undefined)
+    out.line('That folder had files already. wn on that machine reports:');
+  renderRemarks(result, out);
+  if (remote === null) renderHowToSync(result, cwd, out);
+  else out.nextStep('On your next device', `wn clone ${shellQuoteIfNeeded(remote.url)} --grant`);
+}
+
+export function renderJoinedScreen(
+  result: Counted<JoinResult>,
+  cwd: string,
+  out: TextOutput,
+): void {
+  const { bold, folder, when } = out.style;
+  const { name, path, files, member, expires = null } = result;
+  const count = files === undefined ? '' : `: ${countWithNoun(files, 'file')}`;
+  out.prose`Joined "${name}"${count} in ${folder(path)}.`;
+  if (member !== undefined)
+    out.prose`This device belongs to ${bold(member.name)}: ${termsText(member, when)}.`;
+  else if (expires !== null) out.prose`${grantEndText('Your access', { expires }, when)}.`;
+  renderRemarks(result, out);
+  renderHowToSync(result, cwd, out);
+}
+
+function renderRemarks({ folder, unwritten, note }: JoinResult, out: TextOutput): void {
+  if (folder !== undefined) renderAdoptedFiles(folder, out);
+  renderUnwrittenPaths(unwritten, out);
+  if (note !== undefined) out.prose(note);
+}
+
+/** For a folder that had files, `renderAdoptedFiles` names the next step. */
+function renderHowToSync({ path, folder }: JoinResult, cwd: string, out: TextOutput): void {
+  if (folder !== undefined) return;
+  const way = relativeWithSlashes(cwd, path);
+  const where = way === '' ? '' : ` -C ${pathAsShellArgument(way)}`;
+  out.nextStep('To sync it later', `wn${where} sync`);
+}

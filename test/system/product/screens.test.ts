@@ -1,0 +1,81 @@
+/** The screens that the simulated world can't show: those of SSH, the service, pairing and the board. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
+import { Terminal, type RunningLine } from '../../../scripts/sessions/terminal.js';
+import { assertPlainScreen } from '../../scenarios/runner/plainScreen.js';
+import { Placeholders } from '../../scenarios/runner/script.js';
+import { PRODUCT_TEST_MS } from '../../support/device.js';
+import { skip } from '../../support/skip.js';
+
+const CTRL_C = '\u0003';
+
+describe('screens of the built program at 80 columns', function () {
+  this.timeout(PRODUCT_TEST_MS);
+  let terminal: Terminal | undefined;
+  const start = (device: string, line: string): RunningLine =>
+    terminal!.start(device, `stty cols 80; ${line}`);
+
+  async function assertScreen({ ended }: RunningLine, ...expected: string[]): Promise<void> {
+    const screen = new Placeholders('[ROOT]')
+      .hide(stripVTControlCharacters(await ended))
+      .replace(/(?<=127\.0\.0\.1:)\d+\S*/g, '[PORT]')
+      .replace(/(?<=wn join )[a-z-]+/, '[WORDS]')
+      // This depends on the machine's systemd.
+      .replace(/^it syncs only while you are logged in.*\n.*enable-linger.*\n/m, '')
+      .replace(/\n?\^C.*/s, '');
+    assertPlainScreen('wn', screen);
+    assert.deepEqual(screen.split('\n'), expected);
+  }
+
+  before(function () {
+    const { stdout } = spawnSync('script', ['--version'], { encoding: 'utf8' });
+    if (!String(stdout).includes('util-linux')) skip(this, 'util-linux has no script here');
+    terminal = new Terminal();
+    terminal.run('desk', 'mkdir ~/notes; cd ~/notes; echo a > a.md; echo b > b.md');
+    terminal.run('desk', 'wn init --no-recovery-key; wn commit -m start');
+    terminal.run('desk', 'wn config discovery.lan false; wn config discovery.internet false');
+  });
+  after(() => terminal?.close());
+
+  it('wn clone, to a server and from there', async () => {
+    terminal!.run('server', 'true');
+    await assertScreen(
+      start('desk', 'wn clone . server:notes'),
+      'Copied 2 files to server:notes, now the remote origin.',
+      'On your next device:  wn clone server:notes --grant',
+    );
+    await assertScreen(
+      start('lap', 'wn clone server:notes --grant'),
+      'Copied 2 files to ~/notes.',
+      'To sync it later:  wn -C notes sync',
+    );
+  });
+
+  it('wn up and wn down', async () => {
+    try {
+      await assertScreen(
+        start('desk', 'wn up'),
+        'notes syncs in the background, also after a restart.',
+        'To add a device:  wn pair',
+      );
+    } finally {
+      await assertScreen(
+        start('desk', 'wn down'),
+        '~/notes no longer syncs in the background',
+        'To start again:  wn up',
+      );
+    }
+  });
+
+  it('wn board', async () => {
+    const board = start('desk', 'trap true INT; wn board');
+    await board.printed(/http:\S+\s/);
+    board.type(CTRL_C);
+    await assertScreen(
+      board,
+      'The board runs until you press Ctrl-C. Open it in a browser:',
+      'http://127.0.0.1:[PORT]',
+    );
+  });
+});
