@@ -30,6 +30,17 @@ export function outerGitIgnoreRules(root: string, env: Environment): readonly Ou
   });
 }
 
+/** The user's file of `core.excludesFile`. Null if there is none, or if it applies because `root` is in a checkout. */
+export function unusedGlobalIgnoreFile(
+  root: string,
+  env: Environment,
+): Required<OuterIgnoreFile> | null {
+  const file = gitWorkTreeRoot(realpathSync(root)) === null ? excludesFile(root, null, env) : null;
+  const bytes = file === null ? null : readRegularFile(file, WORKDIR_READ_BYTES_MAX);
+  if (file === null || bytes === null) return null;
+  return { folder: dirname(file), place: '', text: decodeSettingsFile(bytes), file };
+}
+
 /** Git's `core.ignoreCase`. If it isn't set, or `root` is in no checkout, the disk decides. */
 export function gitIgnoresCase(root: string, env: Environment, onDisk: boolean): boolean {
   const top = gitWorkTreeRoot(realpathSync(root));
@@ -53,7 +64,7 @@ function ownIgnoreFile(folder: string): string | null {
 }
 
 /** The file of `core.excludesFile`, or its default place; null if the setting is empty. */
-function excludesFile(top: string, git: string, env: Environment): string | null {
+function excludesFile(top: string, git: string | null, env: Environment): string | null {
   const ofUser = userConfigFolder(env);
   const byDefault = ofUser === null ? null : join(ofUser, 'git', 'ignore');
   if (!maySet(/excludesfile/i, git, env)) return byDefault;
@@ -76,12 +87,11 @@ const SYSTEM_CONFIGS: readonly string[] = [
  * Whether a setting in Git's configuration may match `setting`. Starting `git` costs more than the
  * rest of a scan, so it runs only then.
  */
-function maySet(setting: RegExp, git: string, env: Environment): boolean {
+function maySet(setting: RegExp, git: string | null, env: Environment): boolean {
   if ((env['GIT_CONFIG_COUNT'] ?? env['GIT_CONFIG_PARAMETERS']) !== undefined) return true;
   const [home, ofUser] = [userFolder(env), userConfigFolder(env)];
   const configs = [
-    join(sharedGitFolder(git), 'config'),
-    join(git, 'config.worktree'),
+    ...(git === null ? [] : [join(sharedGitFolder(git), 'config'), join(git, 'config.worktree')]),
     ...SYSTEM_CONFIGS,
     env['GIT_CONFIG_SYSTEM'],
     env['GIT_CONFIG_GLOBAL'],

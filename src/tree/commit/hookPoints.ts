@@ -18,6 +18,8 @@ export interface WorkCopyHooks {
   checkFolder(paths: readonly string[]): Promise<void>;
   /** Checks a commit that is only in memory so far. Throws `check_failed`. */
   checkView(state: TreeState): Promise<void>;
+  /** Called with the new files that a commit takes, once it has passed the check. */
+  noteNewFiles(dir: WorkDir, paths: readonly string[]): Promise<void>;
   /** Called before these files change. */
   noteArrival(paths: readonly string[]): Promise<void>;
 }
@@ -50,16 +52,20 @@ export async function checkScan(
   { added, modified, vanished }: ScanResult,
   refused: readonly SkippedPath[],
 ): Promise<void> {
-  if (hooks?.checks !== true) return;
+  if (hooks === null) return;
   const leftOut = new Set(refused.map(({ path }) => path));
   const isTaken = ({ path, type }: { path: string; type: string }): boolean =>
     type !== 'folder' && !isAtOrBelow(path, leftOut);
-  const read = [...added, ...modified].filter(isTaken);
-  const paths = [...read, ...vanished.filter(isTaken)].map(({ path }) => path);
-  await hooks.checkFolder([...new Set(paths)].sort());
-  const statNow = (path: string) => orNull(() => dir.stat(path));
-  const changed = read.find(({ path, stat }) => !isFileUnchanged(stat, statNow(path)));
-  if (changed !== undefined) throw new ChangedDuringCheckError(changed.path);
+  if (hooks.checks) {
+    const read = [...added, ...modified].filter(isTaken);
+    const paths = [...read, ...vanished.filter(isTaken)].map(({ path }) => path);
+    await hooks.checkFolder([...new Set(paths)].sort());
+    const statNow = (path: string) => orNull(() => dir.stat(path));
+    const changed = read.find(({ path, stat }) => !isFileUnchanged(stat, statNow(path)));
+    if (changed !== undefined) throw new ChangedDuringCheckError(changed.path);
+  }
+  const newFiles = added.filter(isTaken).map(({ path }) => path);
+  await hooks.noteNewFiles(dir, newFiles);
 }
 
 /**
