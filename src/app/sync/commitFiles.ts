@@ -15,6 +15,7 @@ import { takeUnreportedOverrides } from '../results/overridden.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
+import { recordLateMessage, undescribedFiles } from './lateMessage.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
@@ -50,8 +51,10 @@ export async function commitFiles(
     onSecret: (secret: CommittedSecret) => void secrets.push(secret),
     onUnsynced: (paths: readonly string[]) => void (unsynced = paths),
   };
+  const saved = message && !request.strong ? undescribedFiles(repository, under) : [];
   const committed = await commitUnlessBranchSwitched(repository, options, committer);
   const { commit } = committed;
+  if (message && commit === null) await recordLateMessage(context, repository, message, saved);
   const clashing =
     commit === null
       ? []

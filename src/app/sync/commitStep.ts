@@ -14,6 +14,7 @@ import { type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
 import { type SkippedPath } from '../../tree/paths/names.js';
 import type { SynchroniseOptions } from './types.js';
+import { justSavedFiles, recordLateMessage } from './lateMessage.js';
 import { isDamaged, isHealable } from './healStep.js';
 
 const HOLDS_BACK: ReadonlySet<WnError['code']> = new Set(['mass_change', 'check_failed']);
@@ -126,5 +127,12 @@ async function commitAll(
   const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
   const committer = committerOf(context, repository, { token });
   const save = isScheduled ? 'automatic' : 'typed';
-  return commitUnlessBranchSwitched(repository, { ...commitOptions, save }, committer);
+  const committed = await commitUnlessBranchSwitched(
+    repository,
+    { ...commitOptions, save },
+    committer,
+  );
+  if (message && committed.commit === null && !isScheduled)
+    await recordLateMessage(context, repository, message, justSavedFiles(repository));
+  return committed;
 }
