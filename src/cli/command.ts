@@ -106,6 +106,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   static readonly reports: boolean = false;
   /** True if running the command twice does no more than running it once. */
   static readonly idempotent: boolean = false;
+  /** True if `-C` may name a folder that is gone, because the command deals with that itself. */
+  static readonly allowsMissingFolder: boolean = false;
 
   protected args!: Interfaces.InferredArgs<Class['args']>;
   protected flags!: Interfaces.InferredFlags<Class['flags'] & typeof globalFlags>;
@@ -257,7 +259,12 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     this.parsed = true;
     this.args = args as typeof this.args;
     this.flags = flags as typeof this.flags;
-    this.context = withGlobalFlags(this.context, flags as unknown as GlobalFlags);
+    const { allowsMissingFolder } = this.constructor as unknown as CommandClass;
+    this.context = withGlobalFlags(
+      this.context,
+      flags as unknown as GlobalFlags,
+      allowsMissingFolder,
+    );
     this.#keyPath = (flags as unknown as GlobalFlags).get;
   }
 }

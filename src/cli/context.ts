@@ -20,7 +20,11 @@ export interface CommandContext extends Context {
  * Applies global flags. Throws `usage` if `-C` doesn't name a folder or is on a line of a batch.
  * Colours are already set, because the output streams need them earlier.
  */
-export function withGlobalFlags(context: CommandContext, flags: GlobalFlags): CommandContext {
+export function withGlobalFlags(
+  context: CommandContext,
+  flags: GlobalFlags,
+  allowsMissingFolder = false,
+): CommandContext {
   if (context.inBatch && flags.directory !== undefined) {
     throw new WnError('usage', 'all lines of a batch work in the folder of the batch', {
       hint: 'give it once: wn -C DIR batch',
@@ -40,7 +44,10 @@ export function withGlobalFlags(context: CommandContext, flags: GlobalFlags): Co
   if (context.inBatch && isSame) return context;
   return {
     ...context,
-    cwd: flags.directory === undefined ? context.cwd : folder(context.cwd, flags.directory),
+    cwd:
+      flags.directory === undefined
+        ? context.cwd
+        : (allowsMissingFolder ? resolve : folder)(context.cwd, flags.directory),
     json,
     quiet: context.quiet || flags.quiet,
     verbose: flags.verbose,

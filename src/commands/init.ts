@@ -1,4 +1,5 @@
 /** Turns a folder of ordinary files into a workspace. */
+import { resolve } from 'node:path';
 import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { makeWorkspace, replaceWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
@@ -13,11 +14,13 @@ import {
   setUpTasks,
 } from '../app/tasks/setUp.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
+import { warnOfGloballyIgnored } from '../app/workspace/globalGitIgnore.js';
 import { moveDataBesideFiles } from '../app/workspace/sandbox.js';
 import { SCHEMA_PATH } from '../tree/fields/committedSchema.js';
 import { withRepositoryAt, type Repository } from '../app/workspace/repository.js';
 import { WnError } from '../core/errors.js';
 import { showDevice, showId } from '../core/model/ids.js';
+import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { sizeText } from '../core/text/sizes.js';
 import type { SkippedPath } from '../tree/paths/names.js';
 
@@ -53,7 +56,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     'program’s window state and caches to .wnignore. In a folder of Backlog.md, it describes the tasks in wn.yaml.\n\n' +
     'With --tasks, wn declares tasks in wn.yaml, and tells coding agents how to take them: in AGENTS.md and in .agents/skills. At the top of a Git checkout, the folder is then tasks.\n\n' +
     'In a workspace that exists, --tasks only adds what is missing, and --sandbox moves the data out of Git’s folder.\n\n' +
-    'On a terminal, wn also writes a recovery key beside the folder, or in a Git checkout into .git. With it, you can take the ' +
+    'On a terminal, wn also writes a recovery key beside the folder, or in a Git checkout into .git. If that place is read-only, the key goes beside the device’s key. With it, you can take the ' +
     'workspace back after you lost every device (wn recover). So can anybody else who has the ' +
     'key: keep it in a safe place.';
   static override readonly args = {
@@ -132,6 +135,15 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       ? await setUpTasks(this.context, repository, isNew)
       : null;
     const status = await work.status();
+    if (isNew && !this.flags.tasks) {
+      const files = status.changes.map(({ path }) => path);
+      await warnOfGloballyIgnored(
+        this.context,
+        { root: made.location.root, dir: work.dir },
+        files,
+        'before',
+      );
+    }
     // A workspace that existed may have edits which the user isn't ready to commit.
     const commit = { message: 'set up the tasks', ...(!isNew && { under: [SCHEMA_PATH] }) };
     if (this.flags.tasks) await repository.own.commit(commit);
@@ -155,6 +167,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
 
   protected render(result: InitResult, out: TextOutput): void {
     const { tracked, refused, recoveryKey, name, programs, ignored } = result;
+    if (out.style.isPlain) return this.renderScreen(result, out);
     const parts = [`${countWithNoun(tracked.files, 'file')}, ${sizeText(tracked.bytes)}`];
     if (refused.length > 0) parts.push(`refused: ${refused.map(({ path }) => path).join(', ')}`);
     out.line`${out.style.bold(name)}: ${result.existed ? 'a workspace already' : parts.join('; ')}`;
@@ -178,5 +191,39 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     if (result.instructions !== undefined)
       out.line`instructions for agents: ${result.instructions.join(', ')}`;
     else if (!result.existed) out.line('next: wn commit -m import');
+  }
+
+  private renderScreen(result: InitResult, out: TextOutput): void {
+    const { style } = out;
+    const { tracked, refused, recoveryKey, name, programs, ignored, instructions } = result;
+    const files = `${countWithNoun(tracked.files, 'file')} (${sizeText(tracked.bytes)})`;
+    const state = instructions === undefined ? ' Nothing is committed yet.' : '';
+    if (result.existed) out.prose`${style.bold(name)} is a workspace already.`;
+    else out.prose`Made the workspace ${style.bold(name)} of ${files}.${state}`;
+    if (result.note !== undefined) out.prose`Note: ${result.note}.`;
+    if (result.data !== undefined)
+      out.prose`Its data is in ${style.folder(result.data)}, where git clean -dx would delete it.`;
+    for (const { path, why } of refused.slice(0, IGNORED_SHOWN))
+      out.prose`${style.yellow('Left out')} ${path}: ${why}`;
+    if (refused.length > IGNORED_SHOWN)
+      out.nextStep(`${refused.length - IGNORED_SHOWN} more are left out`, 'wn status');
+    for (const program of programs)
+      out.prose`.wnignore keeps the ${program.what} of ${program.name} on this device.`;
+    if (result.backlog !== undefined) out.line('wn.yaml describes the tasks of Backlog.md.');
+    if (ignored.length > 0) {
+      out.prose`Ignore files keep out ${firstFew(ignored, IGNORED_SHOWN)}.`;
+      out.line('To sync one anyway, add the line !NAME to the .wnignore in its folder.');
+    }
+    if (recoveryKey !== null) {
+      out.line('If you lose all devices, you need this recovery key. Move it to a safe place:');
+      out.line`  ${style.folder(resolve(this.context.cwd, recoveryKey))}`;
+    } else if (!result.existed && !this.flags['no-recovery-key'])
+      out.prose('Made no recovery key, so if you lose all devices, a backup can only be read.');
+    const { dir } = this.args;
+    const isElsewhere = resolve(this.context.cwd) !== result.path && dir !== undefined;
+    const enter = isElsewhere ? `cd ${shellQuoteIfNeeded(dir)} && ` : '';
+    if (instructions !== undefined)
+      out.prose`Coding agents find their instructions in ${instructions.join(', ')}.`;
+    else if (!result.existed) out.nextStep('Next', `${enter}wn commit -m import`);
   }
 }

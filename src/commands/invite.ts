@@ -119,7 +119,8 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     const end = expires === null ? 'It never ends.' : `That right ends ${style.when(expires)}.`;
     const made =
       file === null ? 'This ticket is a secret' : `Wrote a secret ticket to ${typedFile}`;
-    out.prose`${made}. Anybody who has it may join and ${terms}. ${end}`;
+    out.prose`${made}.`;
+    out.prose`Anybody who has it may join and ${terms}. ${end}`;
     if (endsEarly) out.prose(grantEndText('That right', result, style.exactTime));
     if (ticket !== null) out.line(ticket);
     if (file === null) out.nextStep('On the other device, run this and paste it', 'wn join');

@@ -1,10 +1,14 @@
 /** Schedules a workspace's sync by a scheduler of the system. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
+import { countWithNoun } from '../app/results/counted.js';
+import { nextCronStartMs } from '../app/schedule/crontab.js';
+import { localTimeText } from '../core/text/localTime.js';
 import { checkNewSchedule } from '../app/schedule/newSchedule.js';
 import type { ScheduleObstacle } from '../app/schedule/plan.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import {
   listSchedules,
+  removalCommand,
   removeSchedules,
   scheduleSync,
   type SchedulerName,
@@ -26,6 +30,22 @@ const NOT_ACTIVE: Readonly<Record<SchedulerName, string>> = {
   schtasks: 'the task is disabled or deleted; to start it, run wn schedule again',
 };
 
+const SCHEDULER_NAMES: Readonly<Record<SchedulerName, string>> = {
+  cron: 'Cron',
+  systemd: 'A timer of systemd',
+  launchd: 'A launch agent',
+  schtasks: 'The Task Scheduler',
+};
+
+const UNITS: Readonly<Record<string, string>> = { s: 'second', m: 'minute', h: 'hour', d: 'day' };
+
+/** `15 minutes` for `15m`, and `hour` for `1h`. */
+function intervalText(every: string): string {
+  const [count, unit] = [Number(every.slice(0, -1)), UNITS[every.slice(-1)]];
+  if (unit === undefined) return every;
+  return count === 1 ? unit : countWithNoun(count, unit);
+}
+
 interface ScheduleResult extends ScheduleListResult {
   /** What will keep a new schedule from syncing. */
   readonly warnings?: readonly ScheduleObstacle[];
@@ -40,6 +60,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     'has one schedule, and a new one replaces it. Other lines of the crontab stay as they are. ' +
     'The environment variables for logins are stored in a file that only you can read.\n\n' +
     'wn then tries the logins as a run would, and warns if they fail or will end with your login.';
+  static override readonly allowsMissingFolder = true;
   static override readonly flags = {
     every: Flags.duration({
       default: SCHEDULE_EVERY_MS,
@@ -63,7 +84,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       exclusive: ['remove', ...ONLY],
     }),
     remove: Flags.boolean({
-      description: 'Remove the schedule of this workspace.',
+      description: 'Remove the schedule of this workspace. With -C, its folder may be gone.',
       exclusive: ONLY,
     }),
   };
@@ -103,8 +124,10 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     return { ...result, warnings };
   }
 
-  protected render({ items, removed, notKept }: ScheduleListResult, out: TextOutput): void {
+  protected render(result: ScheduleListResult, out: TextOutput): void {
+    const { items, removed, notKept } = result;
     const { style } = out;
+    if (style.isPlain) return this.renderScreen(result, out);
     for (const {
       using,
       every,
@@ -134,5 +157,41 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     }
     if (items.length > 0) return;
     out.line(removed > 0 ? 'not scheduled any more' : 'nothing is scheduled for this workspace');
+  }
+
+  private renderScreen({ items, removed, notKept }: ScheduleListResult, out: TextOutput): void {
+    const { style } = out;
+    for (const { using, every, at, active, folder, here, commit, log } of items) {
+      const where = folder === null ? 'another folder' : style.folder(folder);
+      const does = `${commit ? 'commits and syncs' : 'syncs'} ${where} every ${intervalText(every)}`;
+      const nextMs = using === 'cron' ? nextCronStartMs(at, this.context.clock.wallMs()) : null;
+      const next = nextMs === null ? '' : `, next at ${localTimeText(nextMs).slice(11, 16)}`;
+      if (!here) {
+        out.prose`The schedule doesn’t sync, because its workspace is no longer in ${where}.`;
+        const again = `wn schedule --every ${every}${commit ? ' --commit' : ''}`;
+        out.nextStep('To go on, run at its new place', again);
+      } else if (!active) {
+        const why = NOT_ACTIVE[using].replace('FILE', () => shellQuoteIfNeeded(at));
+        out.prose`The schedule doesn’t sync yet: ${why}`;
+      } else out.prose`${SCHEDULER_NAMES[using]} ${does}${next}.`;
+      if (here && !commit)
+        out.line('It sends only what you have committed, unless you add --commit.');
+      if (log !== null) out.prose`It writes failures to ${style.folder(log)}.`;
+    }
+    if (notKept.length > 0) {
+      out.prose`It doesn’t keep ${notKept.join(', ')}, because these keys expire. For a bucket, set AWS_PROFILE and run wn schedule again.`;
+    }
+    const [first] = items;
+    if (first !== undefined) {
+      const isElsewhere = this.flags.directory !== undefined;
+      out.nextStep(
+        'To stop',
+        isElsewhere ? removalCommand(this.context.cwd) : 'wn schedule --remove',
+      );
+    } else if (removed > 0) out.line('Removed the schedule. Your files stay as they are.');
+    else {
+      out.line('This workspace has no schedule.');
+      out.nextStep('To make one', 'wn schedule --every 15m --commit');
+    }
   }
 }

@@ -31,7 +31,7 @@ import {
 import { announceDataBesideFiles, isWriteRefused } from '../workspace/sandbox.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
-import { defaultRecoveryKeyFile, noteRecoveryKeyFile } from './recoveryKeyPlace.js';
+import { newRecoveryKeyFile, noteRecoveryKeyFile } from './recoveryKeyPlace.js';
 import { withDataSetAside } from './setDataAside.js';
 
 const OTHER_FOLDER = 'nothing was changed; name another folder';
@@ -257,9 +257,14 @@ function prepareRecoveryKey(
     return null;
   const file =
     options.recoveryKey === undefined
-      ? defaultRecoveryKeyFile(root)
+      ? newRecoveryKeyFile(root, context.env)
       : resolve(context.cwd, options.recoveryKey);
-  if (pathInside(root, file) !== null) {
+  if (file === null) {
+    throw new WnError('usage', 'wn can’t write a recovery key beside the folder or in your home', {
+      hint: 'nothing was made; add --recovery-key FILE, or --no-recovery-key',
+    });
+  }
+  if (options.recoveryKey !== undefined && pathInside(root, file) !== null) {
     throw new WnError('usage', 'the recovery key would be inside the workspace', {
       hint: 'nothing was made; name a file outside of it: --recovery-key FILE',
     });

@@ -93,8 +93,9 @@ function stoppedDaemon(env: Env): ScheduleObstacle | null {
   };
 }
 
-function cronIds(env: Env, folder: string): readonly string[] {
-  const there = Buffer.from(` -C ${quoted(folder)} schedule run `, 'utf8').toString('latin1');
+function cronIds(env: Env, folder: string | null): readonly string[] {
+  const command = folder === null ? '' : ` -C ${quoted(folder)} schedule run `;
+  const there = Buffer.from(command, 'utf8').toString('latin1');
   const lines = readCrontabLines(env).filter((line) => line.includes(there));
   return lines.flatMap((line) => MARK.exec(line)?.[1] ?? []);
 }
@@ -154,6 +155,21 @@ function fieldsOf({ id, everyMs }: SchedulePlan): string {
   throw new WnError('usage', `cron can’t start something every ${showDuration(everyMs)}`, {
     hint: 'nothing was changed; a part of an hour or a day that is even (15m, 6h), or: --using systemd',
   });
+}
+
+/** When cron next starts a line of `fieldsOf`, by the local clock. Null if its times were edited. */
+export function nextCronStartMs(line: string, nowMs: number): number | null {
+  const [, minutes, hours] = /^(\S+) (\S+) \* \* \* /.exec(line) ?? [];
+  const matches = (field: string | undefined, value: number): boolean => {
+    const [, first, step] = /^(\d+)(?:-(?:23|59)\/(\d+))?$/.exec(field ?? '') ?? [];
+    const after = value - Number(first);
+    return field === '*' || after === 0 || (after > 0 && after % Number(step) === 0);
+  };
+  for (let ms = nowMs - (nowMs % MINUTE_MS) + MINUTE_MS; ms <= nowMs + DAY_MS; ms += MINUTE_MS) {
+    const time = new Date(ms);
+    if (matches(minutes, time.getMinutes()) && matches(hours, time.getHours())) return ms;
+  }
+  return null;
 }
 
 const quoted = (word: string): string =>

@@ -34,9 +34,9 @@ export interface SchedulerProgram {
   entry(env: Env, id: string): ScheduleEntry | null;
   /**
    * The ids of schedules that sync a folder. Includes those that were made for another workspace at
-   * the same path.
+   * the same path. Null stands for any folder.
    */
-  ids(env: Env, folder: string): readonly string[];
+  ids(env: Env, folder: string | null): readonly string[];
   /** Returns a note if it has changed something else that the user should know of. */
   install(env: Env, plan: SchedulePlan, clock: Clock): InstallNote | Promise<InstallNote>;
   /** Returns false if there was none. */
@@ -153,11 +153,11 @@ export function variablesIn(words: readonly string[]): Env {
 export function idsOfFiles(
   place: string,
   wordsOf: (id: string) => readonly string[],
-  folder: string,
+  folder: string | null,
 ): readonly string[] {
   const names = existsSync(place) ? readdirSync(place) : [];
   const ids = new Set(names.flatMap((name) => /^wn-sync-([0-9a-f]{16})\./.exec(name)?.[1] ?? []));
-  return [...ids].filter((id) => wordAfter('-C', wordsOf(id)) === folder);
+  return [...ids].filter((id) => folder === null || wordAfter('-C', wordsOf(id)) === folder);
 }
 
 export function scheduleId({ data }: RepositoryLocation): string {

@@ -1,11 +1,19 @@
 /**
  * Schedules a workspace's sync by a scheduler of the system. Each workspace has at most one schedule.
  */
-import { existsSync, realpathSync, rmSync } from 'node:fs';
-import { WnError } from '../../core/errors.js';
+import { existsSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { withHint, WnError } from '../../core/errors.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { pathInside } from '../../node/disk/nativePaths.js';
 import { SYSTEM } from '../../node/system/current.js';
 import type { Context } from '../workspace/context.js';
-import { findRepository, type RepositoryLocation } from '../workspace/location.js';
+import {
+  findRepository,
+  findRepositoryOrNull,
+  repositoryLocationAt,
+  type RepositoryLocation,
+} from '../workspace/location.js';
 import { CRON_SCHEDULER } from './crontab.js';
 import { LAUNCHD_SCHEDULER } from './launchAgent.js';
 import {
@@ -66,7 +74,7 @@ export async function scheduleSync(
   options: SchedulePlanOptions,
 ): Promise<ScheduleListResult> {
   const { env } = context;
-  const location = findRepository(context.cwd, env);
+  const location = findScheduledRepository(context);
   const chosen = using ?? schedulerHere(context);
   const plan = buildSchedulePlan(context, location, options);
   const note = await storeVariablesFor(env, plan.id, () =>
@@ -83,15 +91,69 @@ export async function scheduleSync(
 }
 
 export function listSchedules(context: Context): ScheduleListResult {
-  const location = findRepository(context.cwd, context.env);
-  return list(context, location, idsOf(context, location));
+  const { location, ids } = schedulesHere(context);
+  return list(context, location, ids);
 }
 
 export function removeSchedules(context: Context): ScheduleListResult {
-  const location = findRepository(context.cwd, context.env);
-  const ids = idsOf(context, location);
+  const { location, ids } = schedulesHere(context);
   const removed = removeWhole(context.env, ids);
   return { ...list(context, location, ids), removed };
+}
+
+/** For a workspace that this device has left. Returns false if it had no schedule. */
+export function removeScheduleOf(context: Context, location: RepositoryLocation): boolean {
+  return hasEverScheduled(context.env) && removeWhole(context.env, idsOf(context, location)) > 0;
+}
+
+/** Works even if the folder is gone. */
+export function removalCommand(folder: string): string {
+  return `wn -C ${shellQuoteIfNeeded(folder)} schedule --remove`;
+}
+
+/** Spares other users the start of the schedulers' programs. */
+function hasEverScheduled(env: Context['env']): boolean {
+  return existsSync(dirname(variablesFile(env, '')));
+}
+
+/**
+ * The schedules of the workspace around the current folder. If the folder or its `.wn` is gone,
+ * those that still name it, with no location. Throws `no_repository` or `usage` if there are none.
+ */
+function schedulesHere(context: Context): {
+  readonly location: RepositoryLocation | null;
+  readonly ids: readonly string[];
+} {
+  const { cwd, env } = context;
+  const isWorkspace = (folder: string): boolean => repositoryLocationAt(folder) !== null;
+  const mayBeOrphaned = !isWorkspace(cwd) && !env['WN_DIR'] && hasEverScheduled(env);
+  const orphans = mayBeOrphaned ? scheduledFolders(env).filter(([, at]) => !isWorkspace(at)) : [];
+  const ids = orphans.flatMap(([id, folder]) => (pathInside(folder, cwd) === null ? [] : id));
+  const around = existsSync(cwd) ? findRepositoryOrNull(cwd, env) : null;
+  const isNamed = orphans.some(([, folder]) => folder === cwd);
+  if (isNamed || (around === null && ids.length > 0)) return { location: null, ids };
+  try {
+    const location = findScheduledRepository(context);
+    return { location, ids: idsOf(context, location) };
+  } catch (error) {
+    if (!(error instanceof WnError) || orphans.length === 0) throw error;
+    const commands = orphans.map(([, folder]) => removalCommand(folder)).join('; ');
+    throw withHint(error, `to stop a schedule whose workspace is gone: ${commands}`);
+  }
+}
+
+function findScheduledRepository({ cwd, env }: Context): RepositoryLocation {
+  if (statSync(cwd, { throwIfNoEntry: false })?.isDirectory()) return findRepository(cwd, env);
+  throw new WnError('usage', `no such folder: ${cwd}`, { hint: '-C takes a folder' });
+}
+
+function scheduledFolders(env: Context['env']): readonly (readonly [id: string, folder: string])[] {
+  return Object.values(SCHEDULERS).flatMap((scheduler) =>
+    scheduler.ids(env, null).flatMap((id) => {
+      const folder = wordAfter('-C', scheduler.entry(env, id)?.words ?? []);
+      return folder === null ? [] : [[id, folder] as const];
+    }),
+  );
 }
 
 /**
@@ -152,22 +214,24 @@ export function scheduleAgainCommand(schedule: ScheduleWithCommand): string {
 
 export function readSchedules(
   context: Context,
-  location: RepositoryLocation,
-  ids = idsOf(context, location),
+  location: RepositoryLocation | null,
+  ids = location === null ? [] : idsOf(context, location),
 ): readonly ScheduleWithCommand[] {
   return ids.flatMap((id) =>
     NAMES.flatMap((using) => {
       const entry = SCHEDULERS[using].entry(context.env, id);
       if (entry === null) return [];
       const { every, jitter, at, active, log, words } = entry;
-      return [{ id, using, every, jitter, at, active, log, words, ...ranBy(words, location.root) }];
+      return [
+        { id, using, every, jitter, at, active, log, words, ...ranBy(words, location?.root) },
+      ];
     }),
   );
 }
 
 function list(
   context: Context,
-  location: RepositoryLocation,
+  location: RepositoryLocation | null,
   ids: readonly string[],
 ): ScheduleListResult {
   const items = readSchedules(context, location, ids).map(
@@ -182,10 +246,14 @@ function list(
  */
 function ranBy(
   words: readonly string[],
-  root: string,
+  root: string | undefined,
 ): Pick<InstalledSchedule, 'folder' | 'here' | 'commit' | 'variables'> {
   const folder = wordAfter('-C', words);
-  const here = folder !== null && existsSync(folder) && realpathSync(folder) === realpathSync(root);
+  const here =
+    folder !== null &&
+    root !== undefined &&
+    existsSync(folder) &&
+    realpathSync(folder) === realpathSync(root);
   const file = wordAfter('--variables', words);
   const variables =
     file === null ? null : { file, names: Object.keys(readVariables(file) ?? {}).sort() };

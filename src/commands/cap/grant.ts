@@ -73,6 +73,11 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
 
   protected render(result: GrantResult, out: TextOutput): void {
     const { deviceName, device, next } = result;
+    if (out.style.isPlain) {
+      out.prose`${out.style.bold(deviceName)} may ${rightText(result, out.style.time)}.`;
+      if (result.endsEarly) out.prose(grantEndText('That right', result, out.style.exactTime));
+      return out.nextStep('There, run', next);
+    }
     out.line`${out.style.bold(deviceName)} may ${rightText(result, out.style.time)} (${device})`;
     if (result.endsEarly) out.line(grantEndText('that right', result, out.style.exactTime));
     out.line`there, run: ${next}`;

@@ -1,0 +1,86 @@
+/** A schedule whose workspace is renamed, deleted or left. Each test follows the printed command. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { nextCronStartMs } from '../../src/app/schedule/crontab.js';
+import { splitWords } from '../../src/core/text/shellWords.js';
+import { workspaceOfTwo, type Answer, type Machine } from '../commands/machine.js';
+import { needs } from '../support/needs.js';
+
+describe('a schedule', () => {
+  let desk: Machine;
+  let lap: Machine;
+  let dispose = (): void => undefined;
+
+  const table = (): string => fs.readFileSync(join(lap.root, 'table'), 'utf8');
+  const mockCrontab = (text: string): void =>
+    fs.writeFileSync(join(lap.root, 'bin/crontab'), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  const said = ({ text, notices, failure }: Answer): string =>
+    [text, notices, failure?.message, failure?.hint].join('\n').trim();
+  const follow = (text: string, command: RegExp): Promise<unknown> =>
+    lap.ok(...splitWords(command.exec(text)?.[1] ?? assert.fail(text)));
+
+  before(function () {
+    needs(this, 'a POSIX shell');
+  });
+  beforeEach(async () => {
+    ({ desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'One.\n' }));
+    const [bin, file] = [join(lap.root, 'bin'), join(lap.root, 'table')];
+    fs.mkdirSync(bin);
+    fs.writeFileSync(file, '');
+    mockCrontab(`[ "$1" = - ] && exec /bin/cat > '${file}'\nexec /bin/cat '${file}'`);
+    Object.assign(lap.env, { PATH: bin, XDG_CONFIG_HOME: join(lap.root, 'config') });
+    await lap.ok('remote', 'remove', 'origin');
+    await lap.ok('schedule', '--using', 'cron', '--commit');
+    await lap.ok('remote', 'add', 'origin', desk.folder);
+  });
+  afterEach(() => dispose());
+
+  it('has a plain screen', async () => {
+    lap.env['HOME'] = lap.root;
+    assert.equal(
+      (await lap.onTerminal('schedule', '--list')).replace(/\d\d:\d\d/, 'TIME'),
+      'Cron commits and syncs ~/lap every 15 minutes, next at TIME.\nTo stop:  wn schedule --remove\n',
+    );
+    assert.equal(
+      await lap.onTerminal('schedule', '--remove'),
+      'Removed the schedule. Your files stay as they are.\n',
+    );
+  });
+
+  it('is found from another folder after its own was deleted', async () => {
+    lap.remove('.');
+    const refused = await lap.run('schedule', '--remove');
+    assert.equal(refused.failure?.code, 'no_repository');
+    await follow(said(refused), /is gone: wn (.*)/);
+    assert.equal(table(), '');
+  });
+
+  it('ends with wn leave, but not with its dry run', async () => {
+    await lap.ok('leave', '--dry-run');
+    assert.match(table(), /schedule run/);
+    assert.match(said(await lap.run('leave')), /removed the schedule/);
+    assert.equal(table(), '');
+  });
+
+  it('doesn’t keep a device from leaving if cron refuses', async () => {
+    mockCrontab(`[ "$1" = - ] && exit 1\nexec /bin/cat '${join(lap.root, 'table')}'`);
+    const left = await lap.run('leave');
+    assert.equal(left.exit, 0);
+    assert.match(left.notices, /the schedule still runs.*schedule --remove/);
+  });
+});
+
+describe('the next start of cron', () => {
+  const at = (day: number, hour: number, minute: number): number =>
+    new Date(2026, 5, day, hour, minute).getTime();
+
+  it('follows from the line’s times', () => {
+    const next = (times: string): number | null => nextCronStartMs(`${times} wn`, at(1, 16, 47));
+    assert.equal(next('* * * * *'), at(1, 16, 48));
+    assert.equal(next('2-59/15 * * * *'), at(1, 17, 2));
+    assert.equal(next('5 1-23/6 * * *'), at(1, 19, 5));
+    assert.equal(next('47 16 * * *'), at(2, 16, 47));
+    assert.equal(next('5 4 * * 1'), null);
+  });
+});
