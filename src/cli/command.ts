@@ -59,11 +59,10 @@ import { cutPageWarning, isCutUnseen } from './cutList.js';
 import { missingValueError, resultValueText } from './resultValue.js';
 import { withTerminalDetails } from './terminalDetails.js';
 import { GRACE_MS } from './interrupt.js';
-import { escapeTerminal } from '../core/text/escapeTerminal.js';
 import { forbidRepeating, repeatAfterIndexDamage } from '../app/workspace/repeatAction.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
 import { isRemoteIndexDamage } from '../sync/session/refusal.js';
-import { notice } from '../app/workspace/context.js';
+import { messageLine, notice } from '../app/workspace/context.js';
 
 export { Args, Flags } from './flags.js';
 export { partlyIf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
@@ -237,8 +236,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     forbidRepeating(this.context);
     if (this.#keyPath !== undefined)
       return this.context.stdout.write(this.#valueText(document, this.#keyPath).content());
-    const line = this.context.json ? encodeJson(document) : escapeTerminal(text);
-    await this.context.stdout.write(`${line}\n`);
+    const { json, stdout } = this.context;
+    await stdout.write(json ? `${encodeJson(document)}\n` : messageLine(stdout, text));
   }
 
   /** Prints a remark on stderr. `--quiet` suppresses it. */

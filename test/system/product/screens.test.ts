@@ -68,6 +68,27 @@ describe('screens of the built program at 80 columns', function () {
     }
   });
 
+  it('wn pair', async () => {
+    const relay = start('relay', 'wn relay --listen 127.0.0.1:0');
+    try {
+      const [address] = await relay.printed(/wn\+relay:\/\/[\d.:]+(?=\s)/);
+      const pair = start('desk', `wn pair --no-lan --relay ${address}`);
+      const [join] = await pair.printed(/wn join .*(?=\r)/);
+      await start('phone', `CI=true ${join} --no-lan`).ended;
+      await assertScreen(
+        pair,
+        'on the other device, within 10 minutes:',
+        '  wn join [WORDS] --relay wn+relay://127.0.0.1:[PORT]',
+        'phone joined, with the right write,delegate,strong',
+        'if that isn’t your device:',
+        '  wn device revoke did:key:[KEY1]',
+      );
+    } finally {
+      relay.type(CTRL_C);
+      await relay.ended.catch(() => undefined);
+    }
+  });
+
   it('wn board', async () => {
     const board = start('desk', 'trap true INT; wn board');
     await board.printed(/http:\S+\s/);
