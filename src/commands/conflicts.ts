@@ -28,6 +28,7 @@ import {
   type ConflictResult,
   type LosingValue,
   type TextConflictLocation,
+  type WaitingChangeResult,
 } from '../app/results/conflict.js';
 import type { LateWorkResult } from '../app/results/lateWork.js';
 import { staleSaveResult, type StaleSaveResult } from '../app/results/staleSave.js';
@@ -90,6 +91,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'Any other value replaces them; for a name conflict, it is the new name. For a ' +
     'field, ours and both are values, too, and so are kept and lost if one of the versions or ' +
     'wn.yaml has that value. With --literal, every word is a value. The conflict is then gone on every device.\n\n' +
+    'While a file of code or settings has a conflict, it is one author’s whole version. The other ' +
+    'changes are listed as waiting, and go into the file when --resolve decides its last conflict. ' +
+    'If you edit the conflict instead, they stay listed: lost takes them, and kept drops them.\n\n' +
     'With --mergetool, each file with conflicts opens in the tool that Git’s merge.tool names, and ' +
     'wn commits what you save. LOCAL is mine, and REMOTE is theirs. If the tool fails, saves ' +
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +
@@ -145,7 +149,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   /** Turns a path of the workspace into an argument for a command in the current folder. */
@@ -284,9 +288,16 @@ function renderList(
   argumentOf: (path: string) => string,
 ): void {
   const { style } = out;
-  for (const item of items) {
+  for (const [at, item] of items.entries()) {
     if (isInText(item)) {
       renderPlace(item, out);
+      if (item.waiting !== undefined) renderWaiting(item.path, item.waiting, out);
+      const next = items[at + 1];
+      if (item.isWaiting && !(next?.isWaiting && next.path === item.path)) {
+        const command = `wn conflicts ${argumentOf(item.path)} --resolve`;
+        out.line`  ${style.dim(`to take what waits: ${command} lost`)}`;
+        out.line`  ${style.dim(`to drop it: ${command} kept`)}`;
+      }
       continue;
     }
     if (item.late !== undefined) {
@@ -350,20 +361,37 @@ function renderLateWork(
 
 /** Shows both versions with the lines around them. */
 function renderPlace(
-  { path, kept, mine, lost, reason, place: { line, before, after, keptBy } }: InText,
+  { path, kept, mine, lost, reason, isWaiting, place: { line, before, after, keptBy } }: InText,
   out: TextOutput,
 ): void {
   const { style } = out;
   const around = (text: string | null): void => {
     if (text !== null && text.trim() !== '') out.line`       ${style.dim(text)}`;
   };
-  out.line`${style.bold(path)}  ${style.yellow(`line ${line}`)}`;
+  out.line`${style.bold(path)}  ${style.yellow(`line ${line}${isWaiting ? ', waiting' : ''}`)}`;
   renderReason(reason, out);
   around(before);
   renderVersion('kept', String(kept), keptBy, false, out);
   for (const { value, ...by } of lost)
-    renderVersion('lost', String(value), by, value === mine, out);
+    renderVersion('lost', String(value), by, value === mine && !isWaiting, out);
   around(after);
+}
+
+function renderWaiting(
+  path: string,
+  changes: readonly WaitingChangeResult[],
+  out: TextOutput,
+): void {
+  const { style } = out;
+  const linesOf = (text: string): readonly string[] =>
+    text === '' ? [] : text.replace(/\n$/, '').split('\n');
+  for (const { line, shown, value, by, byName, time } of changes) {
+    const who = `${deviceNameOrShortKey(by, byName)} ${style.time(time)}`;
+    out.line`${style.bold(path)}  ${style.yellow(`line ${line}, waiting`)}  ${style.dim(who)}`;
+    for (const each of linesOf(shown)) out.line`     ${style.red(`- ${each}`)}`;
+    for (const each of linesOf(value)) out.line`     ${style.green(`+ ${each}`)}`;
+  }
+  out.line`  ${style.dim('what waits goes into the file when you resolve its conflicts; check that it fits')}`;
 }
 
 function renderReason(reason: string | undefined, out: TextOutput): void {

@@ -45,8 +45,6 @@ function expected(one: Act, other: Act): readonly [files: string, conflicts: str
     return TOUCHES.includes(second) ? ['a', 'delete'] : ['', ''];
   }
   if (first === 'deletes a') return TOUCHES.includes(second) ? ['ab', 'delete'] : ['b', ''];
-  // The file is no note, so two additions at its end are a conflict.
-  if (pair.every((act) => act === 'edits a')) return ['ab', 'text'];
   const isMovedTwice =
     pair.every((act) => PLACES.includes(act)) || pair.every((act) => act === 'renames d');
   return ['ab', isMovedTwice ? 'move' : ''];

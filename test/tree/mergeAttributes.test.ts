@@ -1,10 +1,14 @@
 /** Which files `.gitattributes` keeps from merging. */
 import assert from 'node:assert/strict';
-import { unmergedByGitTest } from '../../src/tree/scan/mergeAttributes.js';
+import { mergeByGitAttributes } from '../../src/tree/scan/mergeAttributes.js';
 
 function assertWhole(files: Record<string, string>, whole: string[], merging: string[]): void {
   const read = (path: string) => (path in files ? Buffer.from(files[path]!) : null);
-  assert.deepEqual([...whole, ...merging].filter(unmergedByGitTest({ read })), whole);
+  const mergeOf = mergeByGitAttributes({ read });
+  assert.deepEqual(
+    [...whole, ...merging].filter((path) => mergeOf(path) === 'whole'),
+    whole,
+  );
 }
 
 describe('merge attributes', () => {
@@ -24,6 +28,11 @@ describe('merge attributes', () => {
   it('reach into a folder only with stars', () => {
     const files = { '.gitattributes': 'a binary\nb/ binary\nc/* binary\nd/** binary\n' };
     assertWhole(files, ['c/x', 'd/x', 'd/in/x'], ['a/x', 'b/x', 'c/in/x']);
+  });
+
+  it('make a log of a file with merge=union', () => {
+    const read = () => Buffer.from('*.sh merge=union\nrun.sh merge\n');
+    assert.deepEqual(['a.sh', 'run.sh'].map(mergeByGitAttributes({ read })), ['log', undefined]);
   });
 
   it('leave the schema and files with fields alone', () => {

@@ -231,5 +231,6 @@ async function commitMerged(
   const [refused] = edit.refused;
   if (refused !== undefined) return { why: `your result is in the file, but ${refused.why}` };
   if (!conflictsOfFile(replica, path).some(wasSeen)) return edit;
-  return resolveConflicts(work, { path, matches: wasSeen, choice: { take: 'kept' } }, committer);
+  const choice = { take: 'kept' } as const;
+  return resolveConflicts(work, { path, matches: wasSeen, choice, dropsWaiting: true }, committer);
 }

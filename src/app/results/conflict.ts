@@ -3,6 +3,7 @@ import { utf8 } from '../../core/bytes.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -13,7 +14,7 @@ import { lateWorkDecision } from '../../tree/conflicts/lateWork.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { isMedia } from '../../tree/scan/largeFiles.js';
-import { chosenClashText } from '../../tree/conflicts/textClashes.js';
+import { chosenClashText, type TextClash } from '../../tree/conflicts/textClashes.js';
 import { authorship, type Authorship } from './authorship.js';
 import { describeLateWork, lateWorkResult, type LateWorkResult } from './lateWork.js';
 import { fieldName, fieldValueForJson } from './operations.js';
@@ -41,15 +42,26 @@ export interface ConflictResult {
   readonly mine: unknown;
   readonly theirs: unknown;
   readonly lost: readonly LosingValue[];
-  /** Why the versions didn't merge, if a size limit or an older program is the cause. */
+  /** Why the versions didn't merge, if that isn't plain from them. */
   readonly reason?: string;
   /** For overlapping edits of a text: their position, and the author of the version that shows. */
   readonly place?: TextConflictLocation;
+  /** On the last conflict of a file: the changes that go into it once its conflicts are resolved. */
+  readonly waiting?: readonly WaitingChangeResult[];
+  /** True if this is such a change, in a file whose conflicts somebody has typed over. */
+  readonly isWaiting?: true;
   /**
    * For late work. `kept` is then `keep`, `mine` and `theirs` are `keep` or `undo`, and the one item
    * of `lost` has the work's author, and its changes in lines of text.
    */
   readonly late?: LateWorkResult;
+}
+
+export interface WaitingChangeResult extends LosingValue {
+  readonly line: number;
+  /** The lines of the file that `value` replaces. */
+  readonly shown: string;
+  readonly value: string;
 }
 
 export interface TextConflictLocation {
@@ -76,7 +88,37 @@ export function conflictResult(replica: Replica, conflict: Conflict): ConflictRe
     kind,
     ...found,
     ...(reason !== undefined && { reason }),
+    ...(conflict.kind === 'text' && waitingOf(replica, conflict)),
   };
+}
+
+function waitingOf(
+  replica: Replica,
+  { node, place, waiting }: Extract<Conflict, { kind: 'text' }>,
+): Pick<ConflictResult, 'waiting' | 'isWaiting'> {
+  if (waiting === undefined) return isWaitingChange(place.clash) ? { isWaiting: true } : {};
+  const text = replica.view.text(node);
+  return { waiting: waiting.map((change) => waitingResult(replica, text, change)) };
+}
+
+/** A change within a line shows with this many characters of the line on each side. */
+const CONTEXT_CHARS = 60;
+
+function waitingResult(replica: Replica, text: string, change: TextClash): WaitingChangeResult {
+  const {
+    range: [start, end],
+    lost,
+    lostBy,
+  } = change.clash;
+  const lead = text
+    .slice(Math.max(0, start - CONTEXT_CHARS), start)
+    .split('\n')
+    .at(-1)!;
+  const isInLine = end > 0 && text[end - 1] !== '\n';
+  const tail = isInLine ? text.slice(end, end + CONTEXT_CHARS).split('\n')[0]! : '';
+  const [shown, value] = [change.shown, lost].map((piece) => (lead + piece + tail).toWellFormed());
+  const author = lostSide(replica, null, replica.history.stampOf(lostBy));
+  return { ...author, line: change.line, shown: shown!, value: value! };
 }
 
 function reasonOf(conflict: Conflict, { kept, lost }: Sides): string | undefined {

@@ -1,6 +1,6 @@
 /**
  * Tells users which of their deletes and renames other people's work undid, with the command that
- * repeats them. Commands report each one once; `wn conflicts` lists it until it is resolved.
+ * repeats them, and which of their edits wait. Commands report each one once; `wn conflicts` lists it until it is resolved.
  */
 import { join } from 'node:path';
 import { asArray, decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
@@ -23,7 +23,7 @@ export interface OverriddenChangeResult {
   /** The author of the work that prevailed. */
   readonly by: string;
   readonly byName: string | null;
-  /** The command that repeats the delete or rename. */
+  /** The command that repeats the delete or rename, or that shows the waiting edits. */
   readonly hint: string;
 }
 
@@ -76,10 +76,13 @@ function overriddenResult(
   const here = (at: string): string =>
     pathAsShellArgument(relativeWithSlashes(context.cwd, join(location.root, at)));
   const level = whyDeleteIgnored(replica.view.record(node).strong) === null ? '' : ' --strong';
-  const hint =
-    kind === 'delete'
-      ? `wn rm ${here(path)}${level}`
-      : `wn mv ${here(path)} ${kind === 'move' ? here(wanted) : 'NEW-NAME'}`;
+  const hint = {
+    delete: `wn rm ${here(path)}${level}`,
+    move: `wn mv ${here(path)} ${here(wanted)}`,
+    name: `wn mv ${here(path)} NEW-NAME`,
+    waiting: `wn conflicts ${here(path)}`,
+    lacking: `wn conflicts ${here(path)}`,
+  }[kind];
   const { by: device, byName } = authorship(replica, by, author);
   return { path, kind, wanted, by: device, byName, hint };
 }

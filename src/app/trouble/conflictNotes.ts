@@ -8,6 +8,7 @@ import { showDevice, type NodeId } from '../../core/model/ids.js';
 import { containsWholeWords } from '../../crdt/text/clashes.js';
 import { AUTOSAVE_MESSAGE, liveCommitsAfter, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
+import type { SideName } from '../../tree/conflicts/chooseSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
 import { isDatabaseFile } from '../../tree/text/fileBytes.js';
 import { conflictCopyPath } from '../../tree/commit/databaseVersions.js';
@@ -36,7 +37,9 @@ export function noteOf(replica: Replica, each: Conflict): ConflictNote {
 }
 
 /** The answer of `wn conflicts --resolve` that leaves the file as it is, or else the other one. */
-export function sideOf({ mine, kept }: ConflictResult, keepsFile: boolean): 'mine' | 'theirs' {
+export function sideOf({ mine, theirs, kept }: ConflictResult, keepsFile: boolean): SideName {
+  if (![mine, theirs].some((side) => isDeepStrictEqual(side, kept)))
+    return keepsFile ? 'kept' : 'lost';
   return isDeepStrictEqual(mine, kept) === keepsFile ? 'mine' : 'theirs';
 }
 

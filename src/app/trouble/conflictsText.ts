@@ -155,7 +155,8 @@ function describe(conflict: ConflictResult): Description {
         choices: { keep: 'Keep the change', other: 'Undo it' },
       };
     default: {
-      const { place, path } = conflict;
+      const { place, path, waiting = [] } = conflict;
+      if (conflict.isWaiting) return describeWaiting(conflict);
       const other = conflict[sideOf(conflict, false)];
       const taken = lost.find(({ value }) => isDeepStrictEqual(value, other)) ?? lost[0];
       const canJoin = place !== undefined && !isDataFile(path);
@@ -165,9 +166,15 @@ function describe(conflict: ConflictResult): Description {
           `The file has this version${place === undefined ? '' : `, by ${author(place.keptBy)}`}:`,
           block(kept),
           ...lostVersions(conflict),
+          ...waiting.flatMap((change) => [
+            `A change by ${author(change)} waits until you have decided this file’s conflicts. At line ${change.line}, it replaces:`,
+            block(change.shown),
+            'by:',
+            block(change.value),
+          ]),
         ],
         choices: {
-          keep: 'Keep the file as it is',
+          keep: waiting.length > 0 ? 'Keep this version' : 'Keep the file as it is',
           other: `Take the version by ${taken === undefined ? 'the other device' : author(taken)}`,
           ...(canJoin && { both: 'Keep both' }),
           ...(kind === 'body' && { both: 'Keep both, as two files' }),
@@ -175,6 +182,18 @@ function describe(conflict: ConflictResult): Description {
       };
     }
   }
+}
+
+function describeWaiting({ kept, lost }: ConflictResult): Description {
+  return {
+    paragraphs: lost.flatMap((side) => [
+      `A change by ${author(side)} has waited since this file had a conflict. It replaces:`,
+      block(kept),
+      'by:',
+      block(side.value),
+    ]),
+    choices: { keep: 'Drop the change', other: 'Put it into the file' },
+  };
 }
 
 function describeTypedOver(conflict: ConflictResult): Description {

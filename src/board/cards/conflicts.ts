@@ -9,6 +9,8 @@ import { commitsOfLateWork } from '../../tree/conflicts/lateWork.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { authorship } from '../../app/results/authorship.js';
 import { conflictFieldName, conflictResult, type LosingValue } from '../../app/results/conflict.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import { sideOf } from '../../app/trouble/conflictNotes.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { filesChangedBy } from './history.js';
 import type {
@@ -42,9 +44,13 @@ export function resolveConflict(
   const matches = (found: Conflict): boolean =>
     conflictKey(found) === key &&
     [found, ...(found.kind === 'name' ? found.others : [])].some(({ node }) => showId(node) === id);
-  const path = listConflicts(replica).find(matches)?.path;
-  if (path !== undefined)
-    return resolveConflicts(work, { path, matches, choice: { take: keep } }, own);
+  const found = listConflicts(replica).find(matches);
+  if (found !== undefined) {
+    // A card calls the text of the file `theirs` unless it is `mine`. It may be neither.
+    const isShown = keep === 'theirs' && sideOf(conflictResult(replica, found), true) === 'kept';
+    const choice = { take: isShown ? 'kept' : keep } as const;
+    return resolveConflicts(work, { path: found.path, matches, choice }, own);
+  }
   throw new WnError('not_found', 'somebody has resolved this conflict already', {
     hint: 'nothing was changed',
   });
@@ -69,7 +75,10 @@ function conflictKey(conflict: Conflict): string {
 }
 
 export function toCardConflict(replica: Replica, found: Conflict): CardConflict {
-  const { kind, field, kept, mine, theirs, lost, place, late } = conflictResult(replica, found);
+  const { kind, field, kept, mine, theirs, lost, place, late, waiting } = conflictResult(
+    replica,
+    found,
+  );
   if (late !== undefined && found.kind === 'late') {
     const [keep, undo] =
       mine === 'keep' ? (['mine', 'theirs'] as const) : (['theirs', 'mine'] as const);
@@ -79,6 +88,7 @@ export function toCardConflict(replica: Replica, found: Conflict): CardConflict 
     const files = filesChangedBy(replica, commitsOfLateWork(replica, found)).size;
     return { key: conflictKey(found), kind, about: late.claim, sides, files };
   }
+  const more = waiting ? `, with ${countWithNoun(waiting.length, 'waiting change')}` : '';
   const keptBy = place?.keptBy ?? ('field' in found ? authorship(replica, found.field.at) : null);
   const isMine = isDeepStrictEqual(kept, mine);
   const other = isMine ? theirs : mine;
@@ -86,7 +96,7 @@ export function toCardConflict(replica: Replica, found: Conflict): CardConflict 
   return {
     key: conflictKey(found),
     kind,
-    about: place === undefined ? (field ?? kind) : `line ${place.line}`,
+    about: place === undefined ? (field ?? kind) : `line ${place.line}${more}`,
     sides: [
       side(isMine ? 'mine' : 'theirs', kept, keptBy),
       side(isMine ? 'theirs' : 'mine', other, otherBy),

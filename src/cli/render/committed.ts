@@ -126,7 +126,7 @@ export function renderMadePrivate(paths: WithMadePrivate['madePrivate'], out: Te
   if (more > 0) out.line`… and the same for ${countWithNoun(more, 'more path')}`;
 }
 
-/** Shows deletes and renames that other people's work undid. */
+/** Shows deletes and renames that other people's work undid, and edits that wait. */
 export function renderOverriddenChanges(
   all: readonly OverriddenChangeResult[] | undefined,
   out: TextOutput,
@@ -139,6 +139,10 @@ export function renderOverriddenChanges(
       const what = isMoved ? `${wanted} stays, as ${path}` : `${path} stays`;
       const did = isMoved ? 'moved' : 'changed';
       out.line`${yellow('!')} ${what}: ${who} ${did} it while you deleted it; to delete it anyway: ${hint}`;
+    } else if (kind === 'waiting') {
+      out.line`${yellow('!')} ${path} has the version of ${who}; your changes wait until its conflicts are resolved: ${hint}`;
+    } else if (kind === 'lacking') {
+      out.line`${yellow('!')} ${path} still lacks changes by ${who}, which waited behind a conflict; to take or drop them: ${hint}`;
     } else if (kind === 'move') {
       out.line`${yellow('!')} ${path}: ${who} moved it there, you to ${wanted}; to use your path instead: ${hint}`;
     } else {

@@ -88,7 +88,16 @@ export const MERGE_RULES = {
   checked: 4,
   /** Outside of notes and plain lists, changes that touch conflict, unless a parser separates them. */
   cautious: 5,
+  /** Code and settings with a conflict show one author's version, and appended lines all stay. */
+  whole: 6,
 } as const;
+
+/** The rules that this program's edits name. */
+export const NEWEST_MERGE_RULES = MERGE_RULES.whole;
+
+/** Whether a decision settles the conflicts that its runs touch, or all of the file. */
+export type ResolvedConflicts = 'some' | 'all';
+const RESOLVED: readonly (ResolvedConflicts | undefined)[] = [undefined, 'some', 'all'];
 
 /** One run inserts text, or deletes `count` code points, at a position in code points. */
 export type TextRun = readonly [pos: number, text: string] | readonly [pos: number, count: number];
@@ -139,20 +148,36 @@ interface TextOp {
   readonly ending?: string;
   /** Stored with `rules`: the author's `wn.yaml` declares the file a log. */
   readonly isLog?: boolean;
+  /** Stored with `rules`: the author's `wn.yaml` has `merge: lines` for the file. */
+  readonly byLines?: boolean;
+  /** Stored with `rules`: the op is a decision, which alone may drop a change that waits. */
+  readonly resolves?: ResolvedConflicts;
 }
 
-function encodeMark({ rules, ending, isLog }: TextOp): Canonical {
+type TextMark = Pick<TextOp, 'rules' | 'ending' | 'isLog' | 'byLines' | 'resolves'>;
+
+function encodeMark({ rules, ending, isLog, byLines, resolves }: TextMark): Canonical {
   if (rules === undefined) return false;
-  if (isLog === true) return [rules, ending ?? null, true];
+  const mode = byLines === true ? 'lines' : isLog === true;
+  if (resolves !== undefined) return [rules, ending ?? null, mode, RESOLVED.indexOf(resolves)];
+  if (mode !== false) return [rules, ending ?? null, mode];
   return ending === undefined ? rules : [rules, ending];
 }
 
 /** Never throws, because older programs accept any value here. */
-function decodeMark(value: Canonical | undefined): Pick<TextOp, 'rules' | 'ending' | 'isLog'> {
-  const [rules, ending, isLog] = Array.isArray(value) ? (value as readonly Canonical[]) : [value];
+function decodeMark(value: Canonical | undefined): TextMark {
+  const parts = Array.isArray(value) ? (value as readonly Canonical[]) : [value];
+  const [rules, ending, mode, resolved] = parts;
   if (typeof rules !== 'number' || rules <= MERGE_RULES.units) return {};
   const mark = typeof ending === 'string' ? { rules, ending } : { rules };
-  return isLog === true ? { ...mark, isLog } : mark;
+  if (mode === undefined) return mark;
+  const resolves = typeof resolved === 'number' ? RESOLVED[resolved] : undefined;
+  return {
+    ...mark,
+    ...(mode === true && { isLog: true }),
+    ...(mode === 'lines' && { byLines: true }),
+    ...(resolves !== undefined && { resolves }),
+  };
 }
 
 /** Parts that an ordinary edit doesn't need are left out. */

@@ -161,8 +161,8 @@ function erasedOp(op: Op, keepsFieldNames: boolean): Op {
     case 'place':
       return { ...op, name: PURGED_NAME };
     case 'text': {
-      // Programs that know no logs must compute the same stand-in.
-      const { ending: _ending, isLog: _isLog, ...rest } = op;
+      // Programs that know only the number of a mark must compute the same stand-in.
+      const { ending: _ending, isLog: _isLog, byLines: _lines, resolves: _resolves, ...rest } = op;
       return { ...rest, runs: [] };
     }
     case 'field': {

@@ -1,8 +1,11 @@
 /** Chooses how two versions of a text file merge: by the rules of their mark, and the kind of file. */
-import { MERGE_RULES } from '../../core/model/op.js';
+import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { alignRecords } from './cautious/alignRecords.js';
-import { isNote, listFormatOf } from './cautious/fileKinds.js';
+import { holdsRecords, isNote, listFormatOf } from './cautious/fileKinds.js';
 import { withNamesakesAsConflicts } from './cautious/listEntries.js';
+import { isKnownAsCode, nameByContent } from './cautious/programFiles.js';
+import { mergeLikeGit } from './mergeLikeGit.js';
+import { leadingName, meetsOnlyAtEnd, mergeRecordLines } from './mergeRecordLines.js';
 import { mergeUntouching } from './mergeUntouching.js';
 import { trivialMerge, type TextMergeResult, type ThreeWay } from './common/merged.js';
 import { isProse } from './common/units.js';
@@ -10,6 +13,13 @@ import { dataNameOf } from './data/mergeData.js';
 import { mergeFrontMatter } from './data/mergeFrontMatter.js';
 import { mergeByFrozenRules } from './frozen/mergeFile.js';
 import { mergeBody, mergeByUnits, mergeValues } from './mergeByUnits.js';
+
+export interface MergeOptions {
+  /** True for `merge: lines`. */
+  readonly byLines?: boolean | undefined;
+  /** Checks whether all edits since the common version have only added to the end of their text. */
+  readonly isAppendOnly?: () => boolean;
+}
 
 /**
  * Merges two versions with their common version. The path determines the format. In a conflict
@@ -19,12 +29,35 @@ import { mergeBody, mergeByUnits, mergeValues } from './mergeByUnits.js';
 export function mergeFile(
   path: string,
   texts: ThreeWay<string>,
-  rules: number = MERGE_RULES.cautious,
+  rules: number = NEWEST_MERGE_RULES,
+  { byLines = false, isAppendOnly }: MergeOptions = {},
 ): TextMergeResult {
   if (rules < MERGE_RULES.checked) return mergeByFrozenRules(path, texts, rules);
   if (rules < MERGE_RULES.cautious) return mergeByUnits(path, texts);
   const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
+  if (rules < MERGE_RULES.whole) return mergeCautiously(path, texts);
+  if (byLines) return mergeOnlyLines(path, texts);
+  const name = nameByContent(path, texts);
+  const list = listFormatOf(name, texts);
+  if (list !== undefined && holdsRecords(name)) return mergeRecordLines(name, texts, list);
+  const merged = mergeCautiously(name, texts);
+  if (merged.clashes.length === 0 || list !== undefined || isNote(name)) return merged;
+  const isAppended =
+    !isKnownAsCode(name, texts) &&
+    ((merged.clashes.length === 1 && meetsOnlyAtEnd(name, texts)) || isAppendOnly?.() === true);
+  return isAppended ? mergeRecordLines(name, texts, leadingName) : merged;
+}
+
+/** What Git would merge is a conflict all the same if it fails the check. */
+function mergeOnlyLines(path: string, texts: ThreeWay<string>): TextMergeResult {
+  const merged = mergeLikeGit(texts);
+  if (merged.clashes.length > 0) return merged;
+  const checked = mergeLines(dataNameOf(isProse(path) ? 'file' : path, texts), texts);
+  return checked.clashes.length > 0 ? checked : merged;
+}
+
+function mergeCautiously(path: string, texts: ThreeWay<string>): TextMergeResult {
   const list = listFormatOf(path, texts);
   if (list !== undefined) return withNamesakesAsConflicts(mergeByUnits(path, texts), texts, list);
   if (isNote(path)) return mergeByUnits(path, texts);

@@ -20,7 +20,7 @@ export function encodeCheckpoint(checkpoint: TextCheckpoint): string {
   const clashes: OpenClash[] = [];
   const numbers = new Map<string, number>();
   const placed = (clash: OpenClash): PlacedClash => {
-    const name = clashName(clash);
+    const name = JSON.stringify([clashName(clash), clash.reason, clash.keptOnly]);
     if (!numbers.has(name)) numbers.set(name, clashes.push(clash) - 1);
     return [numbers.get(name)!, ...clash.range];
   };

@@ -12,6 +12,17 @@ export interface OpenClash extends Clash {
   /** The op that wrote the version shown in the text. */
   readonly keptBy: TextOpId;
   readonly lostBy: TextOpId;
+  /** Set if `lost` is a change that had merged, and waits for a decision: see `waiting.ts`. */
+  readonly waiting?: WaitingState;
+  /** Tells apart clashes that differ only in their position. */
+  readonly nth?: number;
+}
+
+export type WaitingState = 'parked' | 'left' | 'contested';
+
+/** True for a change that has no rival, so that it goes into the file with any decision. */
+export function isWaitingChange({ waiting }: OpenClash): boolean {
+  return waiting === 'parked' || waiting === 'left';
 }
 
 export interface TextWithClashes {
@@ -34,7 +45,12 @@ export function clashesOpenAfterEdits(
  * Checks whether an edit decides a clash. It does if it changes or confirms the version shown, or
  * adds the other version next to it. New lines above, below or within don't decide anything.
  */
-function decides(edit: DiffEdit, { range, lost }: Clash, before: string, after: string): boolean {
+export function decides(
+  edit: DiffEdit,
+  { range, lost }: Clash,
+  before: string,
+  after: string,
+): boolean {
   const [start, end] = range;
   const { aStart, aEnd } = edit;
   if (aStart > end || aEnd < start) return false;
@@ -59,19 +75,28 @@ export function mergeOpenClashes(
   base: TextWithClashes,
   sides: readonly TextWithClashes[],
 ): TextWithClashes {
-  const before = new Set(base.clashes.map(clashName));
   const open = new Map(fresh.map((clash) => [clashName(clash), clash]));
   for (const side of sides) {
     const edits = side.clashes.length === 0 ? [] : editsBetween(side.text, text);
-    for (const clash of side.clashes) {
+    for (const clash of undecidedClashes(side, base, sides)) {
       const name = clashName(clash);
-      const isDecided =
-        before.has(name) &&
-        sides.some((other) => !other.clashes.some((one) => clashName(one) === name));
-      if (!isDecided && !open.has(name)) open.set(name, movedByEdits(clash, edits));
+      if (!open.has(name)) open.set(name, movedByEdits(clash, edits));
     }
   }
   return { text, clashes: [...open.values()].sort(compareClashes) };
+}
+
+/** The clashes of a side, without those of the base that another side no longer has. */
+export function undecidedClashes(
+  side: TextWithClashes,
+  base: TextWithClashes,
+  sides: readonly TextWithClashes[],
+): readonly OpenClash[] {
+  const [before, ...open] = [base, ...sides].map(({ clashes }) => new Set(clashes.map(clashName)));
+  return side.clashes.filter((clash) => {
+    const name = clashName(clash);
+    return !before!.has(name) || open.every((names) => names.has(name));
+  });
 }
 
 export function compareClashes(a: OpenClash, b: OpenClash): number {
@@ -80,12 +105,29 @@ export function compareClashes(a: OpenClash, b: OpenClash): number {
 
 /** An empty range overlaps an equal one, and one that surrounds it. */
 export function rangesOverlap(a: Clash['range'], b: Clash['range']): boolean {
-  return (a[0] < b[1] && b[0] < a[1]) || (a[0] === b[0] && a[1] === b[1]);
+  return (a[0] < b[1] && b[0] < a[1]) || sameRange(a, b);
+}
+
+export function sameRange(a: Clash['range'], b: Clash['range']): boolean {
+  return a[0] === b[0] && a[1] === b[1];
 }
 
 /** Identifies a clash, wherever it is in the text. */
-export function clashName({ keptBy, lostBy, lost }: OpenClash): string {
-  return [keptBy, lostBy].map(({ log, seq, index }) => `${log}/${seq}/${index}`).join() + lost;
+export function clashName({ keptBy, lostBy, lost, waiting, nth }: OpenClash): string {
+  const ops = [keptBy, lostBy].map(({ log, seq, index }) => `${log}/${seq}/${index}`).join();
+  return `${waiting ?? ''}${nth === undefined ? '' : `#${nth} `}${ops}${lost}`;
+}
+
+/** One commit may have made the same change at several places, and each must stay listed. */
+export function withDistinctNames(clashes: readonly OpenClash[]): readonly OpenClash[] {
+  const names = new Set<string>();
+  let nth = 0;
+  return clashes.map((given) => {
+    let clash = given;
+    while (names.has(clashName(clash))) clash = { ...given, nth: (nth += 1) };
+    names.add(clashName(clash));
+    return clash;
+  });
 }
 
 /** Checks whether a text contains a piece that isn't part of longer words. */
@@ -102,6 +144,21 @@ export function containsWholeWords(text: string, piece: string): boolean {
 export function movedByEdits(clash: OpenClash, edits: readonly DiffEdit[]): OpenClash {
   const [start, end] = clash.range;
   return { ...clash, range: [placeAfter(start, edits, 'bStart'), placeAfter(end, edits, 'bEnd')] };
+}
+
+/** Like `movedByEdits`, but new lines right above a clash don't become part of it. */
+export function movedPastNewLines(
+  clash: OpenClash,
+  edits: readonly DiffEdit[],
+  { before, after }: { readonly before: string; readonly after: string },
+): OpenClash {
+  const [start, end] = clash.range;
+  const moved = movedByEdits(clash, edits);
+  const above = edits.find(({ aStart, aEnd }) => aStart === start && aEnd === start);
+  if (above === undefined || start === end || (start > 0 && before[start - 1] !== '\n'))
+    return moved;
+  const lines = after.slice(above.bStart, above.bEnd).lastIndexOf('\n') + 1;
+  return { ...moved, range: [above.bStart + lines, moved.range[1]] };
 }
 
 /**

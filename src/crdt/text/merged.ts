@@ -225,8 +225,9 @@ export class ConcurrentText {
     const op = this.#graph.add(change, parents);
     if (!change.live) this.#dead.add(op);
     const { runs, rules = MERGE_RULES.characters, ending, isLog, tombstones, isSettling } = change;
+    const { byLines, resolves } = change;
     if (rules >= MERGE_RULES.units)
-      this.#byUnits.set(op, { runs, rules, ending, isLog, tombstones });
+      this.#byUnits.set(op, { runs, rules, ending, isLog, byLines, resolves, tombstones });
     else if (isSettling === true) this.#byUnits.set(op, { ...NO_MARK, isSettling });
     this.#hasUnits ||= rules >= MERGE_RULES.units;
     this.#needsTombstones ||= ConcurrentText.needsWalker(change);

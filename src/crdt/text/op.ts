@@ -3,7 +3,7 @@
  * depend on the text. Runs apply in sequence. `core/model/op.ts` encodes ops, and `merged.ts` merges
  * them.
  */
-import type { TextRun } from '../../core/model/op.js';
+import type { ResolvedConflicts, TextRun } from '../../core/model/op.js';
 import { countCodePointsIfWellFormed } from '../diff/codepoints.js';
 
 export type { TextRun };
@@ -35,6 +35,10 @@ export interface TextOp extends TextOpId {
   readonly ending?: string | undefined;
   /** True for a user's edit of a log, in which equal additions both stay. */
   readonly isLog?: boolean | undefined;
+  /** True for an edit of a file that merges no more boldly than in Git. */
+  readonly byLines?: boolean | undefined;
+  /** Set if the op decides conflicts in a file with changes that wait. */
+  readonly resolves?: ResolvedConflicts | undefined;
   /** True if the op is no edit, but turns a merge by characters into the text that its author saw. */
   readonly isSettling?: boolean;
 }

@@ -17,7 +17,7 @@ import {
   type Codec,
   type Decoded,
 } from '../../core/encoding/codec.js';
-import type { OpenClash } from '../../crdt/text/clashes.js';
+import type { OpenClash, WaitingState } from '../../crdt/text/clashes.js';
 
 /** `dead`: not authorised, or revoked since. `held`: needs a newer version, so it isn't folded. */
 export type CommitState = 'live' | 'dead' | 'held';
@@ -151,13 +151,21 @@ const CLASH = record('clash', {
   keptBy: HEAD,
   lostBy: HEAD,
   reason: nullable(text('reason')),
+  keptOnly: nullable(text('text')),
+  waiting: nullable(text('state')),
 });
 /** A text's open conflicts. */
 export const CLASHES: Codec<readonly OpenClash[]> = list('clashes', {
-  encode: ({ range: [start, end], reason = null, ...clash }) =>
-    CLASH.encode({ start, end, reason, ...clash }),
+  encode: ({ range: [start, end], reason = null, keptOnly = null, waiting = null, ...clash }) =>
+    CLASH.encode({ start, end, reason, keptOnly, waiting, ...clash }),
   decode: (value) => {
-    const { start, end, reason, ...clash } = CLASH.decode(value);
-    return { range: [start, end], ...clash, ...(reason !== null && { reason }) };
+    const { start, end, reason, keptOnly, waiting, ...clash } = CLASH.decode(value);
+    return {
+      range: [start, end],
+      ...clash,
+      ...(reason !== null && { reason }),
+      ...(keptOnly !== null && { keptOnly }),
+      ...(waiting !== null && { waiting: waiting as WaitingState }),
+    };
   },
 });

@@ -12,7 +12,7 @@ import { unpackBase, type BaseVersion } from '../snapshot/entry.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import { bodyText } from '../text/readFile.js';
 import { renderDocumentAtPath, textAt, strongTextAt } from '../text/renderFile.js';
-import { markedIfLog } from '../text/textOps.js';
+import { markedAsDeclared } from '../text/textOps.js';
 import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
 import { replaceTextOps } from './setFields.js';
 
@@ -41,7 +41,7 @@ export function editBody<Done>(
     const read = parseSavedFile(path, projection, front + body, work.schema());
     const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
     const changed = fieldOps(replica, node, base.fields, read.fields);
-    const ops = [...markedIfLog(work.schema(), path, retyped), ...changed];
+    const ops = [...markedAsDeclared(work.schemaOrNone(), path, retyped), ...changed];
     addOpsUnlessOwned(draft, replica, ops, EDIT_STRONGLY);
   });
 }

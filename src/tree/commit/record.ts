@@ -70,7 +70,7 @@ import {
 } from '../scan/readContent.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
-import { markedIfLog, textOps, textOpsVia } from '../text/textOps.js';
+import { markedAsDeclared, textOps, textOpsVia } from '../text/textOps.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 /**
@@ -497,7 +497,7 @@ function writeText(
       textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText), rules);
     const ops =
       whole === null
-        ? markedIfLog(schema, item.path, typed())
+        ? markedAsDeclared(schema, item.path, typed())
         : textOpsVia(replica, node, base.heads, [docText, whole, read.docText]);
     for (const op of ops) draft.add(op);
     recording.texts.add(node);

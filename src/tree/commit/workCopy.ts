@@ -36,7 +36,7 @@ import {
   type AsideListener,
 } from '../write/editsInTheWay.js';
 import { keepEditedFiles } from './keepEdited.js';
-import { unmergedByGitTest } from '../scan/mergeAttributes.js';
+import { mergeByGitAttributes } from '../scan/mergeAttributes.js';
 import { withoutMassChange } from '../scan/massChange.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
@@ -237,7 +237,7 @@ export class WorkCopy {
   /** A broken `wn.yaml` counts as an empty schema, so that it doesn't block commits and syncs. */
   schemaOrNone(): Schema {
     const schema = orNull(() => this.schema()) ?? parseSchema('');
-    return schema.withWholeFiles(unmergedByGitTest(this.dir));
+    return schema.withDefaultMerge(mergeByGitAttributes(this.dir));
   }
 
   /** For `beforeOwn`, see `arrivalListener`. */

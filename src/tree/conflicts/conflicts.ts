@@ -15,13 +15,15 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { groupClashesByField } from './coveredClashes.js';
 import { contentConflictSides, isFileWithoutStrongState } from '../text/contentSides.js';
+import { waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { resolveByLatestDate } from '../fields/latestDate.js';
 import { lateConflicts, type LateConflict } from './lateWork.js';
 import { joinPath, parentPath, matchesPathFilter } from '../paths/names.js';
-import { textClashes, type TextClash } from './textClashes.js';
+import type { TextClash } from './textClashes.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { editsLostToStrongDelete } from './deletedEdits.js';
+import { waitingChanges } from './waitingChanges.js';
 import { losingMoves, conflictingDeletes } from './treeConflicts.js';
 
 export type Conflict = { readonly node: NodeId; readonly path: string } & (
@@ -32,8 +34,11 @@ export type Conflict = { readonly node: NodeId; readonly path: string } & (
       /** Text clashes within the field's value in the front matter. */
       readonly places?: readonly TextClash[];
     }
-  /** A place in a text that two people changed. */
-  | { readonly kind: 'text'; readonly place: TextClash }
+  /**
+   * A place in a text that two people changed. The last one of a file has the changes that wait.
+   * If a file has only such changes, each of them is a conflict.
+   */
+  | { readonly kind: 'text'; readonly place: TextClash; readonly waiting?: readonly TextClash[] }
   | { readonly kind: 'delete'; readonly deletes: readonly CommitRef[] }
   /** Edits of a file that a strong delete has removed. `path` is the file's last path. */
   | { readonly kind: 'edit'; readonly edits: readonly NodeOp[] }
@@ -68,7 +73,8 @@ export function conflictsOfFile(replica: Replica, path: string): readonly Confli
 /** Whether a worknode has conflicts in its fields or content, with a delete or a move, or late work. */
 export function hasConflict(replica: Replica, node: NodeId): boolean {
   if (replica.fold.lateWork.has(node) && lateConflicts(replica, [node]).length > 0) return true;
-  if (!replica.view.record(node).conflict) return textClashes(replica, node).length > 0;
+  if (!replica.view.record(node).conflict && replica.fold.documents.clashes(node).length === 0)
+    return false;
   return [...inWorknode(replica, node, '')].length > 0;
 }
 
@@ -102,7 +108,15 @@ function* inWorknodes(replica: Replica): Iterable<Conflict> {
 
 function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Conflict> {
   const { open, covered } = groupClashesByField(replica, node, path);
-  for (const place of open) yield { node, path, kind: 'text', place };
+  const waiting = waitingChanges(replica, node);
+  for (const place of open.length > 0 ? open : waiting)
+    yield {
+      node,
+      path,
+      kind: 'text',
+      place,
+      ...(place === open.at(-1) && waiting.length > 0 && { waiting }),
+    };
   for (const shown of shownFields(replica.view.record(node).fields)) {
     const isContent = shown.path[0] === ATTRIBUTE.body && isFileWithoutStrongState(replica, node);
     const own = isContent
@@ -112,7 +126,8 @@ function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Con
     const field = { ...own, losers: [...own.losers, ...losers] };
     if (field.losers.length > 0) yield { node, path, kind: kindOf(field), field, places };
   }
-  for (const field of fieldsWithIgnoredWrites(replica, node)) {
+  const hidden = waitingBehindStrongText(replica, node);
+  for (const field of fieldsWithIgnoredWrites(replica, node, hidden)) {
     yield { node, path, kind: kindOf(field), field };
   }
   const deletes = conflictingDeletes(replica, node);

@@ -1,5 +1,6 @@
 /** Joins the two versions of a place in a text, for `--resolve both`. */
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
+import { isWaitingChange } from '../../crdt/text/clashes.js';
 import { isProse } from '../text/content.js';
 import { bodyText } from '../text/readFile.js';
 import type { TextClash } from './textClashes.js';
@@ -12,8 +13,11 @@ import type { TextClash } from './textClashes.js';
 export function bothVersions(
   path: string,
   text: string,
-  { clash: { range, lost }, kept }: TextClash,
+  { clash, kept }: TextClash,
 ): string | null {
+  const { range, lost } = clash;
+  if (isWaitingChange(clash)) return lost;
+  if (clash.keptOnly !== undefined) return kept;
   if (lost === '' || kept === '') return lost + kept;
   const [start] = range;
   if (isDataFile(path) || start < text.length - bodyText(path, text).length) return null;

@@ -1,6 +1,6 @@
 /**
  * Lists this copy's changes that others' concurrent work overrode: deletes of files that are still
- * there, moves, and names that another worknode has. `conflicts.ts` lists the same cases; this file
+ * there, moves, names that another worknode has, and edits that wait. `conflicts.ts` lists the same cases; this file
  * selects those in which this copy lost.
  */
 import { stamp, stampLog, type Stamp } from '../../core/model/hlc.js';
@@ -12,11 +12,13 @@ import { groupWriteUnseenBy } from '../commit/keepEdited.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { joinPath } from '../paths/names.js';
+import { stampOfTextOp } from './textClashes.js';
 import { childUnseenByDelete } from './treeConflicts.js';
 
 export interface OverriddenChange {
   readonly node: NodeId;
-  readonly kind: 'delete' | 'move' | 'name';
+  /** `waiting`: edits of this copy wait. `lacking`: those of others do, though the conflict is gone. */
+  readonly kind: 'delete' | 'move' | 'name' | 'waiting' | 'lacking';
   /** The path at which it shows. */
   readonly path: string;
   /** The path that it had when this copy deleted it, or that this copy gave it. */
@@ -29,14 +31,16 @@ export interface OverriddenChange {
   readonly author?: DeviceId;
 }
 
-/** At most one for each worknode. */
+/** For each worknode at most one about its place, and one of each other kind. */
 export function overriddenOwnChanges(replica: Replica): readonly OverriddenChange[] {
   const own = replica.author.log;
   if (own === null) return [];
-  const found = new Map<NodeId, OverriddenChange>();
+  const found = new Map<string, OverriddenChange>();
+  const key = ({ node, kind }: OverriddenChange): string =>
+    `${node} ${kind === 'waiting' || kind === 'lacking' ? kind : ''}`;
   for (const conflict of listConflicts(replica)) {
     const each = overriddenIn(replica, conflict, (at) => stampLog(at) === own);
-    if (each !== null && found.get(each.node)?.kind !== 'delete') found.set(each.node, each);
+    if (each !== null && found.get(key(each))?.kind !== 'delete') found.set(key(each), each);
   }
   return [...found.values()];
 }
@@ -65,6 +69,27 @@ function overriddenIn(
       if (other === undefined) return null;
       const at = placedAt(other.node);
       return { node: other.node, kind: 'name', path: other.path, wanted: path, at, by };
+    }
+    case 'text': {
+      const { place, waiting = [] } = conflict;
+      const at = [place, ...waiting]
+        .filter(({ clash }) => clash.waiting !== undefined)
+        .map(({ clash }) => stampOfTextOp(replica, clash.lostBy))
+        .filter(isOwn)
+        .sort()
+        .at(-1);
+      const other = stampOfTextOp(replica, place.clash.lostBy);
+      if (at === undefined && place.clash.waiting === 'left')
+        return { node, kind: 'lacking', path, wanted: path, at: other, by: other };
+      if (at === undefined) return null;
+      return {
+        node,
+        kind: 'waiting',
+        path,
+        wanted: path,
+        at,
+        by: stampOfTextOp(replica, place.clash.keptBy),
+      };
     }
     default:
       return null;

@@ -7,7 +7,7 @@
  */
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
-import { showId } from '../../core/model/ids.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { suffixedName } from '../../crdt/names.js';
@@ -30,7 +30,11 @@ import { crdtOfKind } from '../fields/fieldSpec.js';
 import { whyBadName, baseName, joinPath, parentPath } from '../paths/names.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
-import { resolveClashOps, chosenClashText } from './textClashes.js';
+import { chosenClashText } from './textClashes.js';
+import { decisionOps } from './waitingChanges.js';
+import { endWaitingOps } from '../text/hiddenWaiting.js';
+import type { Value } from '../../crdt/value.js';
+import { markedWith } from '../text/textOps.js';
 import type { Schema } from '../fields/schema.js';
 import { parseValue } from '../fields/assignments.js';
 import type { CommitOutcome } from '../commit/workCopy.js';
@@ -79,6 +83,8 @@ export interface ResolveRequest {
   /** Selects among the conflicts at the path. */
   readonly matches: (conflict: Conflict) => boolean;
   readonly choice: ConflictChoice;
+  /** Leaves each text as it is, because its author has seen the changes that wait. */
+  readonly dropsWaiting?: boolean;
 }
 
 export interface ResolveOutcome extends CommitOutcome {
@@ -125,7 +131,7 @@ export async function resolveConflicts(
     }
     // Conflicts in one text are settled in one edit, since each moves the text after it.
     // A text that the group has decided has no such conflicts.
-    for (const op of textOpsOf(replica, conflicts, choice)) draft.add(op);
+    for (const op of textOpsOf(work, conflicts, options)) draft.add(op);
     for (const conflict of conflicts) {
       if (conflict.kind === 'edit')
         inOrdinaryCommit(draft, (sink) =>
@@ -240,23 +246,26 @@ function resolutionOps(
 }
 
 function textOpsOf(
-  replica: Replica,
+  work: WorkCopyWithoutCommit,
   conflicts: readonly Conflict[],
-  choice: ConflictChoice,
+  { choice, dropsWaiting = false }: ResolveRequest,
 ): readonly Op[] {
+  const { replica } = work;
   const chosen = conflicts.flatMap((conflict) => {
-    const { node } = conflict;
+    const { node, path } = conflict;
     if (conflict.kind === 'text') {
       const version = textChosen(replica, conflict, choice);
-      return [{ node, place: conflict.place, version, keepsBoth: choice.take === 'both' }];
+      return [{ node, path, place: conflict.place, version, keepsBoth: choice.take === 'both' }];
     }
     // The field is rendered over this text, whichever version stays.
     const places = 'places' in conflict ? (conflict.places ?? []) : [];
-    return places.map((place) => ({ node, place, version: place.kept }));
+    return places.map((place) => ({ node, path, place, version: place.kept }));
   });
-  return [...groupBy(chosen, ({ node }) => node)].flatMap(([node, clashes]) =>
-    resolveClashOps(replica, node, clashes),
-  );
+  return [...groupBy(chosen, ({ node }) => node)].flatMap(([node, clashes]) => {
+    const ops = decisionOps(replica, node, clashes, dropsWaiting);
+    const byLines = work.schemaOrNone().mergesByLines(clashes[0]!.path);
+    return byLines ? markedWith({ byLines }, ops) : ops;
+  });
 }
 
 function textChosen(
@@ -295,15 +304,23 @@ function fieldOps(
   const isContent = conflict.kind === 'body' && isFileWithoutStrongState(work.replica, node);
   if (choice.take === 'both') {
     if (!isContent) throw noValue('this conflict');
-    return resolveContentOps(work.replica, node, field.value);
+    return contentOps(work.replica, node, field.value);
   }
   if (choice.take === 'value') {
     const [type, value] = typedValue(work, conflict, choice.text);
     return resolveFieldOps(work.replica, node, field.path, type, value);
   }
   const { type, value } = chooseSide(work.replica, node, [field, ...field.losers], choice.take);
-  if (isContent) return resolveContentOps(work.replica, node, value);
+  if (isContent) return contentOps(work.replica, node, value);
   return resolveFieldOps(work.replica, node, field.path, type, value);
+}
+
+function contentOps(replica: Replica, node: NodeId, value: Value | undefined): readonly Op[] {
+  const isHidden = replica.view.content(node).kind !== 'text';
+  const ended = isHidden
+    ? endWaitingOps(replica, node, typeof value === 'string' ? value : undefined)
+    : [];
+  return [...ended, ...resolveContentOps(replica, node, value)];
 }
 
 /** Throws `invalid` for a value that the schema refuses. */

@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Op, TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import type { TextOpId } from '../../crdt/text/op.js';
-import { rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
+import { isWaitingChange, rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { chooseSide, type SideName } from './chooseSide.js';
@@ -19,7 +19,9 @@ export interface TextClash {
   readonly clash: OpenClash;
   /** The line in the document, from 1. */
   readonly line: number;
+  /** The version of `clash.keptBy`. It differs from `shown` if a part of it waits. */
   readonly kept: string;
+  readonly shown: string;
   /** The nearest lines with text above and below; null at the text's ends. */
   readonly before: string | null;
   readonly after: string | null;
@@ -27,25 +29,52 @@ export interface TextClash {
 
 /** In the order of the text. The clashes of one place begin with the newest lost version. */
 export function textClashes(replica: Replica, node: NodeId): readonly TextClash[] {
+  return placesOfClashes(replica, node, (clash) => !isWaitingChange(clash));
+}
+
+export function placesOfClashes(
+  replica: Replica,
+  node: NodeId,
+  isWanted: (clash: OpenClash) => boolean,
+): readonly TextClash[] {
   const { view, fold } = replica;
+  const all = fold.documents.clashes(node);
   const lostAt = ({ lostBy }: OpenClash): Stamp => stampOfTextOp(replica, lostBy);
-  const clashes = fold.documents
-    .clashes(node)
-    .toSorted((a, b) => a.range[0] - b.range[0] || (lostAt(a) < lostAt(b) ? 1 : -1));
+  const clashes = all
+    .filter(isWanted)
+    .sort((a, b) => a.range[0] - b.range[0] || (lostAt(a) < lostAt(b) ? 1 : -1));
   if (clashes.length === 0 || view.content(node).kind !== 'text') return [];
   if (view.strongText(node) !== null) return [];
   const text = view.text(node);
+  const held = new Map(all.filter(isWaitingChange).map(({ range, lost }) => [range.join(), lost]));
+  let [line, counted] = [1, 0];
   return clashes.map((clash) => {
     const [start, end] = clash.range;
-    const lines = text.slice(0, start).split('\n');
+    line += text.slice(counted, start).split('\n').length - 1;
+    counted = start;
+    const shown = text.slice(start, end);
+    const kept = isWaitingChange(clash) ? shown : (held.get(clash.range.join()) ?? shown);
     return {
       clash,
-      line: lines.length,
-      kept: text.slice(start, end),
-      before: lines.findLast(isNotBlank) ?? null,
-      after: text.slice(end).split('\n').find(isNotBlank) ?? null,
+      line,
+      kept,
+      shown,
+      before: lastLineOf(text.slice(0, start)),
+      after: firstLineOf(text.slice(end)),
     };
   });
+}
+
+function lastLineOf(text: string): string | null {
+  const last = text.trimEnd().length - 1;
+  return last < 0 ? null : firstLineOf(text.slice(text.lastIndexOf('\n', last) + 1));
+}
+
+function firstLineOf(text: string): string | null {
+  const first = text.search(/\S/);
+  if (first < 0) return null;
+  const end = text.indexOf('\n', first);
+  return text.slice(text.lastIndexOf('\n', first) + 1, end < 0 ? text.length : end);
 }
 
 /** Files in which a commit clashes with somebody else's work. */
@@ -62,10 +91,6 @@ export function pathsClashingInCommit(
   });
 }
 
-function isNotBlank(line: string): boolean {
-  return line.trim() !== '';
-}
-
 /** The version of a clash that a word after `--resolve` means. */
 export function chosenClashText(
   replica: Replica,
@@ -73,16 +98,35 @@ export function chosenClashText(
   { clash, kept }: TextClash,
   take: SideName,
 ): string {
-  const shown = { at: stampOfTextOp(replica, clash.keptBy), text: kept };
-  const other = { at: stampOfTextOp(replica, clash.lostBy), text: clash.lost };
-  return chooseSide(replica, node, [shown, other], take).text;
+  if (take === 'kept') return kept;
+  // Nobody has another version of a change that only waits.
+  if (isWaitingChange(clash)) return clash.lost;
+  const { lost, keptOnly } = clash;
+  const shown = { at: stampOfTextOp(replica, clash.keptBy), text: keptOnly ?? kept, rival: lost };
+  const other = { at: stampOfTextOp(replica, clash.lostBy), text: lost, rival: shown.text };
+  const { text, rival } = chooseSide(replica, node, [shown, other], take);
+  return keptOnly === undefined ? text : withoutRivalLines(kept, text, rival);
+}
+
+/** At a place that has the lines of both sides, a third author's lines may have come between them. */
+function withoutRivalLines(both: string, chosen: string, rival: string): string {
+  const [all, own, others] = [both, chosen, rival].map((text) => new Set(text.split('\n')));
+  if (
+    [...all!].every((line) => own!.has(line) || others!.has(line)) &&
+    [...own!].every((line) => all!.has(line))
+  )
+    return chosen;
+  return both
+    .split('\n')
+    .filter((line) => own!.has(line) || !others!.has(line))
+    .join('\n');
 }
 
 export function stampOfTextOp({ history }: Replica, { log, seq, index }: TextOpId): Stamp {
   return stamp((history.record({ log, seq })?.hlc ?? 0n) + BigInt(index), log);
 }
 
-interface ChosenVersion {
+export interface ChosenVersion {
   readonly place: TextClash;
   readonly version: string;
   /** True if `version` is the lost text followed by the kept one. */
@@ -96,7 +140,10 @@ interface ChosenVersion {
 function onePerPlace(chosen: readonly ChosenVersion[]): readonly ChosenVersion[] {
   const isUnchanged = ({ place, version }: ChosenVersion): number => Number(version === place.kept);
   const result: ChosenVersion[] = [];
-  for (const next of chosen.toSorted((a, b) => isUnchanged(a) - isUnchanged(b))) {
+  // Waiting changes never overlap, and a file may have thousands.
+  const waiting = chosen.filter(({ place }) => isWaitingChange(place.clash));
+  const conflicts = chosen.filter(({ place }) => !isWaitingChange(place.clash));
+  for (const next of conflicts.sort((a, b) => isUnchanged(a) - isUnchanged(b))) {
     const { place, version, keepsBoth = false } = next;
     const at = result.findIndex((one) => rangesOverlap(one.place.clash.range, place.clash.range));
     const first = result[at];
@@ -106,7 +153,7 @@ function onePerPlace(chosen: readonly ChosenVersion[]): readonly ChosenVersion[]
       result[at] = { ...first, version: lost + first.version };
     }
   }
-  return result;
+  return [...result, ...waiting];
 }
 
 /**
@@ -119,22 +166,25 @@ export function resolveClashOps(
   chosen: readonly ChosenVersion[],
 ): readonly Op[] {
   const text = replica.view.text(node);
+  let [at, counted] = [countCodePoints(text), text.length];
   // Goes backwards, so that no edit moves the clashes still to come.
   const runs = onePerPlace(chosen)
     .toSorted(
       (a, b) =>
         b.place.clash.range[0] - a.place.clash.range[0] ||
-        b.place.kept.length - a.place.kept.length,
+        b.place.shown.length - a.place.shown.length,
     )
-    .flatMap(({ place: { clash, kept }, version }): readonly TextRun[] => {
-      const at = countCodePoints(text.slice(0, clash.range[0]));
-      const length = countCodePoints(kept);
-      if (kept === '' && version === '') {
+    .flatMap(({ place: { clash, kept, shown }, version }): readonly TextRun[] => {
+      at -= countCodePoints(text.slice(clash.range[0], counted));
+      [counted] = clash.range;
+      const length = countCodePoints(shown);
+      if (shown === '' && version === '') {
         // An empty version can't be typed. Inserting the lost text and deleting it again decides
         // the clash.
+        const typed = clash.lost || kept;
         return [
-          [at, clash.lost],
-          [at, countCodePoints(clash.lost)],
+          [at, typed],
+          [at, countCodePoints(typed)],
         ];
       }
       return [

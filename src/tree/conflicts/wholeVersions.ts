@@ -21,6 +21,7 @@ import { chooseSide } from './chooseSide.js';
 import type { Conflict } from './conflicts.js';
 import { chosenClashText, stampOfTextOp } from './textClashes.js';
 import { piecesOf } from './versionCopies.js';
+import { apartFrom } from './waitingChanges.js';
 
 /** A conflict between versions of a file's content. */
 export type ContentConflict = Extract<Conflict, { kind: 'text' | 'field' | 'type' | 'body' }>;
@@ -57,8 +58,8 @@ export function wholeVersions(
   const mine = sideOf(replica, file, conflicts, 'mine');
   const theirs = sideOf(replica, file, conflicts, 'theirs');
   if (mine === null || theirs === null) return 'not all of its content is here; try after: wn sync';
-  const writes = conflicts.flatMap((conflict) => writesOf(replica, conflict));
-  return { base: baseOf(replica, file, writes), mine, theirs };
+  const writes = new Set(conflicts.flatMap((conflict) => writesOf(replica, conflict)));
+  return { base: baseOf(replica, file, [...writes]), mine, theirs };
 }
 
 /** When the conflicting versions were written. The one that shows comes first. */
@@ -66,7 +67,8 @@ export function writesOf(replica: Replica, conflict: ContentConflict): readonly 
   if (conflict.kind !== 'text')
     return [conflict.field, ...conflict.field.losers].map(({ at }) => at);
   const { keptBy, lostBy } = conflict.place.clash;
-  return [keptBy, lostBy].map((op) => stampOfTextOp(replica, op));
+  const waiting = (conflict.waiting ?? []).map(({ clash }) => clash.lostBy);
+  return [keptBy, lostBy, ...waiting].map((op) => stampOfTextOp(replica, op));
 }
 
 function hasThirdVersion(conflicts: readonly ContentConflict[]): boolean {
@@ -98,7 +100,8 @@ function sideOf(
   if (typeof body !== 'string')
     return piecesOf(replica, body) === null ? null : () => piecesOf(replica, body) ?? [];
   const places = conflicts.flatMap((conflict) => (conflict.kind === 'text' ? conflict.place : []));
-  const edits = places
+  const waiting = conflicts.flatMap((each) => (each.kind === 'text' && each.waiting) || []);
+  const edits = [...places, ...apartFrom(places, waiting)]
     .toSorted((a, b) => a.clash.range[1] - b.clash.range[1])
     .map((place) => ({
       range: place.clash.range,

@@ -24,8 +24,15 @@ import {
 } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 
-/** Fields with overruled writes, and the values that those would have given. */
-export function* fieldsWithIgnoredWrites(replica: Replica, node: NodeId): Iterable<ShownField> {
+/**
+ * Fields with overruled writes, and the values that those would have given. `hiddenTexts` are further
+ * losers of a body that the group has decided.
+ */
+export function* fieldsWithIgnoredWrites(
+  replica: Replica,
+  node: NodeId,
+  hiddenTexts: readonly FieldLoser[] = [],
+): Iterable<ShownField> {
   const { strong, fields, document } = replica.view.record(node);
   for (const field of strong?.fields.values() ?? []) {
     const writes = field.ignored ? overruledWrites(replica, node, field) : [];
@@ -38,8 +45,9 @@ export function* fieldsWithIgnoredWrites(replica: Replica, node: NodeId): Iterab
       const value = replica.fold.documents.text(node, document);
       losers.push({ value, at: typed.at, type: register });
     }
-    if (losers.length === 0) continue;
     const shown = shownFieldAt(fields, field.path);
+    if (field.path[0] === ATTRIBUTE.body && shown?.at === field.at) losers.push(...hiddenTexts);
+    if (losers.length === 0) continue;
     const type = shown?.type ?? fieldTypeByNumber(field.type) ?? register;
     yield { path: field.path, type, value: shown?.value, at: field.at, losers };
   }

@@ -74,7 +74,9 @@ function readType(name: string, node: Node): WorknodeTypeSpec {
     fields: specs,
     task: task === undefined ? defaults : readTaskRules(`task of ${name}`, task, defaults),
     merge:
-      merge === undefined ? undefined : oneOf(merge, 'merge', ['text', 'whole', 'log'] as const),
+      merge === undefined
+        ? undefined
+        : oneOf(merge, 'merge', ['text', 'whole', 'log', 'lines'] as const),
   };
 }
 

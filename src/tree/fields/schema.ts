@@ -22,9 +22,12 @@ export interface WorknodeTypeSpec {
   readonly match: readonly string[];
   readonly patterns: PathMatcher;
   readonly fields: ReadonlyMap<string, FieldSpec>;
-  readonly merge: 'text' | 'whole' | 'log' | undefined;
+  readonly merge: 'text' | 'lines' | 'whole' | 'log' | undefined;
   readonly task: TaskRules;
 }
+
+/** How a file merges for which `wn.yaml` has no `merge`. */
+export type DefaultMerge = (path: string) => 'whole' | 'log' | undefined;
 
 const UNDECLARED_TASK = defaultTaskRules([]);
 
@@ -40,12 +43,12 @@ export class Schema {
     readonly types: readonly WorknodeTypeSpec[],
     /** How long workers keep an ended job, by its state. They keep jobs of other states for ever. */
     readonly keepJobsMs: ReadonlyMap<string, number> = new Map(),
-    private readonly isWholeByDefault: (path: string) => boolean = () => false,
+    private readonly defaultMergeOf: DefaultMerge = () => undefined,
   ) {}
 
-  /** This schema, with `merge: whole` for more files. A type's own `merge` comes first. */
-  withWholeFiles(isWhole: (path: string) => boolean): Schema {
-    return new Schema(this.types, this.keepJobsMs, isWhole);
+  /** This schema, with a `merge` for more files. A type's own `merge` comes first. */
+  withDefaultMerge(defaultMergeOf: DefaultMerge): Schema {
+    return new Schema(this.types, this.keepJobsMs, defaultMergeOf);
   }
 
   /** The first type whose pattern matches a path. */
@@ -65,14 +68,21 @@ export class Schema {
   }
 
   mergeOf(path: string): 'text' | 'whole' | undefined {
-    const merge = this.typeOf(path)?.merge;
-    if (merge === undefined) return this.isWholeByDefault(path) ? 'whole' : undefined;
+    const declared = this.typeOf(path)?.merge;
+    // `lines` only ever adds caution, so a lock file or a binary one stays whole.
+    const merge =
+      declared === undefined || declared === 'lines' ? this.defaultMergeOf(path) : declared;
     return merge === 'log' ? 'text' : merge;
   }
 
   /** A log is a text in which equal additions both stay. */
   isLog(path: string): boolean {
-    return this.typeOf(path)?.merge === 'log';
+    return (this.typeOf(path)?.merge ?? this.defaultMergeOf(path)) === 'log';
+  }
+
+  /** True if the file must merge no more boldly than in Git. */
+  mergesByLines(path: string): boolean {
+    return this.typeOf(path)?.merge === 'lines';
   }
 
   taskRulesOf(path: string): TaskRules {

@@ -16,7 +16,8 @@ import {
 } from '../../crdt/merge/common/merged.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
-import type { OpenClash } from '../../crdt/text/clashes.js';
+import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
+import { isWaitingChange, type OpenClash } from '../../crdt/text/clashes.js';
 import { sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
 import { belongToSameChange } from '../../repo/history/api.js';
 import { liveOpsAmong, type NodeOp } from '../../repo/fold/api.js';
@@ -88,16 +89,27 @@ function textWithout(
   const { document } = replica.view.record(node);
   const path = lastKnownPath(replica.view, node);
   const isLog = changes.some(({ op }) => op.op === 'text' && op.isLog === true);
-  const merge = isLog ? mergeByUnits : mergeFile;
+  const byLines = changes.some(({ op }) => op.op === 'text' && op.byLines === true);
+  const merge: TextMerge = isLog
+    ? mergeByUnits
+    : (name, texts) => mergeFile(name, texts, NEWEST_MERGE_RULES, { byLines });
   // Where an undone edit won against a concurrent one, that one comes back instead of the old text.
   const hidesOthers = ({ keptBy, lostBy }: OpenClash): boolean =>
     isPassedOver(keptBy) && !isPassedOver(lostBy);
-  let text = withLostVersions(now, documents.clashes(node).filter(hidesOthers));
+  // What waits behind these conflicts comes with them, or the file would have half of that edit.
+  const hidden = (clashes: readonly OpenClash[]): readonly OpenClash[] => {
+    const conflicts = clashes.filter((clash) => !isWaitingChange(clash));
+    const parked = clashes.filter(
+      ({ waiting, lostBy }) => waiting === 'parked' && !isPassedOver(lostBy),
+    );
+    return [...conflicts.filter(hidesOthers), ...(conflicts.every(hidesOthers) ? parked : [])];
+  };
+  let text = withLostVersions(now, hidden(documents.clashes(node)));
   let isPartial = false;
   const edits = textEdits(replica, node, changes);
   for (const { base, before, after } of edits.toReversed()) {
     const clashes = base === edits[0]?.base ? [] : documents.clashesAt(node, document, base);
-    const former = withLostVersions(before, clashes.filter(hidesOthers));
+    const former = withLostVersions(before, hidden(clashes));
     const merged = mergeBackwards(merge, path, { before: former, after, now: text });
     // A merge may bring back what others have deleted, as the frame for an addition.
     const revived = merged.clashes.filter(({ keptSide }) => keptSide === 'earlier');
@@ -109,7 +121,9 @@ function textWithout(
 
 function withLostVersions(text: string, clashes: readonly Clash[]): string {
   let [result, done] = ['', 0];
-  for (const { range, lost } of clashes.toSorted((a, b) => a.range[0] - b.range[0])) {
+  for (const { range, lost } of clashes.toSorted(
+    (a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1],
+  )) {
     if (range[0] < done) continue;
     result += text.slice(done, range[0]) + lost;
     [, done] = range;

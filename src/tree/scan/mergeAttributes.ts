@@ -1,6 +1,6 @@
 /**
- * Finds the files that `.gitattributes` tells Git not to merge. Their owners know that a merge by
- * lines breaks them, so `wn` keeps them whole, too. This works without Git and its repository.
+ * Reads from `.gitattributes` which files Git doesn't merge, and of which it keeps the lines of both
+ * sides. Their owners know them best, so `wn` follows. This works without Git and its repository.
  */
 import { memoize } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
@@ -9,20 +9,21 @@ import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { compilePatterns, isPatternWithinLimits } from '../fields/patterns.js';
+import type { DefaultMerge } from '../fields/schema.js';
 import { joinPath, parentPath } from '../paths/names.js';
 import { supportsFields } from '../text/renderFields.js';
 
 interface MergeRule {
   readonly matches: (path: string) => boolean;
-  readonly isWhole: boolean;
+  readonly merge: ReturnType<DefaultMerge>;
 }
 
 const LINE = /^(?:"([^"]*)"|([^\s#!]\S*))\s+(.*)$/;
 const ABOUT_MERGING = /^(?:binary|[-!]?merge|merge=.*)$/;
 const WHOLE = ['binary', '-merge', 'merge=binary'];
 
-/** The test reads each folder's file once, so make a new test for each commit. */
-export function unmergedByGitTest(dir: Pick<WorkDir, 'read'>): (path: string) => boolean {
+/** The result reads each folder's file once, so make a new one for each commit. */
+export function mergeByGitAttributes(dir: Pick<WorkDir, 'read'>): DefaultMerge {
   const read = (path: string): string => {
     const bytes = orNull(() => dir.read(path));
     return bytes === null ? '' : decodeSettingsFile(bytes);
@@ -34,9 +35,10 @@ export function unmergedByGitTest(dir: Pick<WorkDir, 'read'>): (path: string) =>
   // `wn` reads neither fields nor types from a whole file, so `* binary` would switch tasks off.
   const isReadByWn = (path: string): boolean =>
     path === SCHEMA_PATH || (supportsFields(path) && /^\ufeff?---\r?\n/.test(read(path)));
-  return (path) =>
-    rulesIn(parentPath(path)).findLast(({ matches }) => matches(path))?.isWhole === true &&
-    !isReadByWn(path);
+  return (path) => {
+    const merge = rulesIn(parentPath(path)).findLast(({ matches }) => matches(path))?.merge;
+    return merge === 'whole' && isReadByWn(path) ? undefined : merge;
+  };
 }
 
 function parseRules(folder: string, text: string): readonly MergeRule[] {
@@ -45,7 +47,8 @@ function parseRules(folder: string, text: string): readonly MergeRule[] {
     const pattern = quoted ?? plain;
     const last = attributes.split(/\s+/).findLast((word) => ABOUT_MERGING.test(word));
     if (last === undefined || !isPatternWithinLimits(pattern)) return [];
-    return [{ matches: matcherOf(folder, pattern), isWhole: WHOLE.includes(last) }];
+    const merge = WHOLE.includes(last) ? 'whole' : last === 'merge=union' ? 'log' : undefined;
+    return [{ matches: matcherOf(folder, pattern), merge }];
   });
 }
 

@@ -16,6 +16,7 @@ import {
 } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { resolveFieldOps } from '../fields/fieldOps.js';
+import { textWithWaiting } from './hiddenWaiting.js';
 
 /** Whether a worknode is a file that the strong log hasn't touched, so that its text can merge. */
 export function isFileWithoutStrongState({ view }: Replica, node: NodeId): boolean {
@@ -44,6 +45,8 @@ export function contentConflictSides(replica: Replica, node: NodeId, body: Shown
   }
   const typedAt = newestHiddenEditStamp(history, record);
   const whole = body.losers.filter(({ value }) => value !== undefined);
+  const waiting = textWithWaiting(replica, node);
+  if (waiting !== null) return { ...body, losers: [waiting, ...whole] };
   if (typedAt === null) return { ...body, losers: whole };
   return { ...body, losers: [{ value: view.text(node), at: typedAt, type: register }, ...whole] };
 }

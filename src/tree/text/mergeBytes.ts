@@ -15,6 +15,7 @@ import {
 import { decodeText, encodeText, mergeEolAndBom } from '../../core/text/textForm.js';
 import { mapVersions, winningSide, type ThreeWay } from '../../crdt/merge/common/merged.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
+import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import type { Schema } from '../fields/schema.js';
@@ -35,7 +36,7 @@ interface Version {
  */
 export function mergeBytes(
   path: string,
-  schema: Pick<Schema, 'mergeOf' | 'isLog'>,
+  schema: Pick<Schema, 'mergeOf' | 'isLog' | 'mergesByLines'>,
   files: ThreeWay<Uint8Array>,
 ): Uint8Array | null {
   const found = mapVersions(files, (bytes) => ({ bytes, encoding: encodingOf(bytes) }));
@@ -55,8 +56,9 @@ export function mergeBytes(
   const texts = { base: base.text, earlier: earlier.text, later: later.text };
   // Equal lines of a log may be two entries, or the same merge that two devices have committed.
   if (schema.isLog(path) && mergeLog(path, texts) !== null) return null;
-  const merge = schema.isLog(path) ? mergeByUnits : mergeFile;
-  const { text, clashes } = merge(path, texts);
+  const { text, clashes } = schema.isLog(path)
+    ? mergeByUnits(path, texts)
+    : mergeFile(path, texts, NEWEST_MERGE_RULES, { byLines: schema.mergesByLines(path) });
   if (clashes.length > 0) return null;
   const form = mergeEolAndBom(base, later, earlier);
   const lines = Buffer.from(encodeText(text, { ...form, bom: false })).toString('utf8');

@@ -7,7 +7,12 @@ import { hashHex } from '../../core/model/crypto.js';
 import { assert } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, BODY_FIELD_PATH, MERGE_RULES } from '../../core/model/op.js';
+import {
+  ATTRIBUTE,
+  BODY_FIELD_PATH,
+  MERGE_RULES,
+  NEWEST_MERGE_RULES,
+} from '../../core/model/op.js';
 import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import type { FoldedState } from '../../repo/past/api.js';
@@ -244,7 +249,7 @@ export function olderMergeOnDisk(
   if (document === null || heads.length < 2 || involvesStrongText(replica, node, heads))
     return null;
   if (matchesEntryHash(entry, base, textAt(replica, node, heads))) return null;
-  for (let rules = MERGE_RULES.cautious - 1; rules >= MERGE_RULES.characters; rules -= 1) {
+  for (let rules = NEWEST_MERGE_RULES - 1; rules >= MERGE_RULES.characters; rules -= 1) {
     const text = replica.fold.documents.textByRules(node, document, heads, rules);
     if (matchesEntryHash(entry, base, text)) return { text, rules };
   }

@@ -1,7 +1,13 @@
 /** Turns edits of a text into operations, each small enough for an op group. */
 import { batches } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { MERGE_RULES, type BaseRef, type Op, type TextRun } from '../../core/model/op.js';
+import {
+  MERGE_RULES,
+  NEWEST_MERGE_RULES,
+  type BaseRef,
+  type Op,
+  type TextRun,
+} from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
@@ -38,7 +44,7 @@ export function textOps(
   const { tombstones } = full;
   const ending = endingOf(placed?.name);
   const renamed = ending !== endingOf(created?.name) && { ending };
-  const rules = olderRules ?? MERGE_RULES.cautious;
+  const rules = olderRules ?? NEWEST_MERGE_RULES;
   const mark = {
     tombstones: false,
     instead: [],
@@ -61,14 +67,19 @@ export function textOps(
 }
 
 /**
- * Marks the ops of a user's edit if the file is a log. Edits that `wn` makes by itself get no such
- * mark, because several devices may make the same one.
+ * Marks the ops of a user's edit if the file is a log, or merges by lines. Edits that `wn` makes by
+ * itself get no such mark, because several devices may make the same one.
  */
-export function markedIfLog(schema: Schema, path: string, ops: readonly Op[]): readonly Op[] {
-  if (!schema.isLog(path)) return ops;
-  return ops.map((op) =>
-    op.op === 'text' && op.rules !== undefined ? { ...op, isLog: true } : op,
-  );
+export function markedAsDeclared(schema: Schema, path: string, ops: readonly Op[]): readonly Op[] {
+  if (schema.isLog(path)) return markedWith({ isLog: true }, ops);
+  return schema.mergesByLines(path) ? markedWith({ byLines: true }, ops) : ops;
+}
+
+export function markedWith(
+  mark: Pick<Extract<Op, { op: 'text' }>, 'isLog' | 'byLines' | 'resolves'>,
+  ops: readonly Op[],
+): readonly Op[] {
+  return ops.map((op) => (op.op === 'text' && op.rules !== undefined ? { ...op, ...mark } : op));
 }
 
 /** The one op with a new file's text. Null for an empty text, and for one that needs several ops. */
@@ -78,7 +89,7 @@ export function firstTextOp(node: NodeId, text: string): Op | null {
 
 /** What `textOps` gives for the text of a file that the same change creates. Needs no replica. */
 export function firstTextOps(node: NodeId, text: string): readonly Op[] {
-  const rules = MERGE_RULES.cautious;
+  const rules = NEWEST_MERGE_RULES;
   return (text === '' ? [] : cutRuns([[0, text]])).map((runs) => {
     return { op: 'text', node, base: null, runs, tombstones: false, instead: [], rules };
   });

@@ -3,9 +3,11 @@
  * user typed are rendered over the result. `plan.ts` decides where the file goes.
  */
 import type { NodeId } from '../../core/model/ids.js';
+import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
+import { conflictUnitOf } from '../../crdt/merge/cautious/programFiles.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
@@ -79,9 +81,17 @@ export function mergeEdits(
   const saved = parseSavedFile(known.path, projection, decoded.text, types);
   const shown = replica.view.text(node);
   const versions = { base: docText, earlier: shown, later: saved.docText };
+  const byLines = schema.mergesByLines(path);
+  // The edits may depend on changes that wait now. A commit keeps them together.
+  const isOneVersion = (): boolean =>
+    byLines || (!schema.isLog(path) && conflictUnitOf(path, versions) === 'file');
+  const hidesChanges = replica.fold.documents
+    .clashes(node)
+    .some(({ keptOnly }) => keptOnly === undefined);
+  if (hidesChanges && shown !== docText && isOneVersion()) return null;
   const merged = schema.isLog(path)
     ? (mergeLog(path, versions) ?? mergeByUnits(path, versions))
-    : mergeFile(path, versions);
+    : mergeFile(path, versions, NEWEST_MERGE_RULES, { byLines });
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
   const now = currentBase(replica, node);
   const fields = new Map(fieldsOver(replica, entry, known, named));

@@ -63,10 +63,15 @@ describe('a conflict shows one side, and lists the other,', () => {
     added('app.service', '[Service]¶', 'User=app¶', '¶[Install]¶WantedBy=a¶'),
     added('CMakeLists.txt', 'project(a)¶', 'return()¶', 'add_library(b)¶'),
     added('hosts', '[web]¶a¶', 'b¶', '[db]¶c¶'),
+    added('example.org', 'server {¶}¶', 'server {¶ a;¶}¶', 'server {¶ b;¶}¶'),
+    added('allowed-ips', 'allow a;¶', 'allow b;¶', 'deny all;¶'),
+    added('backups', '0 2 * * * root a¶', '0 3 * * * root b¶', '0 3 * * * root c¶'),
+    ['firewall', 'a on¶commit now¶', 'a on¶b on¶commit now¶', 'a on¶c off¶commit now¶'],
     added('helm.yaml', 'a: 1¶{{- end }}¶', 'b: 1¶', '{{- if .x }}¶'),
   ]);
   conflict('for changes of neighbouring lines', [
     ['a.sh', 'cd tmp¶ls¶', 'cd /¶ls¶', 'cd tmp¶rm -r .¶'],
+    ['db.example.org', '$TTL 60¶* IN A 10.0.0.1¶ns IN A 10.0.0.2¶', '$TTL 60¶* IN A 10.0.0.3¶ns IN A 10.0.0.2¶', '$TTL 60¶* IN A 10.0.0.1¶ns IN A 10.0.0.4¶'],
     ['a.py', 'a()¶b()¶', 'a()¶c()¶b()¶', 'if x:¶  a()¶  b()¶'],
     ['a.yml', 'x: 1¶y: 2¶', 'prod:¶  x: 1¶  y: 2¶', 'x: 1¶z: 3¶y: 2¶'],
     ['play.yml', '- apt: a¶', '- block:¶  - apt: a¶  when: p¶', '- apt: a¶- apt: b¶'],
@@ -100,10 +105,6 @@ describe('a conflict shows one side, and lists the other,', () => {
     added('tables.toml', 'a = 1¶', '[b]¶x = 1¶', '[b]¶y = 1¶'),
     ['a.json', '[{"id":1}]', '[{"id":1},{"id":2,"a":1}]', '[{"id":1},{"id":2,"b":1}]'],
     ['renamed.json', '["A=1","B=1"]', '["C=1","B=1"]', '["A=1","B=1","C=2"]'],
-    added('users.csv', 'id,who¶1,Al¶2,Bo¶', '3,Cy¶', '3,Di¶'),
-    added('staff.csv', 'no,name¶7,Al¶', '9,Cy¶', '9,Di¶'),
-    added('stock.tsv', 'item\tn¶nail\t1', '¶"bolt"\t2', '¶bolt\t3'),
-    added('a.jsonl', '{"id":1}¶', '{"id":2,"a":1}¶', '{"id":2,"a":2}¶'),
     added('requirements.txt', 'a==1¶', 'Foo_Bar==1.26¶', 'foo-bar>=2¶'),
     added('base.txt', 'a==1¶', 'b==1¶', 'b==2¶'),
     added('hosts', '127.0.0.1 localhost¶', '10.0.0.1 db¶', '10.0.0.2 db¶'),
@@ -149,6 +150,22 @@ describe('a cautious merge', () => {
     added('allowed', 'a.org¶', 'b.org¶', 'c.org¶', 'c.org¶b.org¶'),
     added('TODO', 'Call Al¶', 'Call Bo¶', 'Call Cy¶', 'Call Cy¶Call Bo¶'),
     added('paid.csv', 'day,sum¶2026-01-01,1¶', '2026-01-02,2¶', '2026-01-02,3¶', '2026-01-02,3¶2026-01-02,2¶'),
+    added('backup.out', 'Thu 03:00 ok¶', 'Fri 03:00 ok¶', 'Fri 03:05 failed¶', 'Fri 03:05 failed¶Fri 03:00 ok¶'),
+    added('times.dat', '1 0.3', '¶2 0.4', '¶2 0.9', '¶2 0.9¶2 0.4'),
+    added('events.json', '{"a":1}¶{"a":2}¶', '{"a":3}¶', '{"a":4}¶', '{"a":4}¶{"a":3}¶'),
+    ['rotated.out', '1 a¶2 b¶', '2 b¶3 c¶', '1 a¶2 b¶4 d¶', '2 b¶4 d¶3 c¶'],
+  ]);
+  merge('keeps and lists two appended records with one name', [
+    added('users.csv', 'id,who¶1,Al¶2,Bo¶', '3,Cy¶', '3,Di¶', '«3,Di¶3,Cy¶¦3,Cy¶»'),
+    added('staff.csv', 'no,name¶7,Al¶', '8,Bo¶9,Cy¶', '9,Di¶', '«9,Di¶8,Bo¶9,Cy¶¦8,Bo¶9,Cy¶»'),
+    added('stock.tsv', 'item\tn¶nail\t1', '¶"bolt"\t2', '¶bolt\t3', '¶«bolt\t3¶"bolt"\t2¦"bolt"\t2»'),
+    added('a.jsonl', '{"id":1}¶', '{"id":2,"a":1}¶', '{"id":2,"a":2}¶', '«{"id":2,"a":2}¶{"id":2,"a":1}¶¦{"id":2,"a":1}¶»'),
+    added('db.example.com', 'ns A 1¶', 'shop A 2¶', 'shop CNAME x¶', '«shop CNAME x¶shop A 2¶¦shop A 2¶»'),
+    added('state.log', 'a: 1¶', 'b: 1¶', 'b: 2¶', '«b: 2¶b: 1¶¦b: 1¶»'),
+  ]);
+  merge('takes neighbouring sentences of a note', [
+    ['a.org', '* A¶One.¶Two.¶', '* A¶First.¶Two.¶', '* A¶One.¶Second.¶', '* A¶First.¶Second.¶'],
+    ['plain.org', 'One.¶Two.¶', 'First.¶Two.¶', 'One.¶Second.¶', 'First.¶Second.¶'],
   ]);
 });
 

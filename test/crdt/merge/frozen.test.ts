@@ -3,7 +3,7 @@ import { hashOfHistories, hashOfMerges } from './frozenCorpus.js';
 import { mergeFile } from './inOrder.js';
 
 /**
- * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5. Another hash means that
+ * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6. Another hash means that
  * stored history changes.
  */
 const HASHES = [
@@ -12,6 +12,7 @@ const HASHES = [
   [3, 'c7cf3a94f94403de'],
   [4, 'd15f8538062f8945'],
   [5, 'ce413275b4c0ec58'],
+  [6, '8255930012e8dc0d'],
 ] as const;
 
 describe('the rules of old marks', () => {
@@ -26,5 +27,10 @@ describe('the rules of old marks', () => {
 
   it('give the same texts and conflicts as ever in histories of the mark 5', () => {
     assert.equal(hashOfHistories(5), 'fe31bd4e71e00efa');
+  });
+
+  it('give the same texts and conflicts as ever in histories of the mark 6', () => {
+    const byLines = hashOfHistories(6, (device) => (device.byLines = true));
+    assert.deepEqual([hashOfHistories(6), byLines], ['1e6bf9cd56e58b57', 'd649df27aae60728']);
   });
 });

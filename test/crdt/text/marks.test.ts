@@ -61,6 +61,9 @@ describe('the mark of merge rules', () => {
       [{ rules: 2 }, 2],
       [{ rules: 2, ending: '.md' }, [2, '.md']],
       [{ rules: 4, isLog: true }, [4, null, true]],
+      [{ rules: 6, byLines: true }, [6, null, 'lines']],
+      [{ rules: 6, resolves: 'some' }, [6, null, false, 1]],
+      [{ rules: 6, ending: '.sh', byLines: true, resolves: 'all' }, [6, '.sh', 'lines', 2]],
     ] as const) {
       const encoded = encodeOp({ ...op, ...mark }) as unknown[];
       assert.deepEqual(encoded.slice(4), [stored, []]);

@@ -69,6 +69,7 @@ export class Device extends StoredDocument {
   /** The heads after each save. */
   readonly versions: (readonly TextOpId[])[] = [];
   isLog = false;
+  byLines = false;
 
   constructor(
     readonly log: string,
@@ -88,7 +89,8 @@ export class Device extends StoredDocument {
       const rules = index === 1 ? this.rules : MERGE_RULES.characters;
       const time = BigInt(2 * seq + index);
       const op = { ...head, base, runs, live, time, rules, tombstones: edit.tombstones };
-      const mark = index === 0 ? { isSettling: true } : { isLog: this.isLog };
+      const mark =
+        index === 0 ? { isSettling: true } : { isLog: this.isLog, byLines: this.byLines };
       assert.deepEqual(this.add({ ...op, ...mark }), { ok: true });
       base = [head];
     }

@@ -60,6 +60,11 @@ export function listFormatOf(path: string, texts: ThreeWay<string>): ListFormat 
   return !hasEnding && eachLine((line) => SINGLE_WORD.test(line)) ? () => [] : undefined;
 }
 
+/** Checks for a list whose entries have no names or guessed ones, unlike packages or hosts. */
+export function holdsRecords(path: string): boolean {
+  return isCsv(path) || JSON_LINES.test(path) || UNNAMED_LIST.test(path);
+}
+
 /** `#!` begins a script. */
 function isBlankOrComment(line: string): boolean {
   return /^\s*(?:$|#(?!!))/.test(line);

@@ -1,6 +1,9 @@
 /** Makes a conflict of two entries with one name in a merged list or table, such as two rows with one id. */
+import { lowerBound } from '../../../core/collections.js';
 import { linesOf, withFinalNewline } from '../../diff/lines.js';
 import {
+  applyTextReplacements,
+  lineReplacements,
   mapVersions,
   withMergedEnding,
   type Clash,
@@ -27,10 +30,96 @@ export function withNamesakesAsConflicts(
 ): TextMergeResult {
   const text = withFinalNewline(merged.text);
   const texts = mapVersions(saved, withFinalNewline);
-  const read = format === 'table' ? rowReader(texts) : (each: string) => linesNamedBy(format, each);
+  const rivals = rivalsIn({ ...merged, text }, texts, entryReader(texts, format));
+  if (rivals.size === 0) return merged;
+  const clashes = [
+    ...merged.clashes,
+    ...Array.from(rivals, ([kept, lost]): Clash => ({
+      range: [kept.start, endOf(kept)],
+      lost: lost.text,
+    })),
+  ];
+  return withMergedEnding(without([...rivals.values()], { text, clashes }), saved);
+}
+
+const SAME_NAME = 'two new lines seem to have the same name; the file has both';
+
+/** Lists two entries with one name that were added at one place, and keeps both. Each text must end with a line end. */
+export function withNamesakesListed(
+  merged: TextMergeResult,
+  texts: ThreeWay<string>,
+  format: ListFormat,
+): TextMergeResult {
+  const { text } = merged;
+  const read = entryReader(texts, format);
+  const pairs = [...rivalsIn(merged, texts, read)]
+    .map(([kept, lost]) => ({
+      start: Math.min(kept.start, lost.start),
+      end: Math.max(endOf(kept), endOf(lost)),
+      kept: [kept],
+      lost: [lost],
+    }))
+    .sort((a, b) => a.start - b.start);
+  if (pairs.length === 0) return merged;
+  const added = lineReplacements(text, texts.base);
+  // A run of new lines may also have old entries that were changed.
+  const oldNames = new Set(read(texts.base).flatMap(({ names }) => names));
+  const old = read(text).filter(({ names }) => names.some((name) => oldNames.has(name)));
+  const places: typeof pairs = [];
+  for (const pair of pairs) {
+    const last = places.at(-1);
+    const run = added[lowerBound(added.length, (at) => added[at]!.range[1] < pair.end)];
+    const isFree = !merged.clashes.some(
+      ({ range }) => range[0] < pair.end && pair.start < range[1],
+    );
+    if (run === undefined || run.range[0] > pair.start || !isFree) continue;
+    const next = old[lowerBound(old.length, (at) => old[at]!.start <= pair.start)];
+    if (run.by !== '' && next !== undefined && endOf(next) < pair.end) continue;
+    if (last === undefined || last.end <= pair.start) places.push(pair);
+    else {
+      last.end = Math.max(last.end, pair.end);
+      last.kept.push(...pair.kept);
+      last.lost.push(...pair.lost);
+    }
+  }
+  const listed = places.map(({ start, end, kept, lost }): Clash => {
+    const lacking = (entries: readonly ListEntry[]): string =>
+      applyTextReplacements(
+        text.slice(start, end),
+        entries.map((entry) => ({ range: [entry.start - start, endOf(entry) - start], by: '' })),
+      );
+    return {
+      range: [start, end],
+      lost: lacking(kept),
+      keptOnly: lacking(lost),
+      keptSide: 'later',
+      reason: SAME_NAME,
+    };
+  });
+  return {
+    text,
+    clashes: [...merged.clashes, ...listed].sort(
+      (a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1],
+    ),
+  };
+}
+
+type EntryReader = (text: string) => readonly ListEntry[];
+
+function entryReader(texts: ThreeWay<string>, format: ListFormat): EntryReader {
+  return format === 'table' ? rowReader(texts) : (text) => linesNamedBy(format, text);
+}
+
+/** For an entry of the later side, the earlier side's entry with its name. Skips those in conflicts. */
+function rivalsIn(
+  merged: TextMergeResult,
+  texts: ThreeWay<string>,
+  read: EntryReader,
+): ReadonlyMap<ListEntry, ListEntry> {
+  const { text } = merged;
   const byName = (each: string) => recordsByName(read(each), ({ names }) => names);
   const doubled = [...byName(text)].filter(([, entries]) => entries.length === 2);
-  if (doubled.length === 0) return merged;
+  if (doubled.length === 0) return new Map();
   const [earlier, later] = [byName(texts.earlier), byName(texts.later)];
   const rivals = new Map<ListEntry, ListEntry>();
   const hidden = new Set<ListEntry>();
@@ -49,15 +138,7 @@ export function withNamesakesAsConflicts(
     rivals.set(kept!, lost!);
     hidden.add(lost!);
   }
-  if (rivals.size === 0) return merged;
-  const clashes = [
-    ...merged.clashes,
-    ...Array.from(rivals, ([kept, lost]): Clash => ({
-      range: [kept.start, endOf(kept)],
-      lost: lost.text,
-    })),
-  ];
-  return withMergedEnding(without([...hidden], { text, clashes }), saved);
+  return rivals;
 }
 
 function endOf({ start, text }: ListEntry): number {
@@ -91,7 +172,7 @@ function linesNamedBy(namesOf: (line: string) => readonly string[], text: string
 }
 
 /** Reads the rows of a version of a table, named by the columns that are unique on both sides. */
-function rowReader(texts: ThreeWay<string>): (text: string) => readonly ListEntry[] {
+function rowReader(texts: ThreeWay<string>): EntryReader {
   const sides = [texts.earlier, texts.later].flatMap((text) => readCsv(text) ?? []);
   const headings = sides[0]?.header.cells.map(({ value }) => value) ?? [];
   const columnOf = ({ header }: Table, heading: string): number =>

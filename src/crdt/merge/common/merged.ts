@@ -24,6 +24,8 @@ export interface Clash {
    * side's. An addition stays visible in this way if the other side deleted its parent.
    */
   readonly keptSide?: MergeSide;
+  /** Set if `range` has the lines of both sides. This is the later version alone. */
+  readonly keptOnly?: string;
   /** Names the size limit that made the conflict coarser than usual, as a phrase for users. */
   readonly reason?: string;
 }
@@ -106,7 +108,13 @@ export function withMergedEnding(
     const [start, end] = clash.range;
     if (end <= text.length) return clash;
     const range = [Math.min(start, text.length), text.length] as const;
-    return { ...clash, range, lost: clash.lost.replace(/\n$/, '') };
+    const keptOnly = clash.keptOnly?.replace(/\n$/, '');
+    return {
+      ...clash,
+      range,
+      lost: clash.lost.replace(/\n$/, ''),
+      ...(keptOnly !== undefined && { keptOnly }),
+    };
   });
   return { text, clashes };
 }

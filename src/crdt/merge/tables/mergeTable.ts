@@ -4,6 +4,7 @@
  * column in which the other side wrote something.
  */
 import { groupBy } from '../../../core/collections.js';
+import { withFinalNewline } from '../../diff/lines.js';
 import {
   mapVersions,
   MERGE_SIDES,
@@ -47,11 +48,48 @@ export function mergeCsv(
   return base && earlier && later && mergeTable({ base, earlier, later }, pairKeylessRows);
 }
 
+/**
+ * Each version of a conflicting row also has the other cells that the other side changed. This maps
+ * it to the row as its author wrote it, in the merged columns. It maps a conflicting table, too.
+ */
+export function authorsRowsOf(saved: ThreeWay<string>): ReadonlyMap<string, string> {
+  const texts = mapVersions(saved, withFinalNewline);
+  const { base, earlier, later } = mapVersions(texts, readCsv);
+  const rows = base && earlier && later && mergeRows({ base, earlier, later });
+  if (!rows) return new Map();
+  const merged = { earlier: rows.write('earlier'), later: rows.write('later') };
+  const own = new Map<string, string>();
+  for (const side of MERGE_SIDES) {
+    own.set(merged[side].join(''), texts[side]);
+    for (const [at, row] of rows.write(side, true).entries())
+      if (merged.earlier[at] !== merged.later[at]) own.set(merged[side][at]!, row);
+  }
+  return own;
+}
+
 /** Null if a side has kept none of the columns. */
 export function mergeTable(
   tables: ThreeWay<Table>,
   pairKeylessRows?: RowMatcher,
 ): TextMergeResult | null {
+  const rows = mergeRows(tables, pairKeylessRows);
+  if (rows === null) return null;
+  const [kept, lost] = [rows.write('later'), rows.write('earlier')];
+  const text = kept.join('');
+  const clashes = clashesBetween(kept, lost);
+  const whole: Clash = { range: [0, text.length], lost: lost.join('') };
+  if (rows.hasContestedColumn) return { text, clashes: [whole] };
+  if (clashes.length <= ROW_CLASHES_MAX) return { text, clashes };
+  return { text, clashes: [{ ...whole, reason: `more than ${ROW_CLASHES_MAX} rows conflict` }] };
+}
+
+interface MergedRows {
+  /** Each row if `winner` wins all conflicts. With `isOwn`, it also wins the cells that it left alone. */
+  readonly write: (winner: MergeSide, isOwn?: boolean) => readonly string[];
+  readonly hasContestedColumn: boolean;
+}
+
+function mergeRows(tables: ThreeWay<Table>, pairKeylessRows?: RowMatcher): MergedRows | null {
   const baseColumns = columnsOf(tables.base);
   const [one, other] = MERGE_SIDES.map((side) =>
     matchTables(baseColumns, tables[side], pairKeylessRows),
@@ -77,17 +115,12 @@ export function mergeTable(
     isColumnEdited(column, side, rows),
   );
   const keptRows = mergeKept<Row>(rows, (row, side) => isRowEdited(row, side, columns));
-  const [kept, lost] = (['later', 'earlier'] as const).map((winner) => {
-    const writer = new RowWriter(tables, keptColumns.filter(isKeptBy(winner)), winner);
+  const write: MergedRows['write'] = (winner, isOwn = false) => {
+    const writer = new RowWriter(tables, keptColumns.filter(isKeptBy(winner)), winner, isOwn);
     const isKept = isKeptBy(winner);
     return keptRows.map((row) => (isKept(row) ? writer.write(row) : ''));
-  }) as [string[], string[]];
-  const text = kept.join('');
-  const clashes = clashesBetween(kept, lost);
-  const whole: Clash = { range: [0, text.length], lost: lost.join('') };
-  if (!keptColumns.every(isUncontested)) return { text, clashes: [whole] };
-  if (clashes.length <= ROW_CLASHES_MAX) return { text, clashes };
-  return { text, clashes: [{ ...whole, reason: `more than ${ROW_CLASHES_MAX} rows conflict` }] };
+  };
+  return { write, hasContestedColumn: !keptColumns.every(isUncontested) };
 }
 
 type Versions<Item> = ThreeWay<Item | undefined>;
@@ -238,6 +271,7 @@ class RowWriter {
     private readonly tables: ThreeWay<Table>,
     private readonly columns: readonly ColumnVersions[],
     private readonly winner: MergeSide,
+    private readonly winsAllCells: boolean,
   ) {
     const delimiters = mapVersions(tables, ({ delimiter }) => delimiter);
     const headers = mapVersions(tables, headerTextOf);
@@ -290,6 +324,7 @@ class RowWriter {
     if (earlier.value === later.value) {
       return taken(winningSide({ base: base?.text, earlier: earlier.text, later: later.text }));
     }
+    if (this.winsAllCells) return taken(this.winner);
     const before = base?.value ?? '';
     if (earlier.value === before) return taken('later');
     if (later.value === before) return taken('earlier');
