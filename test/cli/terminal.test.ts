@@ -50,6 +50,15 @@ describe('progress', () => {
     assert.deepEqual(terminal.text.split('\r\u001b[2K'), ['', half, whole, 'done']);
   });
 
+  it('shows the bytes of a transfer once they are many', () => {
+    const terminal = memorySink({ isTty: true });
+    const progress = new CommandProgress(terminal, clock, new ProcessInterruption());
+    progress.showBytes('sending to origin:', 9_000);
+    assert.equal(terminal.text, '');
+    progress.showBytes('sending to origin:', 3_140_000);
+    assert.equal(terminal.text, '\r\u001b[2Ksending to origin: 3.1 MB');
+  });
+
   it('is silent without a terminal, and with --quiet or --json', () => {
     assert.equal(showsProgress(['commit'], true), true);
     assert.equal(showsProgress(['commit'], false), false);

@@ -10,7 +10,7 @@ export function renderCommittedFiles(commit: string, files: CommittedFiles, out:
   out.line`${out.style.yellow(id)} ${summaryOf(files)}`;
   out.table([
     ...named.map((file) => rowOf(file, out.style)),
-    ...unchanged.map((path) => ['  unchanged', path]),
+    ...unchanged.map((path) => ['  unchanged', out.style.path(path)]),
   ]);
   if (more > 0 || isCut) out.line`  … and ${isCut ? 'many' : more} more: wn show ${id} --stat`;
 }
@@ -33,9 +33,12 @@ function summaryOf({ named, unchanged, more, isCut }: CommittedFiles): string {
   ].join(', ');
 }
 
-function rowOf(file: ChangedLineCounts, { green, red }: Style): readonly OutputCell[] {
+function rowOf(file: ChangedLineCounts, { green, red, path: shown }: Style): readonly OutputCell[] {
   const { path, change, from, added, removed, fields, binary } = file;
-  const start = [`  ${change}`, from === undefined ? path : `${from} -> ${path}`];
+  const start = [
+    `  ${change}`,
+    (from === undefined ? [path] : [from, path]).map(shown).join(' -> '),
+  ];
   if (binary === true || added + removed + fields.length === 0) return start;
   return [...start, green(`+${added}`), red(`-${removed}`), fields.join(', ')];
 }

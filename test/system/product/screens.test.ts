@@ -79,6 +79,8 @@ describe('screens of the built program at 80 columns', function () {
         pair,
         'on the other device, within 10 minutes:',
         '  wn join [WORDS] --relay wn+relay://127.0.0.1:[PORT]',
+        'only committed files are sent; to commit and sync each save, run wn up here',
+        'sending the workspace to phone',
         'phone joined, with the right write,delegate,strong',
         'if that isn’t your device:',
         '  wn device revoke did:key:[KEY1]',
