@@ -1,10 +1,12 @@
 /**
  * Finds the command on a line. Global flags may precede its name (`wn -C dir status`), which has
- * one or two words. Doesn't parse the command's own arguments.
+ * one or two words. Translates Git's spellings, but doesn't parse the command's own arguments.
  */
+import { resolve } from 'node:path';
 import { WnError } from '../core/errors.js';
 import type { CommandTable } from './table.js';
-import { hintForGitCommand } from './gitHints.js';
+import { answerGitLine, hasGitSpellings } from './git/lookUp.js';
+import { GIT_FLAG_SYNONYMS, OTHER_WORDS } from './git/spellings.js';
 import { didYouMeanHint } from './suggest.js';
 import { hasFlag } from '../core/text/shellWords.js';
 
@@ -13,9 +15,15 @@ export interface LocatedCommand {
   readonly id: string | undefined;
   /** Leading flags and all words after the name, for the command's own parser. */
   readonly argv: readonly string[];
+  /** A warning for a line of Git's whose effect isn't quite the same here. */
+  readonly differs?: string | undefined;
+  /** The whole answer to a line of Git's that leaves nothing to do. */
+  readonly says?: string;
 }
 
 const LEADING_WITH_VALUE = new Set(['-C', '--directory', '--lock-timeout', '--get']);
+/** Git's flags before the command that turn the pager off. */
+const NO_PAGER = new Set(['--no-pager', '-P']);
 const LEADING = new Set([
   '--json',
   '-q',
@@ -27,21 +35,72 @@ const LEADING = new Set([
   '--version',
 ]);
 
-/** Throws `usage` for an unknown command or leading flag. */
-export function locateCommand(argv: readonly string[], table: CommandTable): LocatedCommand {
-  const start = argv[0]?.startsWith('-') === true ? countLeading(argv) : 0;
+/** Throws `usage` for an unknown command or leading flag, and for a line of Git's that wn refuses. */
+export function locateCommand(
+  argv: readonly string[],
+  table: CommandTable,
+  cwd: string,
+): LocatedCommand {
+  const start = countLeading(argv);
+  const first = argv[start];
+  if (first === undefined || !hasGitSpellings(first)) return locateOwn(argv, table);
+  if (hasFlag(argv, '--help', '-h')) {
+    const isOwn = table.ids.has(first) || table.topics.has(first);
+    return isOwn ? locateOwn(argv, table) : { id: 'help', argv: [first] };
+  }
+  const { globals, words, directory } = splitGlobalFlags(argv.toSpliced(start, 1));
+  const answer = answerGitLine(first, words, resolve(cwd, directory));
+  if (answer === null) return locateOwn(argv, table);
+  if ('says' in answer) return { id: first, argv: [], says: answer.says };
+  return { ...locateOwn([...globals, ...answer.runs], table), differs: answer.differs };
+}
+
+export function refusesPager(argv: readonly string[]): boolean {
+  return argv.slice(0, countLeading(argv)).some((word) => NO_PAGER.has(word));
+}
+
+function splitGlobalFlags(argv: readonly string[]): {
+  globals: string[];
+  words: string[];
+  directory: string;
+} {
+  const [globals, words]: [string[], string[]] = [[], []];
+  let directory = '.';
+  for (let at = 0; at < argv.length; at++) {
+    const word = argv[at]!;
+    if (word === '--') return { globals, words: [...words, ...argv.slice(at)], directory };
+    // In `config --get user.name`, the flag is Git's.
+    const hasValue = LEADING_WITH_VALUE.has(word) && argv[at + 1]?.startsWith('user.') !== true;
+    const value = hasValue ? argv.slice(at + 1, ++at + 1) : [];
+    if (hasValue || LEADING.has(word) || isJoined(word)) globals.push(word, ...value);
+    else if (!NO_PAGER.has(word)) words.push(word);
+    const joined = /^(?:-C|--directory=?)(.*)/.exec(word)?.[1];
+    if (joined !== undefined) directory = value[0] ?? joined;
+  }
+  return { globals, words, directory };
+}
+
+function locateOwn(argv: readonly string[], table: CommandTable): LocatedCommand {
+  const start = countLeading(argv);
   const first = argv[start];
   if (first === undefined) return { id: undefined, argv };
-  // Git lists remotes with `remote -v`.
-  const second = first === 'remote' && argv[start + 1] === '-v' ? 'list' : argv[start + 1];
+  const second = argv[start + 1];
   const id = commandId(table, first, second);
   if (id === undefined) {
     if (table.topics.has(first) && hasFlag(argv, '--help', '-h'))
       return { id: 'help', argv: [first] };
     throw unknownCommand(table, first, second);
   }
-  const rest = argv.slice(start + (id === first ? 1 : 2));
-  return { id, argv: start === 0 ? rest : [...argv.slice(0, start), ...rest] };
+  const rest = withSynonyms(id, argv.slice(start + (id === first ? 1 : 2)));
+  if (start === 0) return { id, argv: rest };
+  return { id, argv: [...argv.slice(0, start).filter((word) => !NO_PAGER.has(word)), ...rest] };
+}
+
+function withSynonyms(id: string, words: readonly string[]): readonly string[] {
+  const synonyms = GIT_FLAG_SYNONYMS[id];
+  if (synonyms === undefined) return words;
+  const end = words.includes('--') ? words.indexOf('--') : words.length;
+  return words.flatMap((word, at) => (at < end ? synonyms.get(word) : undefined) ?? word);
 }
 
 function commandId(
@@ -64,7 +123,7 @@ function countLeading(argv: readonly string[]): number {
     if (LEADING_WITH_VALUE.has(token)) {
       if (argv[index + 1] === undefined) throw new WnError('usage', `${token} expects a value`);
       index += 2;
-    } else if (LEADING.has(token) || isJoined(token)) index += 1;
+    } else if (LEADING.has(token) || NO_PAGER.has(token) || isJoined(token)) index += 1;
     else {
       throw new WnError('usage', `unknown flag: ${token}`, {
         hint: 'only global flags stand before the command; see wn --help',
@@ -94,7 +153,7 @@ function unknownCommand(table: CommandTable, first: string, second: string | und
   }
   const names = [...table.ids, ...table.topics];
   const hint =
-    hintForGitCommand(first) ??
+    OTHER_WORDS.get(first) ??
     didYouMeanHint(first, names, 'wn ', 'wn help --all lists the commands');
   return new WnError('usage', `no command: ${first}`, { hint });
 }

@@ -13,6 +13,7 @@ import { interruptedError, toWnError } from '../app/workspace/failure.js';
 import type { ProcessInterruption } from './interrupt.js';
 import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
 import type { CommandTable } from './table.js';
+import { refusesPager } from './locate.js';
 import { TextOutput } from './output.js';
 import { showInPager } from './pager.js';
 import { printCommandOutcome, printFailure } from './present.js';
@@ -70,7 +71,7 @@ export async function main(
   try {
     // If no command was found, there is no result to render.
     const text = (): TextOutput => prepared?.command.text(ending) ?? new TextOutput();
-    const show = prepared?.class.paged === true ? showInPager : undefined;
+    const show = prepared?.class.paged === true && !refusesPager(argv) ? showInPager : undefined;
     await printOrRevokeTickets(context, () => printCommandOutcome(context, ending, text, show));
   } catch (error) {
     const failure = toWnError(error);
@@ -85,7 +86,7 @@ export async function main(
 /** Whether the line runs a command that may have to wait for an SSH login. */
 function isExchange(argv: readonly string[], table: CommandTable): boolean {
   try {
-    return ['pull', 'push', 'sync'].includes(rerouteHelp(argv, table).id);
+    return ['pull', 'push', 'sync'].includes(rerouteHelp(argv, table, '.').id);
   } catch {
     // `find` reports a line that names no command.
     return false;

@@ -2,7 +2,8 @@
 import type { CommandClass, WnCommand } from './command.js';
 import type { CommandContext } from './context.js';
 import type { CommandTable } from './table.js';
-import { locateCommand } from './locate.js';
+import { locateCommand, type LocatedCommand } from './locate.js';
+import { notice } from '../app/workspace/context.js';
 import { hasFlag } from '../core/text/shellWords.js';
 
 export type AnyCommand = WnCommand<CommandClass, unknown>;
@@ -18,10 +19,17 @@ export function prepareCommand(
   argv: readonly string[],
   context: CommandContext,
 ): PreparedCommand | Promise<PreparedCommand> {
-  const { id, argv: rest } = rerouteHelp(argv, context.table);
-  const loading = context.table.load(id);
+  const { id, argv: rest, differs, says } = rerouteHelp(argv, context.table, context.cwd);
+  let loading = says === undefined ? context.table.load(id) : loadNothingToDo(says);
+  if (differs !== undefined && !hasFlag(rest, '-q', '--quiet'))
+    loading = Promise.all([loading, notice(context, differs)]).then(([loaded]) => loaded);
   if (!(loading instanceof Promise)) return instantiate(id, loading, rest, context);
   return loading.then((commandClass) => instantiate(id, commandClass, rest, context));
+}
+
+async function loadNothingToDo(message: string): Promise<CommandClass> {
+  const { nothingToDoCommand } = await import('./nothingToDo.js');
+  return nothingToDoCommand(message);
 }
 
 function instantiate(
@@ -38,10 +46,12 @@ function instantiate(
 export function rerouteHelp(
   argv: readonly string[],
   table: CommandTable,
-): { id: string; argv: readonly string[] } {
-  const { id, argv: rest } = locateCommand(argv, table);
+  cwd: string,
+): LocatedCommand & { readonly id: string } {
+  const located = locateCommand(argv, table, cwd);
+  const { id, argv: rest } = located;
   if (id !== undefined && (id === 'help' || !hasFlag(rest, '--help', '-h'))) {
-    return { id, argv: rest };
+    return { ...located, id };
   }
   const json = hasFlag(argv, '--json') ? ['--json'] : [];
   if (id === undefined) {

@@ -1,7 +1,7 @@
 /** Converts errors of oclif's parser to usage errors with a hint. */
 import { needsCopyError } from '../app/runner/access.js';
 import { WnError } from '../core/errors.js';
-import { hintForGitFlag } from './gitHints.js';
+import { hintForGitFlag } from './git/lookUp.js';
 import { nearestWord } from './suggest.js';
 
 /** The properties that distinguish oclif's parse errors. oclif doesn't export their classes. */

@@ -10,6 +10,7 @@ import type { CommitCommandResult } from '../app/results/committed.js';
 import type { ClaimResult } from '../app/claims/claims.js';
 import { resumePendingRequests, type ResumeResult } from '../app/strong/resume.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
+import { gitCommitFlags, prepareCommit } from '../cli/options/gitCommit.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
 import { commitFiles } from '../app/sync/commitFiles.js';
@@ -22,6 +23,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly description =
     'Commits all changes, or only those at the given paths. There is no staging area. If nothing ' +
     'changed, wn exits with 0, and commit is null in --json.\n\n' +
+    'At a terminal, wn asks before it commits the deletion of most files. Without a message, it ' +
+    'opens the editor that WN_EDITOR, GIT_EDITOR, VISUAL or EDITOR names, or vi.\n\n' +
     'wn leaves out new files that are too large, look like a key, or have a colon in their name, ' +
     'and lists them. Name one with --force to commit it. The limit is 100 MB for photos, PDFs, audio, video ' +
     'and office files, and 1 MiB for others; wn config changes both. wn also leaves out changes ' +
@@ -50,10 +53,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   };
   static override readonly flags = {
     ...commitFlags,
-    all: Flags.boolean({
-      char: 'a',
-      description: 'Has no effect: wn commits all changes anyway, new files too.',
-    }),
+    ...gitCommitFlags,
     expect: expectFlag,
     resume: Flags.boolean({
       exclusive: ['strong', 'token', 'expect', 'message', 'force'],
@@ -81,9 +81,16 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
     if (this.flags.resume) return resumePendingRequests(await this.group(), this.flags.timeout);
-    return commitFiles(this.context, await this.repository(), {
+    if (this.flags['no-verify'])
+      this.context = { ...this.context, env: { ...this.context.env, WN_SKIP_CHECK: '1' } };
+    const repository = await this.repository();
+    const paths = this.args.path ?? [];
+    const isConfirmed = this.flags.force || this.flags['allow-mass-change'];
+    const line = { ...this.flags, paths, isConfirmed };
+    return commitFiles(this.context, repository, {
       ...this.flags,
-      paths: this.args.path ?? [],
+      paths,
+      message: await prepareCommit(this.context, repository, line),
       allowsMassChange: this.flags['allow-mass-change'],
       trustsClock: this.flags['trust-clock'],
     });

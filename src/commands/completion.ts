@@ -13,7 +13,7 @@ export default class Completion extends WnCommand<typeof Completion, CompletionR
   static override readonly purpose = 'care';
   static override readonly description =
     'Load the script from your shell’s start-up file, as the examples show. It completes ' +
-    'commands, flags and values.';
+    'commands, flags, remotes, tags and settings.';
   static override readonly args = {
     shell: Args.option({ options: SHELLS })({ required: true, description: 'Your shell.' }),
   };

@@ -4,11 +4,13 @@ import type { CommandDescription } from '../cli/help/describe.js';
 import {
   commandHelp,
   fullOverview,
+  gitHelp,
   membersHelp,
   shortOverview,
   topicHelp,
   updateHelp,
 } from '../cli/help/help.js';
+import { hasGitSpellings } from '../cli/git/lookUp.js';
 import { readCommandDescriptions } from '../cli/help/manifest.js';
 import { didYouMeanHint } from '../cli/suggest.js';
 
@@ -33,6 +35,7 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     'wn help --all',
     'wn help commit',
     'wn help remote add',
+    'wn help git',
     'wn help members',
     'wn help update',
   ];
@@ -52,10 +55,12 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     }
     const id = words.join(' ');
     if (id === 'update') return { version, commands: [], text: updateHelp(version) };
+    if (id === 'git') return { version, commands: [], text: gitHelp() };
     if (id === 'members') return { version, commands: [], text: membersHelp() };
     const command = all.find((candidate) => candidate.id === id);
     const below = all.filter((candidate) => candidate.id.startsWith(`${id} `));
     if (command === undefined && below.length === 0) {
+      if (hasGitSpellings(id)) return { version, commands: [], text: gitHelp(id) };
       const names = all.map((candidate) => candidate.id);
       const hint = didYouMeanHint(id, names, 'wn help ', 'wn help --all lists the commands');
       throw new WnError('usage', `no command: ${id}`, { hint });

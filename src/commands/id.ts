@@ -5,6 +5,7 @@ import { deviceKey } from '../app/workspace/repository.js';
 import { toHex } from '../core/bytes.js';
 import { showDevice } from '../core/model/ids.js';
 import { importDeviceKey, lastingHomeFolder } from '../node/home.js';
+import { deviceIdAndName } from '../app/results/authorship.js';
 
 interface IdResult {
   readonly device: string;
@@ -25,11 +26,20 @@ export default class Id extends WnCommand<typeof Id, IdResult> {
       helpValue: 'FILE',
       description: 'Use a copy of this private SSH key as the key of a new device.',
     }),
+    here: Flags.boolean({
+      exclusive: ['import'],
+      description: 'Show the name that the device has in this workspace.',
+    }),
   };
   static override readonly examples = ['wn id --json', 'wn id --import ~/.ssh/id_ed25519'];
   static override readonly result = '{device, name}';
 
   protected async execute(): Promise<IdResult> {
+    if (this.flags.here) {
+      const { replica } = await this.repository();
+      const { device, deviceName } = deviceIdAndName(replica, replica.device);
+      return { device, name: deviceName ?? device };
+    }
     const { cwd, env } = this.context;
     const file = this.flags.import;
     if (file !== undefined) {

@@ -1,9 +1,10 @@
 /** Moves or renames a file or folder. */
-import { Args, Flags, type Outcome } from '../cli/command.js';
+import { Args, Flags, WnError, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+import { baseName } from '../tree/paths/names.js';
 
 export default class Mv extends CommitCommand<typeof Mv> {
   static override readonly summary = 'Move or rename a file or folder';
@@ -13,7 +14,11 @@ export default class Mv extends CommitCommand<typeof Mv> {
     'into that folder. A move changes nobody’s rights: those depend on the folder in which a file ' +
     'was made.';
   static override readonly args = {
-    from: Args.string({ required: true, description: 'The file or folder to move.' }),
+    from: Args.string({
+      required: true,
+      multiple: true,
+      description: 'The files or folders to move.',
+    }),
     to: Args.string({ required: true, description: 'The new path, or a folder to move it into.' }),
   };
   static override readonly flags = {
@@ -24,7 +29,15 @@ export default class Mv extends CommitCommand<typeof Mv> {
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
-    const [from, to] = [repository.path(this.args.from), repository.path(this.args.to)];
+    const from = this.args.from.map((each) => repository.path(each));
+    const to = repository.path(this.args.to);
+    if (from.length > 1) {
+      const hint = 'nothing was moved; move them one at a time';
+      if (to !== '' && repository.replica.view.entry(to)?.type !== 'folder')
+        throw new WnError('usage', `${this.args.to} isn’t a committed folder`, { hint });
+      if (new Set(from.map(baseName)).size < from.length)
+        throw new WnError('usage', 'two of the paths have the same name', { hint });
+    }
     const move = { from, to, message: this.flags.message ?? null };
     const by = committerOf(this.context, repository, this.flags);
     return commitCommandResult(await moveWorknode(repository.work, move, by));

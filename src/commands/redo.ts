@@ -6,6 +6,8 @@ import { workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { redo } from '../tree/history/undo.js';
 import { renderUndoResult } from '../cli/render/committed.js';
 import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
+import { undoConfirmation } from '../app/history/confirmUndo.js';
+import { yesFlag } from '../cli/options/deletionFlags.js';
 
 export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   static override readonly summary = 'Take back an undo';
@@ -13,7 +15,7 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   static override readonly description =
     'Takes back this device’s newest undo that is still in effect. wn restores only what nobody ' +
     'has changed since. It lists the rest and exits with 3.';
-  static override readonly flags = { token: tokenFlag };
+  static override readonly flags = { yes: yesFlag, token: tokenFlag };
   static override readonly examples = ['wn undo && wn redo'];
   static override readonly reports = true;
   static override readonly result =
@@ -22,7 +24,10 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   protected async execute(): Promise<Outcome<UndoCommandResult>> {
     const repository = await this.repository();
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    const redone = await redo(work);
+    const redone = await redo(
+      work,
+      undoConfirmation(this.context, repository.replica, this.flags, 'wn undo'),
+    );
     await this.notices(await fetchRevivedBlobs(this.context, repository));
     return undoCommandResult(redone);
   }

@@ -12,6 +12,7 @@ import {
   discardEdits,
   restoreAt,
   restoreReplacedVersion,
+  writeUncommitted,
   writePastTo,
 } from '../tree/history/restore.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
@@ -22,7 +23,7 @@ import { openWorkDir } from '../node/workDir/workDir.js';
 import { stateAtMoment, type Moment } from '../repo/past/api.js';
 import { openTag } from '../tree/text/taggedFiles.js';
 import type { PastAndPresent } from '../tree/history/restorePrivacy.js';
-import type { CommitOutcome } from '../tree/commit/workCopy.js';
+import { nodeAt, type CommitOutcome } from '../tree/commit/workCopy.js';
 import {
   listDeletions,
   momentBeforeDeletion,
@@ -30,14 +31,25 @@ import {
   type Deletion,
 } from '../tree/versions/deleted.js';
 import { statOf } from '../tree/write/onDisk.js';
+import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
+import { yesFlag } from '../cli/options/deletionFlags.js';
+import { pathAsShellArgument } from '../core/text/shellQuote.js';
+import type { BlobRef } from '../repo/blobs/api.js';
+import { laterEntries } from '../tree/history/laterFiles.js';
+import type { SkippedPath } from '../tree/paths/names.js';
+
+/** Git's name for the whole workspace, from any of its folders. */
+const TOP = ':/';
 
 export default class Restore extends CommitCommand<typeof Restore> {
-  static override readonly summary = 'Bring back an earlier version';
+  static override readonly summary = 'Drop your edits, or bring back an earlier version';
   static override readonly purpose = 'files';
   static override readonly description =
-    'Writes the files as they were at that revision, also deleted ones, and commits them. wn ' +
-    'first commits your uncommitted edits, so nothing is lost. To take the restore back, run wn ' +
-    'undo.\n\n' +
+    'Without flags, wn drops your uncommitted edits, as Git does. Nobody else gets them, new files ' +
+    'stay, and --saved brings an edit back for 7 days. The path :/ is the whole workspace.\n\n' +
+    'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
+    'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
+    'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
     'A deleted file or folder needs no revision. To find its name, run wn list --deleted.\n\n' +
     'In a folder, files that were made later stay, unless you add --exact. If a file that wn commit leaves out is in the ' +
     'way, wn restores nothing.\n\n' +
@@ -48,10 +60,21 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'Add --strong, or run wn commit --strong afterwards. A file that a strong commit deleted ' +
     'comes back as a new file.';
   static override readonly args = {
-    path: Args.string({ required: true, description: 'The file or folder.' }),
+    path: Args.string({
+      required: true,
+      multiple: true,
+      description: 'The file or folder. Several, if nothing is committed.',
+    }),
   };
   static override readonly flags = {
     at: Flags.string({ helpValue: 'REV', description: 'The revision to go back to.' }),
+    source: Flags.string({
+      char: 's',
+      helpValue: 'REV',
+      exclusive: ['at', 'saved', 'to', 'strong', 'message'],
+      description: 'As in Git: short for --at REV --exact --discard.',
+    }),
+    worktree: Flags.boolean({ char: 'W', hidden: true }),
     exact: Flags.boolean({
       dependsOn: ['at'],
       description: 'Also delete the files that were made later. Ignored files stay.',
@@ -61,7 +84,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       description: 'Bring back your version from before the last pull that merged into it.',
     }),
     discard: Flags.boolean({
-      exclusive: ['at', 'saved', 'to', 'strong', 'message'],
+      exclusive: ['saved', 'to', 'strong', 'message'],
       description:
         'Drop uncommitted edits, and commit nothing. New files stay. --saved brings an edit back.',
     }),
@@ -70,9 +93,11 @@ export default class Restore extends CommitCommand<typeof Restore> {
       exclusive: ['saved', 'strong', 'message'],
       description: 'Write the files into this new or empty folder, and commit nothing.',
     }),
+    yes: yesFlag,
     ...commitFlags,
   };
   static override readonly examples = [
+    'wn restore notes.md',
     'wn restore chapter-3.md --at "2h ago"',
     'wn restore drafts/ --at 2026-11-20 --to ../old',
     'wn restore . --at v1.2 --exact',
@@ -80,19 +105,83 @@ export default class Restore extends CommitCommand<typeof Restore> {
   ];
   static override readonly result = '{commit, hlc, ops, level, refused}';
 
+  #isDiscard = false;
+  /** For a terminal: the files whose edits were dropped. */
+  #dropped: readonly string[] = [];
+
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
-    return commitCommandResult(await this.restore(await this.repository()));
+    const repository = await this.flushedRepository();
+    const paths = this.args.path.map((each) => (each === TOP ? '' : repository.path(each)));
+    this.#isDiscard = this.isDiscard(repository, paths);
+    if (this.#isDiscard) return commitCommandResult(await this.discard(repository, paths));
+    if (paths.length > 1) {
+      throw new WnError('usage', 'this restore takes one file or folder', {
+        hint: 'nothing was changed; to write several without a commit: wn restore --source REV PATH…',
+      });
+    }
+    return commitCommandResult(await this.restore(repository, paths[0]!));
   }
 
-  private async restore(repository: Repository): Promise<CommitOutcome> {
-    const { at, saved, discard, to, strong, exact, message = null } = this.flags;
-    const { replica } = repository;
-    const path = repository.path(this.args.path);
-    await repository.flush();
-    if (discard) {
-      const left = losersBeyondDiscard(replica, path, orNull(() => repository.path('.')) ?? '');
-      return withoutCommit([...(await discardEdits(repository.own, path)), ...left]);
+  /** Without flags, Git's meaning holds. But one missing file may be one that a commit has deleted. */
+  private isDiscard({ work }: Repository, paths: readonly string[]): boolean {
+    const { at, source, saved, discard, to, strong, message } = this.flags;
+    if (discard || source !== undefined) return true;
+    if (saved || strong || (at ?? to ?? message) !== undefined) return false;
+    return paths.length > 1 || statOf(work.dir, paths[0]!) !== null;
+  }
+
+  private async discard(repository: Repository, paths: readonly string[]): Promise<CommitOutcome> {
+    const { replica, own } = repository;
+    const { at, source, exact } = this.flags;
+    const rev = source ?? at;
+    const old = rev === undefined ? null : await this.revision(repository, rev);
+    const isExact = exact || source !== undefined;
+    // All paths are checked first, so that a misspelled one changes nothing.
+    for (const path of paths) {
+      if (old === null) nodeAt(own.shown, path);
+      else await this.fetchOldVersions(repository, await blobsToRestore(replica, path, old));
     }
+    if (old !== null) own.followed.refuseOtherVersions();
+    if (old !== null && isExact) await this.confirmExact(repository, paths, old, 'here');
+    const { changes } = this.context.stdout.isTty
+      ? await own.status(paths.includes('') ? undefined : paths)
+      : { changes: [] };
+    this.#dropped = changes.filter(({ change }) => change === 'modified').map(({ path }) => path);
+    const here = orNull(() => repository.path('.')) ?? '';
+    const left: SkippedPath[] = [];
+    for (const path of paths) {
+      const losers = losersBeyondDiscard(replica, path, here);
+      if (path === '' || own.shown.view.entry(path) !== null)
+        left.push(...(await discardEdits(own, path)), ...losers);
+      if (old !== null) left.push(...(await writeUncommitted(own, { path, exact: isExact }, old)));
+    }
+    return withoutCommit(left);
+  }
+
+  private async fetchOldVersions(repository: Repository, blobs: readonly BlobRef[]): Promise<void> {
+    if (repository.replica.config.oldVersionsUpToMs !== undefined)
+      await fetchBlobsOrThrow(this.context, repository, blobs);
+  }
+
+  private async confirmExact(
+    { replica }: Repository,
+    tops: readonly string[],
+    moment: Moment,
+    where?: string,
+  ): Promise<void> {
+    if (!this.context.interactive || this.flags.yes) return;
+    const past = await stateAtMoment(replica, moment);
+    await confirmDeletion(this.context, replica, {
+      action: 'This restore',
+      paths: tops.flatMap((top) => laterEntries(replica, past, top).map(({ path }) => path)),
+      ...(where !== undefined && { where }),
+      wayBack: where === undefined ? 'wn undo' : 'wn restore .',
+    });
+  }
+
+  private async restore(repository: Repository, path: string): Promise<CommitOutcome> {
+    const { at, saved, to, strong, exact, message = null } = this.flags;
+    const { replica } = repository;
     const deletion = at === undefined && !saved ? this.deletionAt(repository, path) : undefined;
     const moment =
       deletion === undefined
@@ -115,10 +204,11 @@ export default class Restore extends CommitCommand<typeof Restore> {
         { past: await stateAtMoment(replica, moment), present: replica },
         path,
       );
+    if (exact) await this.confirmExact(repository, [path], moment);
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = committerOf(this.context, repository, this.flags);
     if (hasMoved && !strong) return reviveFile(work, deletion.node, message);
-    const request = { path, message, strong, exact };
+    const request = { path, message, strong, exact, onEditsCommitted: this.onEditsCommitted };
     return saved ? restoreReplacedVersion(work, request, by) : restoreAt(work, request, moment, by);
   }
 
@@ -159,14 +249,32 @@ export default class Restore extends CommitCommand<typeof Restore> {
   }
 
   protected override render(result: CommitCommandResult, out: TextOutput): void {
-    const { to, discard } = this.flags;
-    if (to === undefined && !discard) return super.render(result, out);
-    if (discard)
-      out.line(
+    const { at, to, saved } = this.flags;
+    const isBack = result.commit === null && result.refused.length === 0 && !saved;
+    if (out.style.isPlain && isBack && !this.#isDiscard && (at ?? to) === undefined)
+      return out.line`${this.args.path[0]!} is back.`;
+    if (to === undefined && !this.#isDiscard) return super.render(result, out);
+    if (to === undefined) this.renderDiscard(out);
+    else out.line`restored ${this.args.path[0]!} into ${to}`;
+    for (const { path, why } of result.refused) out.line`left out ${path}: ${why}`;
+  }
+
+  private renderDiscard(out: TextOutput): void {
+    const rev = this.flags.source ?? this.flags.at;
+    if (rev !== undefined) out.line`The files are as at ${rev}. To keep that:  wn commit`;
+    if (!this.context.stdout.isTty)
+      return out.line(
         'discarded uncommitted edits; to get one back within 7 days: wn restore FILE --saved',
       );
-    else out.line`restored ${this.args.path} into ${to}`;
-    for (const { path, why } of result.refused) out.line`left out ${path}: ${why}`;
+    const [first, ...more] = this.#dropped.map((path) => out.style.path(path));
+    if (first === undefined) {
+      if (rev === undefined) out.line('The committed files are in place. No edit was dropped.');
+      return;
+    }
+    const what = more.length === 0 ? first : `${more.length + 1} files`;
+    const file = more.length === 0 ? pathAsShellArgument(first) : 'FILE';
+    out.line`Dropped your edits of ${what}. Nobody else gets them.`;
+    out.line`To get them back within 7 days:  wn restore ${file} --saved`;
   }
 }
 

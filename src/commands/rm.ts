@@ -4,29 +4,42 @@ import { commitCommandResult, type CommitCommandResult } from '../app/results/co
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { removeWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
+import { yesFlag } from '../cli/options/deletionFlags.js';
+import { isAtOrBelow, isBelowAnyFolder } from '../tree/paths/names.js';
 
 export default class Rm extends CommitCommand<typeof Rm> {
   static override readonly summary = 'Delete a file or folder';
   static override readonly purpose = 'files';
   static override readonly description =
     'Deletes it on the disk and commits that. wn refuses to delete uncommitted changes unless you ' +
-    'add --force. If a strong commit wrote the file, add --strong.\n\n' +
+    'add --force, which commits them first. If a strong commit wrote the file, add --strong.\n\n' +
     'If somebody else edits the file at the same time, it comes back, and wn conflicts lists it.';
   static override readonly args = {
-    path: Args.string({ required: true, description: 'The file or folder.' }),
+    path: Args.string({ required: true, multiple: true, description: 'The files or folders.' }),
   };
   static override readonly flags = {
-    force: Flags.boolean({ description: 'Delete it even with uncommitted changes.' }),
+    force: Flags.boolean({ char: 'f', description: 'Delete it even with uncommitted changes.' }),
+    recursive: Flags.boolean({ char: 'r', hidden: true }),
+    yes: yesFlag,
     ...commitFlags,
   };
   static override readonly examples = ['wn rm old.md', 'wn rm drafts/'];
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
-    const path = repository.path(this.args.path);
-    const { force, message = null } = this.flags;
+    const { replica } = repository;
+    const named = new Set(this.args.path.map((each) => repository.path(each)));
+    const { force, yes, message = null } = this.flags;
+    if (this.context.interactive && !yes && !named.has('')) {
+      const all = [...replica.view.walk('')].map(({ path }) => path);
+      const paths = all.filter((path) => isAtOrBelow(path, named));
+      await confirmDeletion(this.context, replica, { action: 'This', paths, wayBack: 'wn undo' });
+    }
+    const path = [...named].filter((each) => !isBelowAnyFolder(each, named));
+    const request = { path, force, message, onEditsCommitted: this.onEditsCommitted };
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = committerOf(this.context, repository, this.flags);
-    return commitCommandResult(await removeWorknode(work, { path, force, message }, by));
+    return commitCommandResult(await removeWorknode(work, request, by));
   }
 }

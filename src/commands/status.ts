@@ -27,6 +27,8 @@ import {
   type EndedAccess,
 } from '../cli/render/statusScreen.js';
 import { accessEndOf } from '../app/rights/accessEnd.js';
+import { renderShortStatus, type ShortStatusOptions } from '../cli/render/shortStatus.js';
+import { shortStatusFlags, shortStatusOptions } from '../cli/options/shortStatusFlags.js';
 import { showId } from '../core/model/ids.js';
 import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
 import { baseName, joinPath, parentPath, matchesPathFilter } from '../tree/paths/names.js';
@@ -63,6 +65,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'failed at the last sync.';
   static override readonly args = {
     path: Args.string({
+      multiple: true,
       description:
         'Only this path and everything below it. Names the rules that ignore files there.',
     }),
@@ -75,6 +78,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       helpValue: 'TEXT',
       description: 'Of the other devices, show only those with this text in their name or id.',
     }),
+    ...shortStatusFlags,
     check: Flags.boolean({
       description: 'Exit with 4 unless everything is committed, resolved and synced.',
     }),
@@ -93,11 +97,15 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
 
   #endedAccess: EndedAccess | null = null;
 
+  #short: ShortStatusOptions | null = null;
+
   protected async execute(): Promise<Outcome<StatusResult>> {
     const repository = await this.repository();
     const { replica } = repository;
-    const under = repository.existing(this.args.path === undefined ? [] : [this.args.path]);
+    const under =
+      repository.existing(this.args.path ?? []) ?? (this.flags.ignored ? [''] : undefined);
     const files = await readFilesStatus(repository, under);
+    this.#short = shortStatusOptions(repository, files, this.flags);
     const stored = await readStoredStatus(repository);
     const findings = findingsIn(repository, files, stored, {
       maxLagMs: this.flags['max-lag'],
@@ -134,6 +142,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   }
 
   protected render(result: StatusResult, out: TextOutput): void {
+    if (this.#short !== null) return renderShortStatus(result, this.#short, out);
     const { style } = out;
     const nowMs = this.context.clock.wallMs();
     const ended = style.isPlain ? this.#endedAccess : null;

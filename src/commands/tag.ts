@@ -52,6 +52,9 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     force: Flags.boolean({ char: 'f', description: 'Move the tag if it exists.' }),
     delete: Flags.boolean({ char: 'd', description: 'Delete the tag on every copy.' }),
     message: Flags.string({ char: 'm', helpValue: 'TEXT', description: 'Say why.' }),
+    // Git's ways to ask for what each tag of wn has.
+    annotate: Flags.boolean({ char: 'a', hidden: true }),
+    sign: Flags.boolean({ char: 's', hidden: true }),
     expect: Flags.string({
       helpValue: 'REV',
       description: 'With --strong: move the tag only if it names the files of this revision.',

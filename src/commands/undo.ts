@@ -1,5 +1,13 @@
 /** Undoes a commit, or an author's commits of a period. */
-import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
+import {
+  Args,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  WnError,
+  type Outcome,
+  type TextOutput,
+} from '../cli/command.js';
 import { withSshKeyAsId } from '../app/workspace/deviceArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveRevision } from '../app/results/revision.js';
@@ -14,6 +22,9 @@ import { undoAuthor, type UndoAuthorResult } from '../app/history/undoAuthor.js'
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { renderUndoneAuthor } from '../cli/render/undoneAuthor.js';
 import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
+import { undoConfirmation } from '../app/history/confirmUndo.js';
+import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
+import { yesFlag } from '../cli/options/deletionFlags.js';
 
 type UndoResult = UndoCommandResult | UndoAuthorResult;
 
@@ -24,6 +35,8 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'Takes back the newest commit of this device that isn’t undone yet. You can also name a ' +
     'commit, even one of another device. wn makes a new commit for this, so the history stays. ' +
     'Your uncommitted edits stay, too.\n\n' +
+    'With --keep, your files stay as they are, and the undone changes count as uncommitted again. ' +
+    'Other devices get the undo as usual. At a terminal, wn asks before it deletes most files.\n\n' +
     'In a text, wn keeps what others have typed since, and merges as a sync does. Fields, files and moves change back only ' +
     'if nobody has changed them since. wn lists the rest and exits with 3.\n\n' +
     'wn up commits each save. With --run, wn takes back the whole run of such autosaves that the ' +
@@ -39,6 +52,10 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   };
   static override readonly flags = {
     run: Flags.boolean({ description: 'Take back the commit’s whole run of autosaves.' }),
+    keep: Flags.boolean({
+      exclusive: ['author'],
+      description: 'Leave the files on disk as they are, with the changes uncommitted.',
+    }),
     author: Flags.string({
       helpValue: 'NAME',
       exclusive: ['run'],
@@ -55,11 +72,13 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'dry-run': Flags.boolean({
       description: 'With --author: only list what would change, and what would stay.',
     }),
+    yes: yesFlag,
     token: tokenFlag,
   };
   static override readonly examples = [
     'wn undo',
     'wn undo 3f2a9c81qk',
+    'wn undo --keep',
     'wn undo --run',
     'wn undo --author build-server --since "2h ago" --dry-run',
   ];
@@ -77,7 +96,10 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       await refuseUndoIfNewestIsStrong(repository);
     }
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    const undone = await (this.flags.run ? undoRun : undo)(work, chosen);
+    const undone = await (this.flags.run ? undoRun : undo)(work, chosen, {
+      keepsFiles: this.flags.keep,
+      ...undoConfirmation(this.context, repository.replica, this.flags, 'wn redo'),
+    });
     await this.notices(await fetchRevivedBlobs(this.context, repository));
     return undoCommandResult(undone);
   }
@@ -98,6 +120,15 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       until: until === undefined ? undefined : await revision(until),
     };
     const work = await workCopyAfterClaimCheck(context, repository, flags);
+    if (context.interactive && !dryRun && !flags.yes) {
+      const plan = await undoAuthor(context, repository, work, { author, ...period, dryRun: true });
+      const { changes } = plan instanceof ResultWithExitCode ? plan.result : plan;
+      await confirmDeletion(context, repository.replica, {
+        action: `Undoing the work of ${author}`,
+        paths: changes.flatMap(({ path, change }) => (change === 'deleted' ? path : [])),
+        wayBack: 'wn redo',
+      });
+    }
     return undoAuthor(context, repository, work, { author, ...period, dryRun });
   }
 
@@ -112,7 +143,9 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   }
 
   protected render(result: UndoResult, out: TextOutput): void {
-    if ('changes' in result) renderUndoneAuthor(result, out);
-    else renderUndoResult(result, out);
+    if ('changes' in result) return renderUndoneAuthor(result, out);
+    renderUndoResult(result, out);
+    if (this.flags.keep && result.commit !== null)
+      out.line('Your files stay as they were. To commit them again:  wn commit');
   }
 }

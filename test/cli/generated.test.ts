@@ -114,7 +114,7 @@ describe('manual pages', () => {
 
 /** The completions that bash offers for the last word of a line. */
 function completeInBash(words: readonly string[]): string[] {
-  const script = `source <(cat); COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _wn; printf '%s\\n' "\${COMPREPLY[@]}"`;
+  const script = `source <(cat); wn() { printf '%s\\n' "$1-1" '$(exit)'; }; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _wn; printf '%s\\n' "\${COMPREPLY[@]}"`;
   const output = execFileSync('bash', ['--norc', '-c', script, 'bash', ...words], {
     input: completionScript('bash', commands),
     cwd: ROOT,
@@ -131,6 +131,14 @@ describe('completion', () => {
       const { stdout } = await wn(['completion', shell]);
       assert.match(stdout, new RegExp(`(^#compdef wn|^# ${shell} completion for wn)\n`));
     }
+  });
+
+  it('offers settings, and the names that wn remote and wn tag print', function () {
+    if (!isPresent('bash')) skip(this, 'bash is not installed');
+    assert.deepEqual(completeInBash(['wn', 'config', 'hooks.ch']), ['hooks.check']);
+    assert.deepEqual(completeInBash(['wn', 'push', '']), ['remote-1']);
+    assert.deepEqual(completeInBash(['wn', 'remote', 'remove', '']), ['remote-1']);
+    assert.deepEqual(completeInBash(['wn', 'restore', '--at', '']), ['tag-1']);
   });
 
   const checks: Readonly<Record<Shell, readonly string[]>> = {

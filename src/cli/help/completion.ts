@@ -1,8 +1,9 @@
 /**
  * Completion scripts for bash, zsh and fish. Each script contains all commands and flags, so that
- * the tab key starts no process. The shell itself completes paths.
+ * the tab key starts a process only for the names of remotes and tags. The shell itself completes paths.
  */
 import { groupBy } from '../../core/collections.js';
+import { SETTINGS } from '../../repo/config/api.js';
 import type { CommandDescription, FlagDescription } from './describe.js';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
@@ -25,6 +26,26 @@ function flagWords(flag: FlagDescription): string[] {
   return words;
 }
 
+/** Words to offer: fixed ones, or the lines that a command prints. */
+type Choices = { readonly words: readonly string[] } | { readonly command: string };
+
+const REMOTES: Choices = { command: 'wn remote 2>/dev/null' };
+const TAGS: Choices = { command: 'wn tag 2>/dev/null' };
+
+/** Undefined for paths. */
+function operandChoices({ id, args: [first] }: CommandDescription): Choices | undefined {
+  if (first?.options !== undefined) return { words: first.options };
+  if (id === 'config') return { words: Object.keys(SETTINGS) };
+  if (id === 'tag') return TAGS;
+  const namesRemote = id.startsWith('remote ') && id !== 'remote add' && first !== undefined;
+  return namesRemote || first?.name.startsWith('remote') === true ? REMOTES : undefined;
+}
+
+function valueChoices({ options, helpValue }: FlagDescription): Choices | undefined {
+  if (options !== undefined) return { words: options };
+  return helpValue === 'REV' ? TAGS : undefined;
+}
+
 /** Groups commands by their first word. */
 function tree(commands: readonly CommandDescription[]): Map<string, CommandDescription[]> {
   return groupBy(commands, ({ id }) => id.split(' ')[0]!);
@@ -38,6 +59,12 @@ function bashScript(commands: readonly CommandDescription[]): string {
   const topics = tree(commands);
   const branch = (pattern: string, variable: string, words: readonly string[]): string =>
     `    ${quote(pattern)}) ${variable}=${quote(words.join(' '))} ;;`;
+  const offer = (pattern: string, choices: Choices | undefined): string | [] => {
+    if (choices === undefined) return [];
+    if ('words' in choices) return branch(pattern, 'words', choices.words);
+    // `compgen -W` expands its words, and other people choose these names.
+    return `    ${quote(pattern)}) words=$(${choices.command} | grep -E '^[[:alnum:]._/+-]+$') ;;`;
+  };
   const seconds = [...topics]
     .filter(([, members]) => secondWords(members).length > 0)
     .map(([first, members]) => branch(first, 'words', secondWords(members)));
@@ -45,13 +72,9 @@ function bashScript(commands: readonly CommandDescription[]): string {
     branch(command.id, 'flags', command.flags.flatMap(flagWords)),
   );
   const values = commands.flatMap((command) =>
-    command.flags.flatMap(({ name, options }) =>
-      options === undefined ? [] : branch(`${command.id} --${name}`, 'words', options),
-    ),
+    command.flags.flatMap((flag) => offer(`${command.id} --${flag.name}`, valueChoices(flag))),
   );
-  const operands = commands.flatMap(({ id, args: [first] }) =>
-    first?.options === undefined ? [] : branch(id, 'words', first.options),
-  );
+  const operands = commands.flatMap((command) => offer(command.id, operandChoices(command)));
   return `# bash completion for wn
 _wn() {
   local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}"
@@ -108,14 +131,17 @@ complete -o filenames -F _wn wn
 `;
 }
 
+function zshAction(choices: Choices | undefined): string {
+  if (choices === undefined) return '_files';
+  return 'words' in choices ? `(${choices.words.join(' ')})` : `{compadd -- $(${choices.command})}`;
+}
+
 function zshFlag(flag: FlagDescription): string[] {
   const text = (flag.description ?? '').replace(/[\][:\\]/g, '\\$&');
   const value =
     flag.type === 'boolean'
       ? ''
-      : `:${flag.helpValue ?? flag.name}:${
-          flag.options === undefined ? '_files' : `(${flag.options.join(' ')})`
-        }`;
+      : `:${flag.helpValue ?? flag.name}:${zshAction(valueChoices(flag))}`;
   const repeat = flag.multiple === true ? '*' : '';
   return flagWords(flag).map((word) => quote(`${repeat}${word}[${text}]${value}`));
 }
@@ -132,8 +158,8 @@ function zshScript(commands: readonly CommandDescription[]): string {
       ([first, members]) => `      ${quote(first)}) seconds=(${secondWords(members).join(' ')}) ;;`,
     );
   const cases = commands.map((command) => {
-    const operand = command.args[0]?.options;
-    const rest = operand === undefined ? '*:file:_files' : `1:value:(${operand.join(' ')})`;
+    const operand = operandChoices(command);
+    const rest = operand === undefined ? '*:file:_files' : `*:value:${zshAction(operand)}`;
     const parts = [...command.flags.flatMap(zshFlag), quote(rest)];
     return `      ${quote(command.id)}) _arguments -s ${parts.join(' \\\n        ')} ;;`;
   });
@@ -173,6 +199,10 @@ compdef _wn wn
 `;
 }
 
+function fishOffer(choices: Choices): string {
+  return `-f -a ${quote('words' in choices ? choices.words.join(' ') : `(${choices.command})`)}`;
+}
+
 function fishScript(commands: readonly CommandDescription[]): string {
   const topics = tree(commands);
   const lines: string[] = ['# fish completion for wn', 'complete -c wn -e'];
@@ -199,12 +229,13 @@ function fishScript(commands: readonly CommandDescription[]): string {
       const parts = [`complete -c wn -n ${condition} -l ${flag.name}`];
       if (flag.char !== undefined) parts.push(`-s ${flag.char}`);
       if (flag.type === 'option') parts.push('-r');
-      if (flag.options !== undefined) parts.push(`-f -a ${quote(flag.options.join(' '))}`);
+      const choices = valueChoices(flag);
+      if (choices !== undefined) parts.push(fishOffer(choices));
       lines.push(`${parts.join(' ')} -d ${quote(flag.description ?? '')}`);
     }
-    const operand = command.args[0]?.options;
+    const operand = operandChoices(command);
     if (operand !== undefined) {
-      lines.push(`complete -c wn -n ${condition} -f -a ${quote(operand.join(' '))}`);
+      lines.push(`complete -c wn -n ${condition} ${fishOffer(operand)}`);
     }
   }
   return `${lines.join('\n')}\n`;

@@ -1,6 +1,7 @@
 /** Help as plain text. `wn X --help`, `wn help X` and the manual page show the same parts. */
 import type { ArgDescription, CommandDescription, FlagDescription } from './describe.js';
 import { GLOBAL_FLAGS_HELP_GROUP } from '../flags.js';
+import { GIT_PAGE_INTRO, gitPageSections } from '../git/page.js';
 import { groupByPurpose } from '../purposes.js';
 
 const WIDTH = 80;
@@ -97,7 +98,7 @@ const EVERYDAY = new Set([
 /** The text of `wn` and `wn help`. */
 export function shortOverview(commands: readonly CommandDescription[], version: string): string {
   const everyday = commands.filter(({ id }) => EVERYDAY.has(id));
-  return `${fullOverview(everyday, version)}For all commands, run wn help --all.\n`;
+  return `${fullOverview(everyday, version)}If you know Git, run wn help git. For all commands, run wn help --all.\n`;
 }
 
 /** The text of `wn help --all`. */
@@ -133,6 +134,20 @@ export function updateHelp(version: string): string {
     ['5.', 'Run wn sync. To see which devices still run another version: wn doctor'],
   ]);
   return `This is version ${version}. An update keeps your files, history and keys.\n\n${section('TO UPDATE', steps)}\n`;
+}
+
+/** The text of `wn help git`, or its part about one of Git's commands. */
+export function gitHelp(command?: string): string {
+  const sections = gitPageSections(command).map(([title, rows]) => {
+    const entries = rows.map(({ git, runs, text }) => {
+      const lines = git.map((line) => wrapWords(line.split(' '), WIDTH - 2).replace(/^/gm, '  '));
+      const answer = [runs && `runs ${runs}`, text].filter(Boolean).join('; ');
+      return [...lines, wrapParagraphs(answer, 6)].join('\n');
+    });
+    return section(title.toUpperCase(), entries.join('\n'));
+  });
+  const intro = command === undefined ? ['Coming from Git', wrapParagraphs(GIT_PAGE_INTRO, 0)] : [];
+  return `${[...intro, ...sections].join('\n\n')}\n`;
 }
 
 /** The text of `wn help members`. */

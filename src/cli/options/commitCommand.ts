@@ -1,5 +1,7 @@
 /** The base and the flags of commands that make a commit. */
 import type { CommitCommandResult } from '../../app/results/committed.js';
+import type { CommitId } from '../../core/model/ids.js';
+import { shortCommitId } from '../../tree/history/undoMessage.js';
 import { Flags, WnCommand, type DeclaredArgsAndFlags, type TextOutput } from '../command.js';
 import { renderCommitted } from '../render/committed.js';
 import { strongCommitFlags } from './groupFlags.js';
@@ -19,6 +21,12 @@ export abstract class CommitCommand<Class extends DeclaredArgsAndFlags> extends 
 > {
   static override readonly reports = true;
   static override readonly result: string = '{commit, hlc, ops, level}';
+
+  /** A draft that the user wanted to be rid of is now in the history, which others will get. */
+  protected readonly onEditsCommitted = (commit: CommitId): Promise<void> =>
+    this.notice(
+      `wn first committed your uncommitted edits as ${shortCommitId(commit)}, so others can read them in the history after a sync; next time, drop them first: wn restore --discard PATH`,
+    );
 
   protected render(result: CommitCommandResult, out: TextOutput): void {
     renderCommitted(result, out);

@@ -1,5 +1,5 @@
 /** Lists the remotes, each with the number of commits that it hasn't received yet. */
-import { WnCommand, type TextOutput } from '../../cli/command.js';
+import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { remoteStatuses, type RemoteStatus } from '../../app/remotes/remotes.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 
@@ -12,6 +12,9 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
   static override readonly purpose = 'sync';
   static override readonly description =
     'Shows how many commits each remote lacked when you last reached it.';
+  static override readonly flags = {
+    names: Flags.boolean({ description: 'Print only the names, as wn remote does.' }),
+  };
   static override readonly examples = ['wn remote list'];
   static override readonly result =
     '{items: [{name, url, learned?, ahead, behind, lastOkAt, refusedAt?, lockedAt?}]}';
@@ -22,6 +25,7 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
   }
 
   protected render({ items }: RemoteListResult, out: TextOutput): void {
+    if (this.flags.names) return out.table(items.map(({ name }) => [name]));
     const { exactTime } = out.style;
     out.table(
       items.map(({ name, url, ahead, lastOkAt, refusedAt, lockedAt }) => [

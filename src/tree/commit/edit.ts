@@ -4,7 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { CommitId, NodeId } from '../../core/model/ids.js';
 import { type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { denied } from '../../repo/rights/api.js';
@@ -141,7 +141,8 @@ export function foldersFor(work: WorkCopyWithoutCommit, draft: OpSink, path: str
 }
 
 export interface MoveRequest {
-  readonly from: string;
+  /** Several need a folder as `to`, and different names. */
+  readonly from: string | readonly string[];
   readonly to: string;
   readonly message: string | null;
 }
@@ -152,45 +153,49 @@ export function moveWorknode<Done>(
   { from, to, message }: MoveRequest,
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
-  const { view, root } = work.replica;
   return by.change(message, (draft) => {
-    if (draft.whole) {
-      throw new WnError('invalid', 'a strong commit can’t record moves', {
-        hint: 'nothing was moved; the group needn’t decide it: wn mv FROM TO',
-      });
-    }
-    const node = nodeAt(work.replica, from);
-    const target = to === '' ? null : view.entry(to);
-    const into = to === '' || target?.type === 'folder';
-    if (target !== null && into && target.node !== node) refuseMissingFolder(work, target);
-    const path = into && target?.node !== node ? joinPath(to, baseName(from)) : to;
-    refuseBadPath(work.replica, path, baseName(from));
-    const taken = view.entry(path);
-    if (node === root || `${path}/`.startsWith(`${from}/`)) {
-      throw new WnError(
-        'invalid',
-        `${from === '' ? 'the workspace' : from} can’t be moved into itself`,
-        { hint: 'nothing was changed' },
-      );
-    }
-    if (
-      (taken !== null && taken.node !== node) ||
-      (taken === null && work.dir.stat(path) !== null && !sameFile(work, from, path))
-    ) {
-      throw new WnError('exists', `${path} exists already`, { hint: 'nothing was changed' });
-    }
-    refuseEscapingLink(work, from, path);
-    const parent = foldersFor(work, draft, parentPath(path));
-    const united = view.entry(from)?.united ?? [];
-    for (const op of placeOps(work.replica, united, parent, baseName(path))) draft.add(op);
-    for (const each of united) {
-      refuseMoveOut(work.replica, each, from);
-      for (const op of opsForNewExtension(work, draft, each, from, path)) {
-        refuseIgnoredOp(work.replica, op, releaseHint(from, op));
-        draft.add(op);
-      }
-    }
+    for (const each of [from].flat()) addMove(work, draft, each, to);
   });
+}
+
+function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: string): void {
+  const { view, root } = work.replica;
+  if (draft.whole) {
+    throw new WnError('invalid', 'a strong commit can’t record moves', {
+      hint: 'nothing was moved; the group needn’t decide it: wn mv FROM TO',
+    });
+  }
+  const node = nodeAt(work.replica, from);
+  const target = to === '' ? null : view.entry(to);
+  const into = to === '' || target?.type === 'folder';
+  if (target !== null && into && target.node !== node) refuseMissingFolder(work, target);
+  const path = into && target?.node !== node ? joinPath(to, baseName(from)) : to;
+  refuseBadPath(work.replica, path, baseName(from));
+  const taken = view.entry(path);
+  if (node === root || `${path}/`.startsWith(`${from}/`)) {
+    throw new WnError(
+      'invalid',
+      `${from === '' ? 'the workspace' : from} can’t be moved into itself`,
+      { hint: 'nothing was changed' },
+    );
+  }
+  if (
+    (taken !== null && taken.node !== node) ||
+    (taken === null && work.dir.stat(path) !== null && !sameFile(work, from, path))
+  ) {
+    throw new WnError('exists', `${path} exists already`, { hint: 'nothing was changed' });
+  }
+  refuseEscapingLink(work, from, path);
+  const parent = foldersFor(work, draft, parentPath(path));
+  const united = view.entry(from)?.united ?? [];
+  for (const op of placeOps(work.replica, united, parent, baseName(path))) draft.add(op);
+  for (const each of united) {
+    refuseMoveOut(work.replica, each, from);
+    for (const op of opsForNewExtension(work, draft, each, from, path)) {
+      refuseIgnoredOp(work.replica, op, releaseHint(from, op));
+      draft.add(op);
+    }
+  }
 }
 
 /** The hint for a move that would write a field that the strong log owns. */
@@ -275,9 +280,12 @@ function sameFile(work: WorkCopyWithoutCommit, a: string, b: string): boolean {
 }
 
 export interface RemoveWorknodeRequest {
-  readonly path: string;
+  /** Of several, none is below another. */
+  readonly path: string | readonly string[];
   readonly force: boolean;
   readonly message: string | null;
+  /** Called with the commit that `force` makes of uncommitted changes. */
+  readonly onEditsCommitted?: (commit: CommitId) => Promise<void>;
 }
 
 /**
@@ -286,20 +294,25 @@ export interface RemoveWorknodeRequest {
  */
 export async function removeWorknode(
   work: WorkCopy,
-  { path, force, message }: RemoveWorknodeRequest,
+  { path: given, force, message, onEditsCommitted }: RemoveWorknodeRequest,
   by: ChangeCommitter<CommitOutcome>,
 ): Promise<CommitOutcome> {
-  nodeAt(work.replica, path);
-  if (path === '')
-    throw new WnError('invalid', 'the workspace itself is not a file', {
-      hint: 'nothing was changed',
-    });
-  if (!force) refuseOmittedBelow(work.replica, path);
-  if (!force && !(work instanceof FilelessCopy)) await refuseUncommitted(work, path);
-  const saved = force ? await work.commit({ message, under: [path] }) : null;
+  const paths = [given].flat();
+  for (const path of paths) {
+    nodeAt(work.replica, path);
+    if (path === '')
+      throw new WnError('invalid', 'the workspace itself is not a file', {
+        hint: 'nothing was changed',
+      });
+    if (!force) refuseOmittedBelow(work.replica, path);
+    if (!force && !(work instanceof FilelessCopy)) await refuseUncommitted(work, path);
+  }
+  const saved = force ? await work.commit({ message, under: paths }) : null;
   const removed = await by.change(message, (draft) => {
-    addOpsUnlessOwned(draft, work.replica, deleteOps(work.replica, path), REMOVE_STRONGLY);
+    const ops = paths.flatMap((path) => deleteOps(work.replica, path));
+    addOpsUnlessOwned(draft, work.replica, ops, REMOVE_STRONGLY);
   });
+  if (saved?.commit != null && removed.ops > 0) await onEditsCommitted?.(saved.commit.id);
   // If the file was already gone from disk, the first commit has deleted it.
   return removed.commit === null && saved !== null ? saved : removed;
 }

@@ -56,7 +56,11 @@ export function undeletedLaterFiles(
 }
 
 /** Today's entries whose path was free then, or had a folder in place of a file or the reverse. */
-function laterEntries({ view }: FoldedState, past: FoldedState, top: string): readonly ViewEntry[] {
+export function laterEntries(
+  { view }: FoldedState,
+  past: FoldedState,
+  top: string,
+): readonly ViewEntry[] {
   const own = top === '' ? null : view.entry(top);
   return [...(own === null ? [] : [own]), ...view.walk(top)].filter(({ path, type }) => {
     const then = past.view.entry(path);

@@ -11,6 +11,7 @@
 import { withHint, WnError } from '../../core/errors.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
+import type { CommitId } from '../../core/model/ids.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { OpSink } from '../../repo/draft.js';
 import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past/api.js';
@@ -29,6 +30,7 @@ import {
   type RenderedFile,
   type RenderedNode,
 } from '../text/renderFile.js';
+import { forgetReplacedVersions } from '../text/staleSave.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import { revivableEntries } from '../commit/revival.js';
 import { closeSaves } from '../commit/saveRecord.js';
@@ -67,6 +69,8 @@ export interface RestoreRequest {
   readonly strong: boolean;
   /** Removes what is at the path now and wasn't then. */
   readonly exact?: boolean;
+  /** Called with the commit that keeps the uncommitted edits at the path, if there were any. */
+  readonly onEditsCommitted?: (commit: CommitId) => Promise<void>;
 }
 
 /**
@@ -75,7 +79,7 @@ export interface RestoreRequest {
  */
 export async function restoreAt(
   work: WorkCopy,
-  { path, message, strong, exact = false }: RestoreRequest,
+  { path, message, strong, exact = false, onEditsCommitted }: RestoreRequest,
   moment: Moment,
   by: Committer,
 ): Promise<CommitOutcome> {
@@ -94,7 +98,7 @@ export async function restoreAt(
     all.filter((entry) => isRestoredPrivately({ past: before, present: replica }, entry)),
   );
   if (!exact) for (const entry of all) checkKind(dir, entry);
-  const unkept = await keepUncommitted(work, before, all, under);
+  const unkept = await keepUncommitted(work, before, all, under, onEditsCommitted);
   const past = await stateAtMoment(replica, moment);
   const spared = new Map<ViewEntry, SkippedPath>();
   for (const file of unkept) {
@@ -203,6 +207,39 @@ export async function discardEdits(
 }
 
 /**
+ * Writes the files of `moment` into the folder as uncommitted changes, and with `exact` removes the
+ * committed files that came later. `only` limits the paths to write. Returns the files that stay.
+ */
+export async function writeUncommitted(
+  work: WorkCopy,
+  { path, exact, only }: { path: string; exact: boolean; only?: ReadonlySet<string> },
+  moment: Moment,
+): Promise<readonly SkippedPath[]> {
+  const { replica, dir } = work;
+  const past = await stateAtMoment(replica, moment);
+  const wanted = entriesToRestore(replica, past, path).filter(
+    (entry) => only?.has(entry.path) !== false && !isOldSideFile(work, entry),
+  );
+  return transactKeepingPrivate(work, async (state) => {
+    const stayed = exact ? [...clearLaterFiles(work, state, past, path, wanted)] : [];
+    for (const entry of wanted) checkKind(dir, entry);
+    for (const entry of wanted) {
+      const { node, path: at, type } = entry;
+      const isNew = type !== 'folder' && !state.entries.has(at) && statOf(dir, at) !== null;
+      if (!isNew) stayed.push(...(await writeOut(work, state, past, entry)));
+      else if (!isThere(dir, at, renderNode(past, node, at)))
+        stayed.push({
+          path: at,
+          why: 'a file that was never committed is there; move it away first',
+        });
+    }
+    // Otherwise the next commit would take an old version for the save of an outdated editor.
+    await forgetReplacedVersions(replica.ports.storage, new Set(wanted.map(({ node }) => node)));
+    return stayed;
+  });
+}
+
+/**
  * Writes a past file or folder into an empty folder. Returns the files that it couldn't write.
  * If there is nothing to write, it throws `not_found` before it makes the folder.
  */
@@ -253,7 +290,7 @@ function transactKeepingPrivate<T>(
 /** Restores the newest uncommitted version that a pull replaced. Throws `not_found`, `exists`. */
 export async function restoreReplacedVersion(
   work: WorkCopy,
-  { path, message }: RestoreRequest,
+  { path, message, onEditsCommitted }: RestoreRequest,
   by: Committer,
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
@@ -271,7 +308,7 @@ export async function restoreReplacedVersion(
   const under = { under: [path] };
   checkKind(dir, entry);
   const commits = work.followed.name === null;
-  if (commits) refuseLoss(await keepUncommitted(work, replica, [entry], under));
+  if (commits) refuseLoss(await keepUncommitted(work, replica, [entry], under, onEditsCommitted));
   const isPrivate = statOf(dir, path) === null && isPrivateNode(replica.view, node);
   await transactKeepingPrivate(work, async (state) =>
     dir.write(path, bytes, { ...backupOptions(work, state, entry), isPrivate }),
@@ -342,12 +379,19 @@ async function keepUncommitted(
   past: FoldedState,
   wanted: readonly ViewEntry[],
   under: { readonly under?: readonly string[] },
+  onCommitted: RestoreRequest['onEditsCommitted'],
 ): Promise<readonly UncommittableFile[]> {
   // Recreates a missing folder first. Incoming changes aren't written while it is missing, and
   // would later collide with the restored file.
   restoreFolders(work.dir, { past, present: work.replica }, parentPath(wanted[0]?.path ?? ''));
   const undeleted = new Set(wanted.map(({ path }) => path));
-  const { refused } = await work.commit({ message: null, leavesAll: true, undeleted, ...under });
+  const { commit, refused } = await work.commit({
+    message: null,
+    leavesAll: true,
+    undeleted,
+    ...under,
+  });
+  if (commit !== null) await onCommitted?.(commit.id);
   const state = await work.treeState();
   const { entries } = state;
   const changes = refused.length === 0 ? [] : (await work.status(under.under, state)).changes;

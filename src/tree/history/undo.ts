@@ -20,6 +20,8 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { moveInCommit } from '../../repo/tags/api.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
+import { keepingFiles } from './keepFiles.js';
+import type { Op } from '../../core/model/op.js';
 import { isKeepingCommit } from '../commit/keepEdited.js';
 import { inverseOf, type NotUndonePart } from './inverse.js';
 import { commitsUndoneBy, isUndo, shortCommitId, undoMessage } from './undoMessage.js';
@@ -31,28 +33,43 @@ export interface UndoOutcome extends CommitOutcome {
   readonly notUndone: readonly NotUndonePart[];
 }
 
+export interface UndoOptions {
+  /** Leaves the files on disk as they are. */
+  readonly keepsFiles?: boolean;
+  /** Sees what the undo is about to do, outside of the lock. If it throws, nothing changes. */
+  readonly confirm?: (undone: CommitRef, ops: readonly Op[]) => Promise<void>;
+}
+
 /**
  * Undoes `chosen`, or the newest change of this device if that is null. Throws `not_found` if there
  * is none, `invalid` for a commit that is undone or never counted.
  */
-export function undo(work: WorkCopy, chosen: CommitRef | null): Promise<UndoOutcome> {
+export function undo(
+  work: WorkCopy,
+  chosen: CommitRef | null,
+  options: UndoOptions = {},
+): Promise<UndoOutcome> {
   const { replica } = work;
   const whole =
     chosen === null ? null : (commitsOfChange(replica.history, chosen).at(-1) ?? chosen);
-  return undoTarget(work, () => targetOf(replica, whole, 'change'));
+  return undoTarget(work, options, () => targetOf(replica, whole, 'change'));
 }
 
 /** Like `undo`, for the whole run of autosaves. Throws `invalid` if the commit isn't an autosave. */
-export function undoRun(work: WorkCopy, chosen: CommitRef | null): Promise<UndoOutcome> {
+export function undoRun(
+  work: WorkCopy,
+  chosen: CommitRef | null,
+  options: UndoOptions = {},
+): Promise<UndoOutcome> {
   const { replica } = work;
-  return undoTarget(work, () =>
+  return undoTarget(work, options, () =>
     runTargetOf(replica, chosen ?? targetOf(replica, null, 'change').ref),
   );
 }
 
 /** Undoes the newest undo of this device. Throws `not_found`. */
-export function redo(work: WorkCopy): Promise<UndoOutcome> {
-  return undoTarget(work, () => targetOf(work.replica, null, 'undo'));
+export function redo(work: WorkCopy, options: UndoOptions = {}): Promise<UndoOutcome> {
+  return undoTarget(work, options, () => targetOf(work.replica, null, 'undo'));
 }
 
 /** The change that `wn undo` takes back by default: this device's newest one that isn't undone. */
@@ -67,10 +84,27 @@ interface Target {
   readonly run?: readonly CommitRef[];
 }
 
-async function undoTarget(work: WorkCopy, find: () => Target): Promise<UndoOutcome> {
+async function undoTarget(
+  work: WorkCopy,
+  { keepsFiles = false, confirm }: UndoOptions,
+  find: () => Target,
+): Promise<UndoOutcome> {
   const { replica } = work;
   await restampFutureCommits(work);
-  const { ref, run } = find();
+  const target = find();
+  const commit = (): Promise<UndoOutcome> => commitInverse(work, target, find);
+  if (!keepsFiles && confirm === undefined) return commit();
+  const { ops } = inverseOf(replica, target.run ?? commitsOfChange(replica.history, target.ref));
+  await confirm?.(target.ref, ops);
+  return keepsFiles ? keepingFiles(work, ops, commit) : commit();
+}
+
+async function commitInverse(
+  work: WorkCopy,
+  { ref, run }: Target,
+  find: () => Target,
+): Promise<UndoOutcome> {
+  const { replica } = work;
   const id = replica.history.record(ref)?.id ?? '';
   let notUndone: readonly NotUndonePart[] = [];
   const committed = await work.change(undoMessage(replica, ref, run), (draft) => {

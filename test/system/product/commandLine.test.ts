@@ -71,9 +71,9 @@ describe('command line', () => {
 
   it("answers Git's words and flags with what does the same here", async () => {
     for (const [line, hint] of [
-      [['commit', '--amend'], /wn undo/],
+      [['commit', '--amend'], /commit again/],
       [['fetch'], /wn pull/],
-      [['reset', '--hard'], /wn undo/],
+      [['reset', 'HEAD~3'], /wn undo --keep/],
       [['diff', '--cached'], /no staging area/],
       [['statsu'], /wn status/],
     ] as const) {

@@ -1,0 +1,36 @@
+/** Asks the user at a terminal before a command deletes most of the files. */
+import { WnError } from '../../core/errors.js';
+import type { Replica } from '../../repo/replica.js';
+import { messageLine, type Context } from './context.js';
+
+/** The loss of one or two files is plain to see, even if they are most of the workspace. */
+const FILES_MIN = 3;
+
+export interface PlannedDeletion {
+  /** The subject of the question: `Undoing "import"`. */
+  readonly action: string;
+  /** The paths that would go. Folders among them don't count. */
+  readonly paths: readonly string[];
+  /** Default: here and on every device. */
+  readonly where?: string;
+  /** The command that brings the files back. */
+  readonly wayBack: string;
+}
+
+/** Only call this if `context.interactive`. Throws `mass_change` unless the user agrees. */
+export async function confirmDeletion(
+  context: Context,
+  { view }: Replica,
+  { action, paths, where = 'here and on every device', wayBack }: PlannedDeletion,
+): Promise<void> {
+  const lost = new Set(paths);
+  if (lost.size < FILES_MIN) return;
+  const files = [...view.walk('')].filter(({ type }) => type !== 'folder');
+  const { length } = files.filter(({ path }) => lost.has(path));
+  if (length < FILES_MIN || length * 2 <= files.length) return;
+  const warning = `${action} deletes ${length} of ${files.length} files, ${where}.`;
+  await context.stderr.write(messageLine(context.stderr, warning));
+  const question = { text: `${wayBack} brings them back. Go on`, flag: '--yes' };
+  if (await context.prompter.confirm(context, question)) return;
+  throw new WnError('mass_change', 'nothing was changed');
+}

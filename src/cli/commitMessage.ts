@@ -1,0 +1,76 @@
+/** Gets the message of a commit from a file, from standard input, or from the user's editor. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import type { Context } from '../app/workspace/context.js';
+import { WnError } from '../core/errors.js';
+import { decodeSettingsFile } from '../core/text/encodings.js';
+import { spawnShell } from '../node/system/childProcess.js';
+import type { UncommittedChange } from '../tree/scan/uncommitted.js';
+
+const CHANGES_SHOWN = 50;
+/** The exit code of a shell that didn't find the program. */
+const NOT_FOUND = 127;
+
+function cleaned(text: string): string {
+  return text.replace(/\r\n/g, '\n').trim();
+}
+
+/** `-` is standard input. Throws `usage`. */
+export async function readMessageFile(context: Context, file: string): Promise<string> {
+  const hint = 'nothing was committed; give the text with -m';
+  if (file === '-' && context.inBatch)
+    throw new WnError('usage', 'standard input has the lines of the batch', { hint });
+  try {
+    const bytes =
+      file === '-' ? await buffer(process.stdin) : readFileSync(resolve(context.cwd, file));
+    return cleaned(decodeSettingsFile(bytes));
+  } catch (cause) {
+    throw new WnError('usage', `wn can’t read the message in ${file}`, { hint, cause });
+  }
+}
+
+/** Undefined if there is no editor. Throws `invalid` if the user cancels. */
+export async function editMessage(
+  context: Context,
+  changes: readonly UncommittedChange[],
+  draft = '',
+): Promise<string | undefined> {
+  const { env } = context;
+  const chosen = env['WN_EDITOR'] || env['GIT_EDITOR'] || env['VISUAL'] || env['EDITOR'];
+  if (!chosen && (env['TERM'] ?? 'dumb') === 'dumb') return undefined;
+  const editor = chosen || 'vi';
+  const folder = mkdtempSync(join(tmpdir(), 'wn-message-'));
+  try {
+    // Editors know this name, and highlight the file as a commit message.
+    const file = join(folder, 'COMMIT_EDITMSG');
+    writeFileSync(file, `${draft}\n${instructions(changes)}`);
+    const exit = await runEditor(context, editor, file);
+    if (exit === NOT_FOUND && !chosen) return undefined;
+    const text = exit === 0 ? decodeSettingsFile(readFileSync(file)) : '';
+    const message = cleaned(text.replace(/^#.*\r?\n?/gm, ''));
+    if (message !== '') return message;
+    const why = exit === 0 ? 'the message is empty' : `the editor ${editor} failed`;
+    throw new WnError('invalid', `nothing was committed: ${why}`, {
+      hint: 'give a message with -m TEXT, or none with --no-edit',
+    });
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function instructions(changes: readonly UncommittedChange[]): string {
+  const more = changes.length - CHANGES_SHOWN;
+  const lines = [
+    'Describe the change. Lines with # are left out, and an empty message cancels.',
+    ...changes.slice(0, CHANGES_SHOWN).map(({ path, change }) => `  ${change}: ${path}`),
+    ...(more > 0 ? [`  … and ${more} more`] : []),
+  ];
+  return lines.map((line) => `# ${line.replace(/[\r\n\u2028\u2029]/g, ' ')}\n`).join('');
+}
+
+function runEditor({ cwd, env }: Context, editor: string, file: string): Promise<number | null> {
+  const child = spawnShell(`${editor} "${file}"`, {}, { cwd, env, stdio: 'inherit' });
+  return new Promise((done) => child.once('error', () => done(NOT_FOUND)).once('close', done));
+}

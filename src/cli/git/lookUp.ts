@@ -1,0 +1,79 @@
+/** Looks up a command line in the table of Git's spellings. */
+import { lstatSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { groupBy } from '../../core/collections.js';
+import { WnError } from '../../core/errors.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { matchPattern, PLACEHOLDER, type Captures } from './pattern.js';
+import { GIT_FLAGS, GIT_SPELLINGS } from './spellings.js';
+
+export type GitAnswer =
+  | { readonly runs: readonly string[]; readonly differs: string | undefined }
+  | { readonly says: string };
+
+const PATTERNS = groupBy(
+  Object.values(GIT_SPELLINGS)
+    .flat()
+    .flatMap((row) => ('native' in row ? [] : row.git.map((pattern) => ({ pattern, row })))),
+  ({ pattern }) => pattern.split(' ')[0]!,
+);
+
+/** More words than this would bury the hint, so it keeps its placeholder. */
+const WORDS_IN_HINT_MAX = 5;
+
+export function hasGitSpellings(command: string): boolean {
+  return PATTERNS.has(command);
+}
+
+/**
+ * `words` follow the command, and have none of wn's global flags. Null if no row matches. Throws
+ * `usage` for a line that wn refuses.
+ */
+export function answerGitLine(
+  command: string,
+  words: readonly string[],
+  cwd: string,
+): GitAnswer | null {
+  for (const { pattern, row } of PATTERNS.get(command) ?? []) {
+    const captures = matchPattern(pattern, { words, exists: (path) => exists(cwd, path) });
+    if (captures === null) continue;
+    if ('runs' in row) return { runs: filledLine(row.runs, captures), differs: row.differs };
+    if ('says' in row) return { says: filledText(row.says, captures) };
+    throw new WnError('usage', filledText(row.why, captures), {
+      hint: filledText(row.hint, captures),
+    });
+  }
+  return null;
+}
+
+function exists(cwd: string, path: string): boolean {
+  try {
+    lstatSync(resolve(cwd, path));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function filledLine(template: string, captures: Captures): readonly string[] {
+  return template
+    .split(' ')
+    .flatMap((part) => (/^[A-Z]/.test(part) ? (captures.get(part) ?? []) : part));
+}
+
+function filledText(template: string, captures: Captures): string {
+  return template.replace(PLACEHOLDER, (name) => {
+    const words = captures.get(name);
+    if (words === undefined || words.length > WORDS_IN_HINT_MAX) return name;
+    return words.map(shellQuoteIfNeeded).join(' ');
+  });
+}
+
+/** `flag` is the flag as it was typed. `-sb` is looked up as `-s`. */
+export function hintForGitFlag(command: string, flag: string): string | undefined {
+  const name = flag.startsWith('--') ? flag.split('=')[0]! : flag.slice(0, 2);
+  return GIT_FLAGS.find(
+    ({ commands, flags }) =>
+      commands.split(' ').includes(command) && flags.split(' ').includes(name),
+  )?.hint;
+}

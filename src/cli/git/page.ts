@@ -1,0 +1,53 @@
+/** The rows of "Coming from Git", for `wn help git` and for the manual. */
+import { GIT_FLAGS, GIT_SPELLINGS, type GitSpelling } from './spellings.js';
+
+export interface GitPageRow {
+  readonly git: readonly string[];
+  /** The line that wn runs in its place. */
+  readonly runs?: string;
+  readonly text: string;
+}
+
+export const GIT_PAGE_INTRO =
+  'Type Git’s commands as you know them. Where wn has the idea, they work. Otherwise wn ' +
+  'changes nothing, and names a way that does.\n\n' +
+  'Three things differ. There is no staging area: a commit takes all changes, or the paths that ' +
+  'you name. There are no branches: each copy merges whatever it receives. And history is never ' +
+  'rewritten: a new commit takes an old one back.';
+
+const FLAGS_SHOWN = 3;
+
+/** Leaves out optional parts, and all but the first of several spellings. */
+function shownPattern(pattern: string): string {
+  return pattern.replace(/ \[\S+\]|\|\S+/g, '').replace(/\bFILE…/, 'PATH…');
+}
+
+function rowOf(row: GitSpelling): GitPageRow {
+  const git = [...new Set(row.git.map(shownPattern))];
+  if ('native' in row) return { git, text: row.native };
+  if ('says' in row) return { git, text: row.says };
+  if ('why' in row) return { git, text: `${row.why}; ${row.hint}` };
+  return { git, runs: `wn ${row.runs.replace(/ --(?= )| FILE…/g, '')}`, text: row.differs ?? '' };
+}
+
+/** By section. With `command`, only the rows about that command of Git's. */
+export function gitPageSections(command?: string): [title: string, rows: GitPageRow[]][] {
+  const flagRows = GIT_FLAGS.map(({ commands, flags, hint }) => ({
+    git: commands
+      .split(' ')
+      .map((each) => `${each} ${flags.split(' ').slice(0, FLAGS_SHOWN).join(', ')}`),
+    text: hint,
+  }));
+  const sections: [string, GitPageRow[]][] = [
+    ...Object.entries(GIT_SPELLINGS).map(([title, rows]): [string, GitPageRow[]] => [
+      title,
+      rows.map(rowOf),
+    ]),
+    ['Flags that wn lacks', flagRows],
+  ];
+  const isWanted = ({ git }: GitPageRow): boolean =>
+    command === undefined || git.some((line) => line.split(' ')[0] === command);
+  return sections.flatMap(([title, rows]) =>
+    rows.some(isWanted) ? [[title, rows.filter(isWanted)]] : [],
+  );
+}

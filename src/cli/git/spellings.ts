@@ -1,0 +1,407 @@
+/**
+ * The one table of Git's spellings: what wn runs for them, or which way it names instead. The page
+ * "Coming from Git" and `wn help git` are made from it. `pattern.ts` has the notation.
+ *
+ * A hint must keep all work that Git's line would keep, and send nothing that Git wouldn't.
+ */
+
+/** wn's own command takes the line as it is. Such a row is only for the page. */
+interface Native {
+  readonly native: string;
+}
+
+/** wn runs another line. `differs` is a warning, where the effect isn't quite Git's. */
+interface Translated {
+  readonly runs: string;
+  readonly differs?: string;
+}
+
+/** The line leaves nothing to do, and succeeds. */
+interface NothingToDo {
+  readonly says: string;
+}
+
+interface Refused {
+  readonly why: string;
+  readonly hint: string;
+}
+
+/** The first row with a matching pattern counts. */
+export type GitSpelling = { readonly git: readonly string[] } & (
+  Native | Translated | NothingToDo | Refused
+);
+
+/** Flags that a command of wn lacks. A row counts only if the command's parser refuses the flag. */
+export interface GitFlags {
+  readonly commands: string;
+  readonly flags: string;
+  readonly hint: string;
+}
+
+const NO_STAGING = 'wn has no staging area';
+const NO_BRANCHES = 'wn has no branches';
+const NO_REWRITING = 'wn never rewrites history';
+const TRY_IN_COPY = 'to try something in a second copy: wn clone . ../copy';
+const ONE_PARENT = 'HEAD~1|HEAD~|HEAD^|@~1|@~|@^';
+const ANY_SCOPE = '[--global|--local]';
+
+const CHANGES: readonly GitSpelling[] = [
+  {
+    git: ['status -s', 'status --porcelain', 'status --ignored'],
+    native: 'the same; nothing is ever staged',
+  },
+  {
+    git: ['add -p|-i|-e|--patch|--interactive|--edit …', 'add -u|--update …'],
+    says: `${NO_STAGING}, and commits whole files, new ones too; to choose files: wn commit PATH`,
+  },
+  {
+    git: ['add -f|--force [--] PATH…'],
+    runs: 'add --force -- PATH…',
+  },
+  {
+    git: ['add . …', 'add -A|--all …'],
+    says: `nothing to add: ${NO_STAGING}, and wn commit takes every change`,
+  },
+  {
+    git: ['add [--] PATH…', 'add …', 'stage …'],
+    says: `${NO_STAGING}, so wn commit takes every change; to commit only this: wn commit PATH…`,
+  },
+  {
+    git: ['commit', 'commit -m TEXT -m TEXT', 'commit -F FILE', 'commit --no-verify'],
+    native: 'the same, for all changes or the named paths',
+  },
+  { git: ['commit -a', 'commit -am TEXT'], native: 'also takes new files, and says so' },
+  { git: ['rm -r PATH…', 'mv PATH… DIR'], native: 'the same, and commits at once' },
+  {
+    git: ['clean …'],
+    why: 'wn deletes no file that it has never committed',
+    hint: 'wn status marks new files with A; delete them with rm',
+  },
+];
+
+const GOING_BACK: readonly GitSpelling[] = [
+  {
+    git: ['restore PATH…', 'restore --source REV PATH…'],
+    native: 'the same; wn restore FILE --saved brings a dropped edit back for 7 days',
+  },
+  {
+    git: [
+      'checkout [-f|--force] [HEAD|@] -- PATH…',
+      'checkout [-f|--force] [HEAD|@] FILE…',
+      'restore --staged|-S --worktree|-W [--] PATH…',
+    ],
+    runs: 'restore --discard -- PATH… FILE…',
+  },
+  {
+    git: ['checkout REV -- PATH…', 'checkout REV FILE…'],
+    runs: 'restore --discard --at REV -- PATH… FILE…',
+  },
+  { git: ['reset --hard [HEAD|@]', 'checkout -f|--force'], runs: 'restore --discard :/' },
+  {
+    git: ['reset --hard REV'],
+    runs: 'restore --source REV :/',
+    differs: `${NO_REWRITING}, so only your files go back`,
+  },
+  {
+    git: [`reset [--soft|--mixed] ${ONE_PARENT}`],
+    runs: 'undo --keep',
+    differs: `${NO_REWRITING}, so a new commit takes back this device’s last one`,
+  },
+  {
+    git: [
+      'restore --staged|-S …',
+      'reset [HEAD|@]',
+      'reset [HEAD|@] -- PATH…',
+      'reset [HEAD|@] FILE…',
+    ],
+    says: `nothing to unstage: ${NO_STAGING}; to commit only some files: wn commit PATH`,
+  },
+  {
+    git: ['reset …'],
+    why: NO_REWRITING,
+    hint: 'to take back your last commit and keep the files, once for each commit: wn undo --keep',
+  },
+  { git: ['revert [--no-edit] REV'], runs: 'undo REV' },
+  {
+    git: ['revert …'],
+    why: 'wn takes back one commit at a time, and commits that at once',
+    hint: 'to take one back: wn undo COMMIT; to have it back: wn redo',
+  },
+  {
+    git: ['stash pop|apply|list|show|drop|clear …'],
+    why: 'wn has no stash',
+    hint: 'to bring back and commit an edit that you dropped: wn restore FILE --saved',
+  },
+  {
+    git: ['stash …'],
+    why: 'wn has no stash',
+    hint: 'wn pull works with uncommitted edits, and keeps them; for a clean copy: wn clone . ../copy',
+  },
+];
+
+const BRANCHES: readonly GitSpelling[] = [
+  {
+    git: ['checkout --ours|--theirs …', 'mergetool …'],
+    why: 'wn keeps conflicts outside of the files',
+    hint: 'to see both versions and choose: wn conflicts',
+  },
+  {
+    git: ['checkout NAME'],
+    why: `${NO_BRANCHES}, and no file is at NAME`,
+    hint: 'to bring back a deleted file: wn restore NAME; to see a revision: wn restore . --at NAME --to ../old',
+  },
+  {
+    git: ['branch …', 'switch …', 'checkout …', 'worktree …'],
+    why: NO_BRANCHES,
+    hint: TRY_IN_COPY,
+  },
+  {
+    git: ['merge --abort|--continue …', 'rebase --abort|--continue|--skip …'],
+    why: 'a merge of wn never stops halfway',
+    hint: 'to see what is left to choose: wn conflicts',
+  },
+  {
+    git: ['merge …', 'cherry-pick …'],
+    why: `${NO_BRANCHES}, and merges whatever it receives`,
+    hint: 'to receive and merge: wn pull',
+  },
+  {
+    git: ['rebase …'],
+    why: NO_REWRITING,
+    hint: 'to merge the work of others: wn pull; to take back your last commit and keep the files: wn undo --keep',
+  },
+  {
+    git: ['filter-branch …', 'filter-repo …'],
+    why: NO_REWRITING,
+    hint: 'to erase a file from all copies, see: wn help purge',
+  },
+];
+
+const HISTORY: readonly GitSpelling[] = [
+  { git: ['reflog [show]'], runs: 'log' },
+  { git: ['whatchanged'], runs: 'log --stat' },
+  { git: ['annotate PATH'], runs: 'blame PATH' },
+  {
+    git: ['reflog …', 'rev-list …', 'shortlog …', 'whatchanged …', 'annotate …', 'notes …'],
+    why: 'wn has one list of commits',
+    hint: 'to read it: wn log; for scripts: wn log --json',
+  },
+  {
+    git: ['rev-parse --short REV', 'rev-parse --show-toplevel'],
+    native: 'the same',
+  },
+  {
+    git: ['ls-files …', 'ls-tree …'],
+    why: 'wn lists files with one command',
+    hint: 'committed files: wn list; changed and new files: wn status -s',
+  },
+  {
+    git: ['grep WORD', 'grep …'],
+    why: 'wn has no search by lines',
+    hint: 'to list the files that have a word: wn list WORD; for lines, use grep -r',
+  },
+  { git: ['cat-file …'], why: 'wn shows files by their paths', hint: 'wn show REV:PATH' },
+  {
+    git: ['check-ignore …'],
+    why: 'wn status names the rule that ignores a file',
+    hint: 'wn status PATH',
+  },
+  {
+    git: ['bisect …', 'archive …'],
+    why: 'wn writes a revision into a folder of its own',
+    hint: 'wn restore . --at REV --to ../old',
+  },
+  {
+    git: ['difftool …', 'format-patch …', 'apply …', 'am …'],
+    why: 'wn prints patches, and applies none',
+    hint: 'to print one: wn diff; to apply one, use git apply or patch -p1, then: wn commit',
+  },
+  { git: ['tag -a NAME -m TEXT', 'tag -d NAME', 'tag -l'], native: 'the same; tags sync' },
+  {
+    git: ['describe …', 'show-ref …', 'for-each-ref …', 'symbolic-ref …'],
+    why: NO_BRANCHES,
+    hint: 'for the tags: wn tag; for the newest commit: wn log -n 1',
+  },
+];
+
+const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
+  { git: ['remote'], runs: 'remote list --names' },
+  { git: ['remote -v|--verbose', 'remote show [NAME]'], runs: 'remote list' },
+  { git: ['remote rm NAME'], runs: 'remote remove NAME' },
+  {
+    git: ['remote add NAME URL', 'remote set-url NAME URL', 'remote get-url NAME'],
+    native: 'the same',
+  },
+  {
+    git: ['remote rename OLD NEW'],
+    why: 'a remote keeps its name',
+    hint: 'add it again: wn remote add NEW ADDRESS, then: wn remote remove OLD',
+  },
+  {
+    git: ['fetch …', 'remote update|prune …', 'ls-remote …'],
+    why: 'wn merges whatever it receives',
+    hint: 'to receive and merge: wn pull',
+  },
+  {
+    git: [`config ${ANY_SCOPE} [--get] [get] user.name`],
+    runs: 'id --here --get name',
+  },
+  {
+    git: [`config ${ANY_SCOPE} [set] user.name NAME`],
+    runs: 'device rename NAME',
+    differs: 'commits carry the name of their device, so this renames the device in this workspace',
+  },
+  {
+    git: ['config [get|set] user.* …'],
+    why: 'wn has no email addresses, and signs each commit with the device’s key',
+    hint: 'to change the name on your commits: wn device rename NAME',
+  },
+  { git: [`config ${ANY_SCOPE} -l|--list`, 'config list'], runs: 'config' },
+  { git: ['config get KEY'], runs: 'config KEY' },
+  { git: ['config set KEY VALUE'], runs: 'config KEY VALUE' },
+  { git: ['config unset KEY'], runs: 'config KEY --unset' },
+  {
+    git: ['config [get|set] alias.* …'],
+    why: 'wn has no aliases',
+    hint: 'make one in your shell, such as: alias wst="wn status"',
+  },
+  {
+    git: ['config [get|set] core.editor|core.pager …'],
+    why: 'wn takes these programs from the environment',
+    hint: 'set EDITOR or PAGER in your shell',
+  },
+  {
+    git: ['submodule …', 'subtree …'],
+    why: 'wn has no submodules',
+    hint: 'keep the other workspace in a folder beside this one: wn clone ADDRESS DIR',
+  },
+  {
+    git: ['sparse-checkout …'],
+    why: 'a setting chooses the folders of a copy',
+    hint: 'to leave one out: wn config receive.without FOLDER',
+  },
+  {
+    git: ['lfs …'],
+    why: 'wn stores large files by itself',
+    hint: 'to commit one above the limit: wn commit PATH --force',
+  },
+  { git: ['count-objects …'], runs: 'stats' },
+  { git: ['prune', 'repack …'], runs: 'gc' },
+  { git: ['version'], runs: 'help --version' },
+];
+
+export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
+  'Changes and commits': CHANGES,
+  'Going back': GOING_BACK,
+  Branches: BRANCHES,
+  'History and tags': HISTORY,
+  'Remotes and settings': REMOTES_AND_SETTINGS,
+};
+
+export const GIT_FLAGS: readonly GitFlags[] = [
+  {
+    commands: 'init clone',
+    flags: '--bare --mirror --shared',
+    hint: 'any copy can be the hub; to make one, run in the workspace: wn clone . HOST:DIR',
+  },
+  {
+    commands: 'init clone',
+    flags: '-b --branch --initial-branch --single-branch --recursive --recurse-submodules',
+    hint: `${NO_BRANCHES} or submodules; leave the flag out`,
+  },
+  {
+    commands: 'clone',
+    flags: '--depth --shallow-since --filter --sparse',
+    hint: 'a copy has the whole history; to leave out large folders, add --without FOLDER',
+  },
+  {
+    commands: 'commit',
+    flags: '--amend --fixup --squash',
+    hint: 'a commit and its message can’t be changed; to add changes, commit again: wn commit',
+  },
+  {
+    commands: 'commit',
+    flags: '--allow-empty',
+    hint: 'wn makes no empty commits; to mark this state: wn tag NAME -m TEXT',
+  },
+  {
+    commands: 'commit restore',
+    flags: '-p --patch --interactive',
+    hint: `${NO_STAGING}, and takes whole files; name the files instead`,
+  },
+  { commands: 'commit', flags: '--dry-run', hint: 'to see what a commit would take: wn status' },
+  {
+    commands: 'commit',
+    flags: '-s --signoff -S --gpg-sign --no-gpg-sign --author --date',
+    hint: 'each commit has the device’s name, time and signature; leave the flag out',
+  },
+  {
+    commands: 'rev-parse',
+    flags: '--abbrev-ref --symbolic-full-name --git-dir',
+    hint: `${NO_BRANCHES}; for the workspace’s folder: wn rev-parse --show-toplevel`,
+  },
+  {
+    commands: 'restore',
+    flags: '--ours --theirs',
+    hint: 'to see both versions and choose: wn conflicts',
+  },
+  { commands: 'status', flags: '-v', hint: 'to see the changed lines: wn diff' },
+  {
+    commands: 'rm',
+    flags: '--cached',
+    hint: 'put the name into .wnignore: the file then stops syncing, and stays on each device',
+  },
+  { commands: 'rm mv', flags: '-n --dry-run', hint: 'to see the files first: wn list PATH' },
+  {
+    commands: 'mv',
+    flags: '-f --force',
+    hint: 'wn mv replaces nothing; first delete the target: wn rm PATH',
+  },
+  {
+    commands: 'tag',
+    flags: '-n --sort --contains --points-at --format',
+    hint: 'at a terminal, wn tag lists times and messages, too; for scripts: wn tag --json',
+  },
+  {
+    commands: 'tag',
+    flags: '-v --verify',
+    hint: 'wn checks each signature on arrival; to check the files: wn tag --show NAME',
+  },
+  {
+    commands: 'config',
+    flags: '--global --local --system -e --edit --add --show-origin',
+    hint: 'each setting belongs to this copy or to the device, and Git’s don’t apply; to list them: wn config',
+  },
+];
+
+/** Git's flags with an optional value, which wn's parser can't declare, and wn's words for each. */
+export const GIT_FLAG_SYNONYMS: Readonly<Record<string, ReadonlyMap<string, readonly string[]>>> = {
+  status: new Map([
+    ['--porcelain=v1', ['--porcelain']],
+    ['--porcelain=1', ['--porcelain']],
+    ['-uno', ['--no-untracked']],
+    ['--untracked-files=no', ['--no-untracked']],
+    ...[
+      '-u',
+      '-uall',
+      '-unormal',
+      '--long',
+      '--untracked-files',
+      '--untracked-files=all',
+      '--untracked-files=normal',
+    ].map((flag): [string, string[]] => [flag, []]),
+  ]),
+};
+
+/** Words of other programs, and common aliases. */
+export const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
+  ['cat', 'wn show PATH'],
+  ['ci', 'wn commit'],
+  ['co', 'to drop your edits: wn restore --discard PATH'],
+  ['delete', 'wn rm PATH'],
+  ['ls', 'wn list'],
+  ['move', 'wn mv FROM TO'],
+  ['remove', 'wn rm PATH'],
+  ['rename', 'wn mv FROM TO'],
+  ['st', 'wn status'],
+]);

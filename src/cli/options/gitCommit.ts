@@ -1,0 +1,82 @@
+/** What `wn commit` does before it commits, as users of Git expect it. */
+import { confirmDeletion } from '../../app/workspace/confirmDeletion.js';
+import { notice } from '../../app/workspace/context.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { firstFew } from '../../app/results/counted.js';
+import { editMessage, readMessageFile } from '../commitMessage.js';
+import type { CommandContext } from '../context.js';
+import { Flags } from '../flags.js';
+
+const NEW_FILES_NAMED = 3;
+
+export const gitCommitFlags = {
+  message: Flags.string({
+    char: 'm',
+    multiple: true,
+    helpValue: 'TEXT',
+    description: 'Describe the change for the history. Each -m is a paragraph.',
+  }),
+  file: Flags.string({
+    char: 'F',
+    helpValue: 'FILE',
+    exclusive: ['message', 'resume'],
+    description: 'Take the message from this file, or with - from standard input.',
+  }),
+  edit: Flags.boolean({
+    char: 'e',
+    allowNo: true,
+    description: 'Open the editor for the message. Default: at a terminal, if there is no message.',
+  }),
+  all: Flags.boolean({
+    char: 'a',
+    description:
+      'Has no effect: wn commits all changes anyway. Unlike Git, it takes new files too.',
+  }),
+  'no-verify': Flags.boolean({ char: 'n', description: 'Don’t run the command of hooks.check.' }),
+  'allow-empty-message': Flags.boolean({ hidden: true }),
+  /** Git then shows the diff in the editor. */
+  'show-diff': Flags.boolean({ char: 'v', hidden: true }),
+};
+
+interface CommitLine {
+  readonly paths: readonly string[];
+  readonly message?: readonly string[] | undefined;
+  readonly file?: string | undefined;
+  readonly edit?: boolean | undefined;
+  readonly all: boolean;
+  /** True if the user has agreed to any change in advance. */
+  readonly isConfirmed: boolean;
+}
+
+/** Asks, warns, and returns the message. Throws if the user cancels. */
+export async function prepareCommit(
+  context: CommandContext,
+  repository: Repository,
+  { paths, message: paragraphs, file, edit, all, isConfirmed }: CommitLine,
+): Promise<string | undefined> {
+  const given =
+    file === undefined ? paragraphs?.join('\n\n') : await readMessageFile(context, file);
+  const { interactive, quiet, stdout } = context;
+  if (!interactive && (!all || quiet)) return given;
+  await repository.flush();
+  const { changes } = await repository.own.status(repository.under(paths));
+  const pathsOf = (kind: string): string[] =>
+    changes.filter(({ change }) => change === kind).map(({ path }) => path);
+  if (interactive && !isConfirmed) {
+    await confirmDeletion(context, repository.replica, {
+      action: 'This commit',
+      paths: pathsOf('deleted'),
+      where: 'on every device',
+      wayBack: 'wn undo',
+    });
+  }
+  const added = all ? pathsOf('added') : [];
+  if (added.length > 0)
+    await notice(
+      context,
+      `unlike Git, -a takes new files too: ${firstFew(added, NEW_FILES_NAMED, ', ')}`,
+    );
+  const opensEditor = interactive && stdout.isTty && (edit ?? (given === undefined && !quiet));
+  if (!opensEditor || changes.length === 0) return given;
+  return (await editMessage(context, changes, given)) ?? given;
+}

@@ -1,0 +1,42 @@
+/** The questions that scripts ask Git's `rev-parse`. */
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { showId } from '../core/model/ids.js';
+import { shortCommitId } from '../tree/history/undoMessage.js';
+
+interface RevParseResult {
+  readonly value: string;
+}
+
+export default class RevParse extends WnCommand<typeof RevParse, RevParseResult> {
+  static override readonly summary = 'Print a commit’s id, or the workspace’s folder';
+  static override readonly hidden = true;
+  static override readonly args = {
+    rev: Args.string({ description: 'A revision. Default: the newest commit.' }),
+  };
+  static override readonly flags = {
+    short: Flags.boolean({ description: 'Print the id as wn log does.' }),
+    verify: Flags.boolean({
+      description: 'Has no effect: an unknown revision is always an error.',
+    }),
+    'show-toplevel': Flags.boolean({ description: 'Print the top folder of the workspace.' }),
+    'is-inside-work-tree': Flags.boolean({ description: 'Print true, or fail outside of one.' }),
+  };
+  static override readonly result = '{value}';
+
+  protected async execute(): Promise<RevParseResult> {
+    const { replica, location } = await this.flushedRepository();
+    if (this.flags['show-toplevel']) return { value: location.root };
+    if (this.flags['is-inside-work-tree']) return { value: 'true' };
+    const { rev = '@' } = this.args;
+    const { commit } = await revisionArgument(this.context, replica, rev);
+    const id = commit && replica.history.record(commit)?.id;
+    if (id == null)
+      throw new WnError('usage', `${rev} names no single commit`, { hint: 'see: wn log' });
+    return { value: this.flags.short ? shortCommitId(id) : showId(id) };
+  }
+
+  protected render({ value }: RevParseResult, out: TextOutput): void {
+    out.line`${value}`;
+  }
+}

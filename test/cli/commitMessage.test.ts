@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { editMessage } from '../../src/cli/commitMessage.js';
+import { needs } from '../support/needs.js';
+import { memoryContext } from './memory.js';
+
+const CHANGES = [{ path: 'two\nlines.md', change: 'added' }] as const;
+
+describe('cli: the editor for a commit message', () => {
+  const edit = (env: Record<string, string>, draft?: string) =>
+    editMessage(memoryContext({ env }), CHANGES, draft);
+
+  it('gives what the user typed, without comments and CRs', async function () {
+    needs(this, 'a POSIX shell');
+    const EDITOR = String.raw`printf 'title\r\n# note\r\n\r\nbody\r\n' >>`;
+    assert.equal(await edit({ EDITOR }), 'title\n\nbody');
+  });
+
+  it('starts with the given message, and prefers VISUAL', async function () {
+    needs(this, 'a POSIX shell');
+    assert.equal(await edit({ VISUAL: 'true', EDITOR: 'false' }, 'draft'), 'draft');
+  });
+
+  it('is left out where none is set and vi can’t work', async () => {
+    assert.equal(await edit({ TERM: 'dumb' }), undefined);
+  });
+});
