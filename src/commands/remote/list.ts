@@ -2,6 +2,9 @@
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { remoteStatuses, type RemoteStatus } from '../../app/remotes/remotes.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import type { Style } from '../../cli/output.js';
+import { addressText } from '../../cli/render/addresses.js';
 
 interface RemoteListResult {
   readonly items: readonly RemoteStatus[];
@@ -11,7 +14,8 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
   static override readonly summary = 'List remotes';
   static override readonly purpose = 'sync';
   static override readonly description =
-    'Shows how many commits each remote lacked when you last reached it.';
+    'Shows how many commits each remote lacked when you last reached it. At a terminal, ' +
+    'addresses have their keys only with --verbose.';
   static override readonly flags = {
     names: Flags.boolean({ description: 'Print only the names, as wn remote does.' }),
   };
@@ -26,7 +30,19 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
 
   protected render({ items }: RemoteListResult, out: TextOutput): void {
     if (this.flags.names) return out.table(items.map(({ name }) => [name]));
-    const { exactTime } = out.style;
+    const { style } = out;
+    if (style.isPlain && items.length === 0)
+      return out.nextStep('There are no remotes. To add one', 'wn remote add NAME ADDRESS');
+    if (style.isPlain) {
+      return out.fittedTable(
+        items.map((each) => [
+          style.bold(each.name),
+          addressText(each.url, style),
+          stateText(each, style),
+        ]),
+      );
+    }
+    const { exactTime } = style;
     out.table(
       items.map(({ name, url, ahead, lastOkAt, refusedAt, lockedAt }) => [
         out.style.bold(name),
@@ -41,4 +57,13 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
       ]),
     );
   }
+}
+
+function stateText(remote: RemoteStatus, { when }: Style): string {
+  const { ahead, lastOkAt, refusedAt, lockedAt, failure } = remote;
+  if (refusedAt !== undefined) return 'refuses this device';
+  if (lockedAt !== undefined) return 'partly unreadable';
+  if (failure !== undefined) return `failed ${when(failure.at)}`;
+  if (lastOkAt === null) return 'never reached';
+  return `synced ${when(lastOkAt)}${ahead === 0 ? '' : `, ${countWithNoun(ahead, 'commit')} to send`}`;
 }
