@@ -1,7 +1,7 @@
 /** Converts errors of oclif's parser to usage errors with a hint. */
 import { needsCopyError } from '../app/runner/access.js';
 import { WnError } from '../core/errors.js';
-import { hintForGitFlag } from './git/lookUp.js';
+import { hintForGitFlag, hintForOtherFlag } from './git/lookUp.js';
 import { nearestWord } from './suggest.js';
 
 /** The properties that distinguish oclif's parse errors. oclif doesn't export their classes. */
@@ -28,7 +28,7 @@ export function toUsageError(error: unknown, command: string, flags: readonly st
       return new WnError('usage', `unknown flag: ${unknown}`, { hint: habit });
     const guess = nearestWord(unknown, flags);
     return new WnError('usage', `unknown flag: ${unknownFlags.join(', ')}`, {
-      hint: guess === undefined ? hint : `did you mean ${guess}? ${hint}`,
+      hint: guess === undefined ? hintForOtherFlag(command) : `did you mean ${guess}? ${hint}`,
     });
   }
   if (args !== undefined) {

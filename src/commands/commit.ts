@@ -87,12 +87,20 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     const paths = this.args.path ?? [];
     const isConfirmed = this.flags.force || this.flags['allow-mass-change'];
     const line = { ...this.flags, paths, isConfirmed };
-    return commitFiles(this.context, repository, {
+    const message = await prepareCommit(this.context, repository, line);
+    const request = {
       ...this.flags,
       paths,
-      message: await prepareCommit(this.context, repository, line),
+      message,
       allowsMassChange: this.flags['allow-mass-change'],
       trustsClock: this.flags['trust-clock'],
+    };
+    return commitFiles(this.context, repository, request).catch(async (error: unknown) => {
+      // What the user typed into the editor is nowhere else.
+      const isTyped = this.flags.edit ?? (this.flags.message ?? this.flags.file) === undefined;
+      if (isTyped && message !== undefined)
+        await this.notices(['your message was:', ...message.split('\n')]);
+      throw error;
     });
   }
 

@@ -7,6 +7,7 @@ import { hasUnexplainedFiles } from '../../tree/restored/newerFiles.js';
 import { isPlaceNew } from '../../tree/restored/placeNote.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { chooseRemotes } from './chooseRemotes.js';
+import { confirmCommittedDeletion } from '../workspace/confirmDeletion.js';
 import type { Context } from '../workspace/context.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { newestSentSeq } from '../remotes/remotes.js';
@@ -124,6 +125,10 @@ async function commitAll(
   { message, token, isScheduled = false }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
   const unattended = !context.interactive;
+  if (!unattended) {
+    const { changes } = await repository.own.status();
+    await confirmCommittedDeletion(context, repository.replica, changes);
+  }
   const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
   const committer = committerOf(context, repository, { token });
   const save = isScheduled ? 'automatic' : 'typed';

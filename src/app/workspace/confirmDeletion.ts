@@ -1,6 +1,7 @@
 /** Asks the user at a terminal before a command deletes most of the files. */
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
+import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { messageLine, type Context } from './context.js';
 
 /** The loss of one or two files is plain to see, even if they are most of the workspace. */
@@ -15,13 +16,21 @@ export interface PlannedDeletion {
   readonly where?: string;
   /** The command that brings the files back. */
   readonly wayBack: string;
+  /** The error's message after a no. */
+  readonly refusal?: string;
 }
 
 /** Only call this if `context.interactive`. Throws `mass_change` unless the user agrees. */
 export async function confirmDeletion(
   context: Context,
   { view }: Replica,
-  { action, paths, where = 'here and on every device', wayBack }: PlannedDeletion,
+  {
+    action,
+    paths,
+    where = 'here and on every device',
+    wayBack,
+    refusal = 'nothing was changed',
+  }: PlannedDeletion,
 ): Promise<void> {
   const lost = new Set(paths);
   if (lost.size < FILES_MIN) return;
@@ -32,5 +41,20 @@ export async function confirmDeletion(
   await context.stderr.write(messageLine(context.stderr, warning));
   const question = { text: `${wayBack} brings them back. Go on`, flag: '--yes' };
   if (await context.prompter.confirm(context, question)) return;
-  throw new WnError('mass_change', 'nothing was changed');
+  throw new WnError('mass_change', refusal);
+}
+
+/** The same for the commit of these changes on disk. */
+export function confirmCommittedDeletion(
+  context: Context,
+  replica: Replica,
+  changes: readonly UncommittedChange[],
+): Promise<void> {
+  return confirmDeletion(context, replica, {
+    action: 'This commit',
+    paths: changes.flatMap(({ path, change }) => (change === 'deleted' ? path : [])),
+    where: 'on every device',
+    wayBack: 'wn undo',
+    refusal: 'nothing was committed; to have a file back: wn restore PATH',
+  });
 }

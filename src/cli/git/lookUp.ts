@@ -69,6 +69,17 @@ function filledText(template: string, captures: Captures): string {
   });
 }
 
+/** Commands of wn that Git has, too. Their unknown flags are likely to be Git's. */
+const SHARED =
+  /^(?:blame|clone|commit|config|diff|fsck|gc|init|log|mv|pull|push|remote .*|restore|rev-parse|rm|show|status|tag)$/;
+
+/** The hint for an unknown flag that is neither in the table nor a typing error. */
+export function hintForOtherFlag(command: string): string {
+  return SHARED.test(command)
+    ? `leave it out, or choose from: wn ${command} --help; for Git’s spellings: wn help git`
+    : `see wn ${command} --help`;
+}
+
 /** `flag` is the flag as it was typed. `-sb` is looked up as `-s`. */
 export function hintForGitFlag(command: string, flag: string): string | undefined {
   const name = flag.startsWith('--') ? flag.split('=')[0]! : flag.slice(0, 2);

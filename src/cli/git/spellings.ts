@@ -317,7 +317,7 @@ export const GIT_FLAGS: readonly GitFlags[] = [
   {
     commands: 'commit',
     flags: '--amend --fixup --squash',
-    hint: 'a commit and its message can’t be changed; to add changes, commit again: wn commit',
+    hint: 'a commit’s message stays as it is; to add changes, commit again: wn commit',
   },
   {
     commands: 'commit',

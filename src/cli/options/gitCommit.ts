@@ -1,5 +1,5 @@
 /** What `wn commit` does before it commits, as users of Git expect it. */
-import { confirmDeletion } from '../../app/workspace/confirmDeletion.js';
+import { confirmCommittedDeletion } from '../../app/workspace/confirmDeletion.js';
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { firstFew } from '../../app/results/counted.js';
@@ -60,17 +60,9 @@ export async function prepareCommit(
   if (!interactive && (!all || quiet)) return given;
   await repository.flush();
   const { changes } = await repository.own.status(repository.under(paths));
-  const pathsOf = (kind: string): string[] =>
-    changes.filter(({ change }) => change === kind).map(({ path }) => path);
-  if (interactive && !isConfirmed) {
-    await confirmDeletion(context, repository.replica, {
-      action: 'This commit',
-      paths: pathsOf('deleted'),
-      where: 'on every device',
-      wayBack: 'wn undo',
-    });
-  }
-  const added = all ? pathsOf('added') : [];
+  if (interactive && !isConfirmed)
+    await confirmCommittedDeletion(context, repository.replica, changes);
+  const added = changes.flatMap(({ path, change }) => (all && change === 'added' ? path : []));
   if (added.length > 0)
     await notice(
       context,
