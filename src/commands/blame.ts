@@ -2,11 +2,15 @@
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { authorText } from '../app/results/authorship.js';
 import { blame, type BlameResult, type Credit } from '../app/history/blame.js';
-import { lineOfFile, type OutputCell } from '../cli/output.js';
+import { lineOfFile, styleFor, type StyledText } from '../cli/output.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { stateAtMoment } from '../repo/past/api.js';
+import type { Repository } from '../app/workspace/repository.js';
+import { formatFlags } from '../cli/options/historyCommand.js';
+import { gitDatePrinter, type DatePrinter } from '../core/text/gitDate.js';
+import { readRevisionWord } from '../cli/options/historyWords.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
-import { commitCells } from '../cli/render/logLine.js';
+import { commitCells, cutToWidth, roomAfter } from '../cli/render/logLine.js';
 
 export default class Blame extends WnCommand<typeof Blame, BlameResult> {
   static override readonly summary = 'Show who wrote each line of a file, and when';
@@ -18,7 +22,11 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     'Renames, merges and changes of line ends take no credit. If a merge has joined the edits of ' +
     'two devices in one line, wn names the later edit.';
   static override readonly args = {
-    file: Args.string({ required: true, description: 'A text file.' }),
+    file: Args.string({
+      required: true,
+      multiple: true,
+      description: 'A text file. A revision may come before it, in the place of --at.',
+    }),
   };
   static override readonly flags = {
     at: Flags.string({
@@ -30,10 +38,13 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
       helpValue: 'FIRST,LAST',
       description: 'Only these lines, such as 10,20 or 10,+3. Without LAST, up to the end.',
     }),
+    'ignore-all-space': Flags.boolean({ char: 'w', hidden: true }),
+    date: formatFlags.date,
     fields: Flags.boolean({ description: 'Show the fields instead of the lines.' }),
   };
   static override readonly examples = [
     'wn blame party.md',
+    'wn blame HEAD~3 -- party.md',
     'wn blame party.md -L 10,20 --at "2d ago"',
     'wn blame tasks/7.md --fields',
   ];
@@ -41,12 +52,20 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     '{path, lines: [{line, text, commit, device, deviceName, member?, hlc, time, subject}], fields: [{field, value, commit, …}]}';
   static override readonly paged = true;
 
+  #showTime: DatePrinter | undefined;
+
   protected async execute(): Promise<BlameResult> {
-    const { at } = this.flags;
+    const { date } = this.flags;
+    if (date !== undefined) this.#showTime = gitDatePrinter(date, this.context.clock.wallMs());
+    if (this.flags['ignore-all-space'])
+      await this.notice(
+        'wn blame ignores only changes of line ends, so an indented line counts as changed',
+      );
     const [first, last] = parseLineRange(this.flags.lines ?? '1');
     const repository = await this.flushedRepository();
     const { replica, work } = repository;
-    const path = repository.path(this.args.file);
+    const { file, at } = await this.fileAndRevision(repository);
+    const path = repository.path(file);
     const moment = await revisionArgument(this.context, replica, at ?? '@');
     const { view } = at === undefined ? replica : await stateAtMoment(replica, moment);
     // A file that was renamed since can go by either name.
@@ -54,26 +73,51 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     const entry = view.entry(path) ?? (today && view.entryOf(today.node));
     if (entry === null) {
       const when = at === undefined ? '' : ` at ${at}`;
-      throw new WnError('not_found', `no committed file ${this.args.file}${when}`, {
-        hint: `commit a new file first; for an old one, take a commit for --at from: wn log ${pathAsShellArgument(this.args.file)}`,
+      throw new WnError('not_found', `no committed file ${file}${when}`, {
+        hint: `commit a new file first; for an old one, take a commit for --at from: wn log ${pathAsShellArgument(file)}`,
       });
     }
     const result = await replica.progress.interruptible(() => blame(replica, entry, moment));
     if (at === undefined && !this.context.json && (await work.status([path])).changes.length > 0)
-      await this.notice(`${path} has uncommitted changes, which aren’t shown here: wn diff`);
+      await this.notice(
+        `${styleFor(this.context).path(path)} has uncommitted changes, which aren’t shown here: wn diff`,
+      );
     return { ...result, lines: result.lines.slice(first - 1, last) };
+  }
+
+  /** As in Git, the revision may come before or after the file. */
+  private async fileAndRevision(
+    repository: Repository,
+  ): Promise<{ readonly file: string; readonly at: string | undefined }> {
+    const [first = '', second, third] = [this.args.file].flat();
+    if (second === undefined) return { file: first, at: this.flags.at };
+    if (third === undefined && this.flags.at === undefined) {
+      for (const [at, file] of [
+        [first, second],
+        [second, first],
+      ] as const)
+        if ((await readRevisionWord(this.context, repository, at)) !== null) return { file, at };
+    }
+    throw new WnError('usage', 'wn blame takes one file, and at most one revision', {
+      hint: 'run it once for each file',
+    });
   }
 
   protected render({ lines, fields }: BlameResult, out: TextOutput): void {
     const { style } = out;
-    const cellsOf = (credit: Credit) => commitCells(credit, authorText(credit), style);
+    const cellsOf = (credit: Credit): readonly StyledText[] =>
+      commitCells(credit, authorText(credit), style, this.#showTime ?? style.when);
     const digits = String(lines.at(-1)?.line).length;
-    const numberOf = (line: number): OutputCell => style.dim(String(line).padStart(digits));
-    out.table(
-      this.flags.fields
-        ? fields.map((one) => [...cellsOf(one), `${one.field}: ${JSON.stringify(one.value)}`])
-        : lines.map((one) => [...cellsOf(one), numberOf(one.line), lineOfFile(one.text)]),
-    );
+    const starts = this.flags.fields
+      ? fields.map(cellsOf)
+      : lines.map((one) => [...cellsOf(one), style.dim(String(one.line).padStart(digits))]);
+    const room = roomAfter(starts, style);
+    const texts = this.flags.fields
+      ? fields.map(({ field, value }) => cutToWidth(`${field}: ${JSON.stringify(value)}`, room))
+      : lines.map(({ text }) =>
+          lineOfFile(style.isPlain ? cutToWidth(text.replaceAll('\t', '    '), room) : text),
+        );
+    out.table(starts.map((start, at) => [...start, texts[at]!]));
   }
 }
 

@@ -1,37 +1,61 @@
 /** Lists commits, newest first. */
-import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { Args, Flags, WnError, type TextOutput } from '../cli/command.js';
 import { withSshKeyAsId } from '../app/workspace/deviceArgument.js';
-import { styleFor } from '../cli/output.js';
+import { PLAIN_STYLE, styleFor } from '../cli/output.js';
 import { countChangedLines } from '../app/history/changes.js';
+import { devicesMatchingAuthor } from '../app/results/authorNames.js';
 import { depsOf } from '../app/results/commit.js';
 import { CommitLog, type CommitLogOptions } from '../app/history/commitLog.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { fileDiffResult } from '../app/results/fileDiff.js';
 import type { Page } from '../app/results/paging.js';
-import { type Revision } from '../app/results/revision.js';
-import type { TimelineCommit } from '../app/results/timeline.js';
+import { intersectionOf, unionOf } from '../app/results/revisionRange.js';
+import { isTimeRevision } from '../app/results/revision.js';
+import { wasEverPath, type TimelineCommit } from '../app/results/timeline.js';
 import { loadLastSync } from '../app/sync/lastSync.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { changeFlags, renderFileChange, renderLineCounts } from '../cli/render/changes.js';
+import { cutListWarning, isCutUnseen } from '../cli/cutList.js';
+import {
+  changeFlags,
+  formatFlags,
+  HistoryCommand,
+  idleFlag,
+} from '../cli/options/historyCommand.js';
+import {
+  explainRemoteAsNewerSide,
+  selectPaths,
+  sortHistoryWords,
+} from '../cli/options/historyWords.js';
+import { renderChanges, renderFileChange } from '../cli/render/changes.js';
+import { applyView, LIST_FORMS, type ChangeView } from '../cli/render/changeView.js';
+import { commitPrinter, type CommitPrinter } from '../cli/render/commitFormat.js';
+import { PatchGaps } from '../cli/render/gitPatch.js';
 import { drawGraphRows, type GraphRow } from '../cli/render/graph.js';
-import { logItemOf, logLineCells, type LogItem } from '../cli/render/logLine.js';
-import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
+import { logItemOf, logRows, type LogItem } from '../cli/render/logLine.js';
+import { LIST_LIMIT_DEFAULT, pageFlagsWith, renderNextPageHint } from '../cli/render/pages.js';
 import { streamText } from '../cli/streamText.js';
 import { showId } from '../core/model/ids.js';
+import { gitDatePrinter, type DatePrinter } from '../core/text/gitDate.js';
+import { parseGitTime } from '../core/text/gitTime.js';
 import { STRONG_LOG_ID } from '../repo/fold/api.js';
+import type { Moment } from '../repo/past/api.js';
 import type { Replica } from '../repo/replica.js';
+import type { DiffWithVersions } from '../tree/versions/commitDiffs.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 
 interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
 }
 
-export default class Log extends WnCommand<typeof Log, LogResult> {
+export default class Log extends HistoryCommand<typeof Log, LogResult> {
   static override readonly summary = 'List commits, with their changes (-p) or by text (-S)';
-  static override readonly purpose = 'files';
   static override readonly description =
+    'A..B lists the commits that B has and A lacks, so origin..HEAD lists what a push would send. ' +
     'With a path, wn lists only commits that changed this path or something below it. You can ' +
     'name a deleted file by its last path, and a renamed one by an earlier path that no other ' +
     'file has now.\n\n' +
+    'At a terminal and with --format, wn leaves out commits that only change devices and rights, ' +
+    'unless you add --all.\n\n' +
     'wn up commits each save. One line stands for a run of such autosaves from one device. Five ' +
     'minutes without a save end a run, and so does any other commit of that device. With --each, ' +
     '--graph or --json, wn lists every commit.\n\n' +
@@ -43,14 +67,21 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
     'For a strong commit, the list also has its position in the strong log (index) and the values ' +
     'that it wrote.';
   static override readonly args = {
-    path: Args.string({ description: 'Only commits that changed this path.' }),
+    path: Args.string({
+      multiple: true,
+      description: 'Revisions or ranges, then paths or patterns. Words after -- are paths.',
+    }),
   };
   static override readonly flags = {
     since: Flags.string({
       helpValue: 'REV',
       description: 'Only commits after this revision: "2h ago", a commit, …',
     }),
-    until: Flags.string({ helpValue: 'REV', description: 'Only commits up to this revision.' }),
+    until: Flags.string({
+      aliases: ['before'],
+      helpValue: 'REV',
+      description: 'Only commits up to this revision.',
+    }),
     'last-sync': Flags.boolean({
       description: 'Only commits from the last wn sync or wn pull here that brought any.',
     }),
@@ -59,29 +90,53 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
       helpValue: 'TEXT',
       description: 'Only commits that added or removed this text.',
     }),
+    'changed-lines': Flags.string({
+      char: 'G',
+      helpValue: 'PATTERN',
+      description: 'Only commits that added or removed a line that matches.',
+    }),
     grep: Flags.string({
+      multiple: true,
       helpValue: 'PATTERN',
       description: 'Only commits whose message matches this regular expression.',
     }),
-    'ignore-case': Flags.boolean({ char: 'i', description: 'Ignore case in -S and --grep.' }),
+    'all-match': Flags.boolean({ hidden: true }),
+    'invert-grep': Flags.boolean({ description: 'Only commits whose message doesn’t match.' }),
+    'fixed-strings': Flags.boolean({ char: 'F', hidden: true }),
+    'ignore-case': Flags.boolean({
+      char: 'i',
+      aliases: ['regexp-ignore-case'],
+      description: 'Ignore case in -S, -G and --grep.',
+    }),
     author: Flags.string({
+      multiple: true,
+      aliases: ['committer'],
       helpValue: 'DEVICE',
-      description: 'Only commits of this device: its name, its did:key, or its SSH public key.',
+      description:
+        'Only commits of this device: its name or a part of it, its did:key, or its SSH public key.',
     }),
-    ...pageFlags,
-    patch: Flags.boolean({ char: 'p', description: 'Show the changed lines and fields.' }),
+    ...pageFlagsWith(`${LIST_LIMIT_DEFAULT}; all with a range, --format or --reverse`),
+    'max-count': Flags.integer({
+      min: 0,
+      helpValue: 'N',
+      description: 'Show the newest N, and no line about more. -5 is short for --max-count 5.',
+    }),
+    skip: Flags.integer({ min: 0, helpValue: 'N', description: 'Leave out the newest N.' }),
+    reverse: Flags.boolean({ description: 'List the oldest first.' }),
+    all: Flags.boolean({ description: 'Also list the changes of devices and rights.' }),
     ...changeFlags,
-    oneline: Flags.boolean({
-      description: 'Only the first line of a message, even with -p or --stat.',
-    }),
+    ...formatFlags,
+    follow: idleFlag(['full-history', 'extended-regexp', 'branches', 'remotes', 'tags'], 'E'),
     each: Flags.boolean({ description: 'List each autosave, and each part of a large change.' }),
     graph: Flags.boolean({
-      exclusive: ['patch', 'stat', 'search', 'grep'],
+      exclusive: ['patch', 'search', 'grep', 'reverse', ...LIST_FORMS],
       description: 'Draw which commits each device had seen.',
     }),
   };
   static override readonly examples = [
-    'wn log -n 10',
+    'wn log -5',
+    'wn log origin..HEAD --stat',
+    'wn log v1..v2 --format="- %s (%an)"',
     'wn log -p party.md',
     'wn log -p --last-sync',
     'wn log -S "brings lamps"',
@@ -90,111 +145,250 @@ export default class Log extends WnCommand<typeof Log, LogResult> {
   ];
   static override readonly result =
     '{items: [{commit, device, deviceName, member?, seq, hlc, time, msg, ops, level, valid, index?, wrote?, summary?, matches?: [{path, change}], files?: as in wn diff, stat?: [{path, change, from?, added, removed, fields, binary?}]}], total, next}';
-  static override readonly paged = true;
+
+  #view!: ChangeView;
+  /** Null for wn's own lines. */
+  #printer: CommitPrinter | null = null;
+  #showTime: DatePrinter | undefined;
+  #hidden = 0;
+  #isRange = false;
 
   protected async execute(): Promise<LogResult | void> {
+    const view = (this.#view = await this.changeView(false));
     const { context, flags, isSearch } = this;
+    const nowMs = context.clock.wallMs();
+    this.#printer = commitPrinter(flags, nowMs);
+    if (flags.date !== undefined) this.#showTime = gitDatePrinter(flags.date, nowMs);
     const repository = await this.repository();
     const { replica } = repository;
-    const isSlow = flags.patch || flags.stat || isSearch;
+    const isSlow = view.patch || view.list !== null || isSearch;
     if (isSlow || this.args.path !== undefined) await repository.flush();
     const options = await this.options(repository);
-    if (!isSlow || context.json || context.inBatch)
+    // Here 0 means none, as in Git.
+    if (flags['max-count'] === 0)
+      return context.json ? { items: [], next: null, total: 0 } : undefined;
+    const streams = (isSlow || this.#printer !== null) && !flags.graph;
+    if (!streams || context.json || context.inBatch)
       return replica.progress.interruptible(() => this.page(replica, options));
     // A pager would hide the progress of a search, and take its Ctrl-C.
     const label = isSearch ? 'searching' : null;
-    return streamText(context, replica, label, (out) => this.renderInSteps(replica, options, out));
+    const [log, gaps] = [new CommitLog(replica, options), new PatchGaps(view)];
+    await streamText(context, replica, label, (out) => this.renderInSteps(replica, log, gaps, out));
+    await this.notices(gaps.warnings());
+    if (log.next !== null && isCutUnseen(this.argv, context))
+      await this.notice(cutListWarning(options.limit));
   }
 
   private get isSearch(): boolean {
-    return (this.flags.search ?? this.flags.grep) !== undefined;
+    const { search, grep } = this.flags;
+    return (search ?? grep) !== undefined || this.needsChange;
+  }
+
+  private get needsChange(): boolean {
+    return (this.flags['changed-lines'] ?? this.flags['diff-filter']) !== undefined;
   }
 
   private async options(repository: Repository): Promise<CommitLogOptions> {
     const { replica } = repository;
-    const { author, limit, after, each, graph, search, grep, ...flags } = this.flags;
-    const { path } = this.args;
+    const { context, flags } = this;
+    const { author, each, graph, search, reverse, format } = flags;
     if (search === '')
       throw new WnError('usage', '-S needs a text', { hint: 'for example: wn log -S lamps' });
-    const revision = async (text: string | undefined): Promise<Revision | undefined> =>
-      text === undefined ? undefined : revisionArgument(this.context, replica, text);
+    const { isRange, ...scope } = await this.scope(repository);
+    this.#isRange = isRange;
+    const listsAll = isRange || reverse || format !== undefined;
+    const isForPeople = !context.json && (context.stdout.isTty || format !== undefined);
+    const devicesOf = (name: string) =>
+      devicesMatchingAuthor(replica, withSshKeyAsId(context, name));
     return {
-      path: path === undefined ? undefined : repository.path(path),
-      since: await revision(flags.since),
-      until: await revision(flags.until),
+      ...scope,
       within: flags['last-sync'] ? await loadLastSync(replica) : undefined,
-      message: grep === undefined ? undefined : parsePattern(grep, flags['ignore-case']),
+      message: this.messageTest(),
       text: search,
       ignoresCase: flags['ignore-case'],
-      author: author && withSshKeyAsId(this.context, author),
-      limit,
-      after,
+      pick: this.changePicker(),
+      needsChange: this.needsChange,
+      authors: author && new Set(author.flatMap((name) => [...devicesOf(name)])),
+      limit: flags['max-count'] ?? flags.limit ?? (listsAll ? 0 : LIST_LIMIT_DEFAULT),
+      skip: flags.skip,
+      isOldestFirst: reverse,
+      hidesRights: isForPeople && !flags.all && !flags.verbose && !graph,
       // A text may come and go within one run.
-      foldsRuns: !each && !graph && !this.context.json && search === undefined,
+      foldsRuns:
+        !each && !graph && !context.json && (search ?? flags['changed-lines']) === undefined,
+    };
+  }
+
+  /** The part of the history that the words and the flags for revisions select. */
+  private async scope(
+    repository: Repository,
+  ): Promise<
+    Pick<CommitLogOptions, 'path' | 'since' | 'until' | 'after'> & { readonly isRange: boolean }
+  > {
+    const { replica } = repository;
+    const { context, argv, flags } = this;
+    const wasPath = (path: string): boolean => wasEverPath(replica, path);
+    const words = this.args.path ?? [];
+    const { revisions, paths } = await sortHistoryWords(
+      context,
+      repository,
+      { argv, words },
+      wasPath,
+    );
+    const resolved = async (text: string | undefined): Promise<Moment[]> =>
+      text === undefined ? [] : [await revisionArgument(context, replica, text)];
+    // Git's --after takes a time, and ours a cursor.
+    const nowMs = context.clock.wallMs();
+    const { after = '' } = flags;
+    const isAfterTime = isTimeRevision(after, nowMs) || parseGitTime(after, nowMs) !== null;
+    const older = revisions.flatMap(({ from }) => from ?? []);
+    const newer = revisions.flatMap(({ to, otherSide }) => [to ?? [], otherSide ?? []].flat());
+    await explainRemoteAsNewerSide(
+      context,
+      newer.find(({ remote }) => remote !== undefined),
+    );
+    const since = [...(await resolved(flags.since)), ...(isAfterTime ? await resolved(after) : [])];
+    const [until] = await resolved(flags.until);
+    return {
+      path: selectPaths(repository, paths, wasPath),
+      since: unionOf(replica, [...older, ...since]),
+      until: intersectionOf(replica, unionOf(replica, newer), until),
+      after: isAfterTime ? undefined : flags.after,
+      isRange: older.length > 0,
+    };
+  }
+
+  private messageTest(): CommitLogOptions['message'] {
+    const { flags } = this;
+    const patterns = flags.grep?.map((text) =>
+      parsePattern(
+        flags['fixed-strings'] ? text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&') : text,
+        flags['ignore-case'],
+      ),
+    );
+    if (patterns === undefined) return undefined;
+    const some = flags['all-match'] ? 'every' : 'some';
+    return (message) => patterns[some]((pattern) => pattern.test(message)) !== flags['invert-grep'];
+  }
+
+  private changePicker(): NonNullable<CommitLogOptions['pick']> {
+    const view = this.#view;
+    const text = this.flags['changed-lines'];
+    const pattern = text === undefined ? null : parsePattern(text, this.flags['ignore-case']);
+    const isWanted = ({ diff }: DiffWithVersions): boolean =>
+      pattern === null ||
+      diff.hunks.some(({ lines }) =>
+        lines.some((line) => /^[+-]/.test(line) && pattern.test(line.slice(1))),
+      );
+    return function* (changes) {
+      for (const change of applyView(changes, view)) if (isWanted(change)) yield change;
     };
   }
 
   private page(replica: Replica, options: CommitLogOptions): LogResult {
-    const { patch, stat, graph } = this.flags;
+    const { graph } = this.flags;
+    const { patch, list } = this.#view;
+    const style = this.context.json ? PLAIN_STYLE : styleFor(this.context);
     const log = new CommitLog(replica, options);
     const [items, rows]: [LogItem[], GraphRow[]] = [[], []];
     for (const entry of log.entries()) {
       if (entry === null) continue;
       const { commit } = entry;
       items.push({
-        ...logItemOf(replica, entry, styleFor(this.context)),
+        ...logItemOf(replica, entry, style),
         ...(graph && !('at' in commit) && { deps: depsOf(replica, commit).map(showId) }),
-        ...(stat && { stat: countChangedLines(log.changesOf(entry)) }),
+        ...(list !== null && { stat: countChangedLines(log.changesOf(entry)) }),
         ...(patch && {
           files: Array.from(log.changesOf(entry), ({ diff }) => fileDiffResult(diff)),
         }),
       });
       if (graph && !this.context.json) rows.push(graphRow(replica, commit));
     }
+    this.#hidden = log.hidden;
     const total = this.isSearch ? items.length : log.total;
     return { items, next: log.next, total, ...(rows.length > 0 && { graph: drawGraphRows(rows) }) };
   }
 
   private *renderInSteps(
     replica: Replica,
-    options: CommitLogOptions,
+    log: CommitLog,
+    gaps: PatchGaps,
     out: TextOutput,
   ): Generator<void> {
-    const { patch, stat, oneline, exact } = this.flags;
-    const isLong = (patch || stat) && !oneline;
-    const log = new CommitLog(replica, options);
+    const view = this.#view;
+    const isLong = (view.patch || view.list !== null) && !this.flags.oneline;
     let isEmpty = true;
     for (const entry of log.entries()) {
       if (entry !== null) {
         const item = logItemOf(replica, entry, out.style);
-        if (isLong && !isEmpty) out.line();
+        if (isLong && !isEmpty && this.#printer === null) out.line();
         isEmpty = false;
-        out.table([logLineCells(item, out.style)]);
-        const body = isLong ? item.msg?.split('\n').slice(1) : [];
-        for (const line of body ?? []) if (line.trim() !== '') out.line`    ${line.trimEnd()}`;
-        if (stat) renderLineCounts(countChangedLines(log.changesOf(entry)), out);
-        for (const change of patch ? log.changesOf(entry) : []) {
-          renderFileChange(change, { isTty: this.context.stdout.isTty, exact }, out);
+        this.renderHeading(item, isLong, out);
+        if (view.list !== null)
+          renderChanges({ stat: countChangedLines(log.changesOf(entry)) }, view, out);
+        for (const change of view.patch ? log.changesOf(entry) : []) {
+          renderFileChange(change, view, out);
+          gaps.note(change);
           yield;
         }
       }
       yield;
     }
+    this.#hidden = log.hidden;
+    if (!this.hasRemarks) return;
     if (isEmpty) out.line('no commits');
-    if (log.next !== null)
+    if (out.style.isPlain) this.renderLeftOut(log.next, out);
+    else if (log.next !== null)
       out.line(out.style.dim(`older commits: --after ${log.next}, or -n 0 for all`));
   }
 
+  private renderHeading(item: LogItem, isLong: boolean, out: TextOutput): void {
+    if (this.#printer !== null) return out.raw(this.#printer(item, out.style));
+    const rowOf = (shown: LogItem) => logRows([shown], out.style, { showTime: this.#showTime });
+    const [subject = '', ...body] = (isLong ? item.msg?.split('\n') : undefined) ?? [];
+    const text = rowOf(item)[0]?.at(-1);
+    // A subject that doesn't fit its line goes below it.
+    const isCut =
+      out.style.isPlain &&
+      item.run === undefined &&
+      typeof text === 'string' &&
+      !text.includes(subject);
+    out.table(rowOf(isCut ? { ...item, msg: null } : item));
+    for (const line of isCut ? [subject, ...body] : body)
+      if (line.trim() !== '') out.prose`    ${line.trimEnd()}`;
+  }
+
+  /** A script that uses Git's spellings expects a line for each commit, and no other. */
+  private get hasRemarks(): boolean {
+    const { format, 'max-count': maxCount } = this.flags;
+    const isGitLike = maxCount !== undefined || this.#isRange;
+    return format === undefined && (this.context.stdout.isTty || !isGitLike);
+  }
+
   protected render({ items, total, next, graph }: LogResult, out: TextOutput): void {
-    out.table(
-      items.map((item, index) => [
-        ...(graph === undefined ? [] : [graph[index] ?? '']),
-        ...logLineCells(item, out.style),
-      ]),
-    );
+    const printer = this.#printer;
+    if (printer === null) out.table(logRows(items, out.style, { graph, showTime: this.#showTime }));
+    else
+      for (const [at, item] of items.entries())
+        out.raw(`${graph?.[at] ?? ''} ${printer(item, out.style)}`);
+    if (!this.hasRemarks) return;
     if (items.length === 0) out.line('no commits');
+    if (out.style.isPlain) return this.renderLeftOut(next, out);
     const shown = items.reduce((sum, { run }) => sum + (run?.commits ?? 1), 0);
     renderNextPageHint({ items, total, next }, out, shown);
+  }
+
+  /** Says nothing if the user has asked for a number of commits. */
+  private renderLeftOut(next: string | null, out: TextOutput): void {
+    const { dim } = out.style;
+    if ((this.flags['max-count'] ?? this.flags.limit ?? 0) > 0) return;
+    if (next !== null) out.line(dim('There are older commits. For all, add -n 0'));
+    const hidden = countWithNoun(
+      this.#hidden,
+      'change of devices and rights is',
+      'changes of devices and rights are',
+    );
+    if (this.#hidden > 0) out.line(dim(`${hidden} hidden: wn log --all`));
   }
 }
 

@@ -1,26 +1,44 @@
 /** Shows a file, a folder or a commit. */
-import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { Args, Flags, WnError, type TextOutput } from '../cli/command.js';
 import { forbidRepeating } from '../app/workspace/repeatAction.js';
 import { styleFor } from '../cli/output.js';
-import { deviceNameOrShortKey } from '../app/results/authorship.js';
-import { countWithNoun } from '../app/results/counted.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { findStrongCommitById, tagPlaceNamed } from '../app/results/revision.js';
+import { tagPlaceNamed, type Revision } from '../app/results/revision.js';
 import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
 import type { NodeId } from '../core/model/ids.js';
-import { commitByPrefix, isIdPrefix, nodeByPrefix, type CommitRef } from '../repo/history/api.js';
+import { isIdPrefix, nodeByPrefix } from '../repo/history/api.js';
 import { stateAtMoment, type FoldedState } from '../repo/past/api.js';
 import { forEachPiece } from '../core/progress.js';
 import { renderNode, type RenderedFile } from '../tree/text/renderFile.js';
 import type { Schema } from '../tree/fields/schema.js';
 import { taskNamedOrNull } from '../app/tasks/findTasks.js';
-import { renderFields } from '../cli/render/fields.js';
-import { changeFlags, renderCommit } from '../cli/render/changes.js';
-import { shownCommit, type ShownCommit } from '../app/history/shownCommit.js';
-import type { TimelineCommit } from '../app/results/timeline.js';
+import { renderWorknode } from '../cli/render/worknode.js';
+import { renderChanges, renderCommit } from '../cli/render/changes.js';
+import { applyView, type ChangeView } from '../cli/render/changeView.js';
+import { commitPrinter, type CommitPrinter } from '../cli/render/commitFormat.js';
+import { PatchGaps } from '../cli/render/gitPatch.js';
+import { changeFlags, formatFlags, HistoryCommand } from '../cli/options/historyCommand.js';
+import {
+  isSelected,
+  readRevisionWord,
+  selectPaths,
+  sortHistoryWords,
+} from '../cli/options/historyWords.js';
+import { CommitLog, type CommitLogOptions } from '../app/history/commitLog.js';
+import { wasEverPath, type PathSelection, type TimelineCommit } from '../app/results/timeline.js';
+import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { fileContentOf } from '../tree/text/readFile.js';
+import { withFinalNewline } from '../crdt/diff/lines.js';
+import { showInPager } from '../cli/pager.js';
+import { escapeTerminalMultiline } from '../core/text/escapeTerminal.js';
+import {
+  shownCommit,
+  type ShownCommit,
+  type ShownCommitOptions,
+} from '../app/history/shownCommit.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import type { BlobRef } from '../repo/blobs/api.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
@@ -31,17 +49,25 @@ import { pathFromTop } from '../app/runnerHost/reading.js';
 
 type ShowResult = WorknodeResult | ShownCommit | TagDetails;
 
-export default class Show extends WnCommand<typeof Show, ShowResult> {
+interface NamedVersion {
+  readonly revision: Revision;
+  /** The two parts of `REV:PATH`. */
+  readonly at: string;
+  readonly path: string;
+}
+
+export default class Show extends HistoryCommand<typeof Show, ShowResult> {
   static override readonly summary = 'Show a file, a folder or a commit';
-  static override readonly purpose = 'files';
   static override readonly description =
     'For a file, wn shows its fields, its text, who changed it last, and why a task isn’t ready. For a folder, it shows ' +
     'the fields of its README.md. For a commit, it shows the changed lines and fields, like wn log -p. ' +
     'An autosave includes the earlier saves of its run, except with --each or --json.\n\n' +
-    'If WHAT is no path, wn takes it for a tag, for the beginning of an id, or for a revision such as @~1. REV:PATH is short for PATH --at REV.';
+    'If WHAT is no path, wn takes it for a tag, for the beginning of an id, or for a revision such as HEAD~1. REV:PATH prints the file as it was, byte for byte if the output is a file or a pipe.';
   static override readonly args = {
     what: Args.string({
-      description: 'A path, or the id of a commit or a file. Default: the workspace.',
+      multiple: true,
+      description:
+        'A path, REV:PATH, the id of a file, or a revision and then paths. Default: the last commit at a terminal, else the workspace.',
     }),
   };
   static override readonly flags = {
@@ -51,6 +77,7 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
         'Print the exact bytes of the file and nothing else. Pulls an old version of a large file if it isn’t here.',
     }),
     ...changeFlags,
+    ...formatFlags,
     each: Flags.boolean({ description: 'Only this autosave, or this part of a large change.' }),
     strong: Flags.boolean({
       exclusive: ['at'],
@@ -73,48 +100,70 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
   static override readonly examples = [
     'wn show tasks/7.md',
     'wn show backup.md --at "2h ago"',
-    'wn show photo.jpg --at @~3 --raw > old.jpg',
+    'wn show HEAD~3:photo.jpg > old.jpg',
+    'wn show HEAD --name-only',
     'wn show @~1 --json',
     'wn show count.md --ticket env:WN_TICKET --get fields.build',
   ];
   static override readonly result =
     '{id, path, type, declared, fields, body, by, byName, hlc, time, created, notReady?: [text], abandoned?} or {commit, device, deviceName, seq, hlc, time, msg, ops: [{op, path, …}], level, valid, files?: as in wn diff, stat?: as in wn log, adopted?}; for a tag, as in wn tag --show';
-  static override readonly paged = true;
+
+  #view!: ChangeView;
+  /** Null for wn's own heading of a commit. */
+  #printer: CommitPrinter | null = null;
 
   protected async execute(): Promise<ShowResult | undefined> {
+    if ((this.args.what?.length ?? 0) > 1 && (this.flags.ticket ?? this.flags.at) !== undefined)
+      throw tooManyWords();
     if (this.flags.ticket !== undefined) return this.showWithoutCopy();
+    this.#view = await this.changeView(true);
+    const format = this.flags.format ?? (this.flags.oneline ? '%C(yellow)%h%Creset %s' : undefined);
+    this.#printer = commitPrinter({ ...this.flags, format }, this.context.clock.wallMs());
     const repository = await this.repository();
     const { replica, work } = repository;
     if (this.flags.strong) {
       await new ConsensusClient(this.context, repository).refresh(this.flags.timeout);
     }
-    this.splitRevisionAndPath(repository);
+    const version = await this.versionNamed(repository);
+    if (version !== null && this.args.what?.length === 1)
+      return this.showVersion(repository, version);
     const folded = await this.foldedAt(repository);
     const schema = schemaOrEmpty(work);
-    const { what } = this.args;
+    const [what, ...more] = this.args.what ?? [];
     const node = what === undefined ? replica.root : nodeAtPath(repository, folded, what);
+    if (more.length > 0) return this.showPathsOfCommit(repository, what ?? '', more);
     if (this.flags.raw) return this.writeFile(folded, node);
     if (node !== null && this.flags.receipt) return this.withReceipt(repository, node, schema);
+    const last = node !== null && (await this.lastCommitIfMeant(repository));
+    if (last) return this.showCommit(repository, last.commit, last.paths);
     if (node !== null) return worknodeResult(replica, folded, node, schema);
-    const tag = what === undefined ? null : tagPlaceNamed(replica, what);
+    return this.showOther(repository, folded, what ?? '');
+  }
+
+  /** Shows a tag, a commit, or a worknode that has no such path. */
+  private async showOther(
+    repository: Repository,
+    folded: FoldedState,
+    what: string,
+  ): Promise<ShowResult> {
+    const { replica, work } = repository;
+    const tag = this.hasCommitFlags ? null : tagPlaceNamed(replica, what);
     if (tag !== null) {
       await repository.flush();
       return replica.progress.interruptible(() => tagDetails(replica, tag.name));
     }
-    const commit = what === undefined ? null : await this.commitNamed(repository, what);
+    const commit = await this.commitNamed(repository, what);
     if (commit !== null) return this.showCommit(repository, commit);
-    const strong = what === undefined ? null : findStrongCommitById(replica, what);
-    if (strong !== null) return this.showCommit(repository, strong);
-    const hidden = what === undefined ? null : await this.otherNode(repository, what);
-    if (hidden !== null) return worknodeResult(replica, folded, hidden, schema);
-    throw new WnError('not_found', `nothing at ${what ?? ''}, and no id here begins with it`, {
+    const hidden = await this.otherNode(repository, what, this.flags.at === undefined);
+    if (hidden !== null) return worknodeResult(replica, folded, hidden, schemaOrEmpty(work));
+    throw new WnError('not_found', `nothing at ${what}, and no id here begins with it`, {
       hint: 'see wn list and wn log; a new file is known once it is committed',
     });
   }
 
   private showWithoutCopy(): Promise<WorknodeResult | undefined> {
     const { context, flags } = this;
-    const path = pathFromTop(this.args.what ?? '.');
+    const path = pathFromTop(this.what ?? '.');
     if (flags.raw) this.checkMayPrintBytes();
     return withTicket(context, flags, ['at', 'receipt'], async ({ access, token }) => {
       // A command under a claim must see what the earlier holders have handed in.
@@ -132,37 +181,139 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     throw new WnError('usage', why, { hint: 'send them into a file: wn show PATH --raw > FILE' });
   }
 
-  /** Reads Git's `REV:PATH` as `PATH --at REV`, unless a file or a task has that name. */
-  private splitRevisionAndPath(repository: Repository): void {
-    const { what = '' } = this.args;
-    const [, at, base = '', path] = /^(([^:~^]+)(?:[~^]\d*)*):(.+)$/.exec(what) ?? [];
-    if (at === undefined || this.flags.at !== undefined || this.flags.receipt) return;
-    if (!/^(?:@|HEAD|[0-9a-z]{4,})$/.test(base) && !tagPlaceNamed(repository.replica, base)) return;
+  private get what(): string | undefined {
+    return this.args.what?.[0];
+  }
+
+  /** True if a flag of Git's says how to print a commit. */
+  private get hasCommitFlags(): boolean {
+    const { list, patch } = this.#view;
+    const isStatForScript = list === 'stat' && (this.context.json || this.what !== undefined);
+    return this.#printer !== null || this.flags.patch || (!patch && !isStatForScript);
+  }
+
+  /** Git shows the last commit if the line names none. Scripts rely on getting the workspace or the file. */
+  private async lastCommitIfMeant(repository: Repository): Promise<{
+    readonly commit: TimelineCommit;
+    readonly paths: PathSelection | undefined;
+  } | null> {
+    const { json, stdout } = this.context;
+    const { what } = this;
+    const isBare = what === undefined && !json && !this.flags.strong;
+    if (this.flags.at !== undefined) return null;
+    if (!this.hasCommitFlags && !(isBare && stdout.isTty)) {
+      if (isBare) await this.notice('this is the workspace; for the last commit: wn show HEAD');
+      return null;
+    }
+    await repository.flush();
+    const paths = what === undefined ? undefined : [repository.printedPath(what)];
+    const commit = newestListed(repository, { path: paths });
+    return commit && { commit, paths };
+  }
+
+  /** Reads Git's `REV:PATH`, unless a file or a task has that name. */
+  private async versionNamed(repository: Repository): Promise<NamedVersion | null> {
+    const { what = '' } = this;
+    const [, at, path] = /^((?:[^:{]|\{[^}]*\})*):(.*)$/s.exec(what) ?? [];
+    if (at === undefined || this.flags.at !== undefined || this.flags.receipt) return null;
     if (nodeAtPath(repository, repository.replica, what) ?? taskNamedOrNull(repository, what))
-      return;
-    this.args = { what: path };
-    this.flags = { ...this.flags, at };
+      return null;
+    const revision = await this.revisionNamed(repository, at || 'HEAD');
+    return revision && { revision, at: at || 'HEAD', path: path || '.' };
+  }
+
+  /** A path starts at the current folder. If nothing is there, it starts at the top, as in Git. */
+  private async showVersion(
+    repository: Repository,
+    { revision, at, path }: NamedVersion,
+  ): Promise<ShowResult | undefined> {
+    const { replica, work } = repository;
+    const { json, stdout } = this.context;
+    const state = await stateAtMoment(replica, revision);
+    const [here, fromTop] = [nodeAtPath(repository, state, path), state.view.entry(path)?.node];
+    const node = here ?? fromTop ?? (await this.otherNode(repository, path, false));
+    if (node === null) {
+      throw new WnError('not_found', `nothing was at ${path} in ${at}`, {
+        hint: `to see what was there: wn list --at ${shellQuoteIfNeeded(at)}`,
+      });
+    }
+    if (fromTop !== undefined && fromTop !== node) {
+      const other = shellQuoteIfNeeded(`${at}:${repository.pathFromCurrentFolder(path)}`);
+      await this.notice(
+        `this is ${state.view.pathOf(node)}; for the one at the top: wn show ${other}`,
+      );
+    }
+    if (this.flags.raw) return this.writeFile(state, node);
+    if (json || state.view.typeOf(node) === 'folder')
+      return worknodeResult(replica, state, node, schemaOrEmpty(work));
+    if (!stdout.isTty) return this.writeFile(state, node);
+    const text = fileContentOf(state, node, state.view.pathOf(node) ?? path)?.text;
+    if (text == null) {
+      await this.notice(`to get this file: wn show ${shellQuoteIfNeeded(`${at}:${path}`)} > FILE`);
+      return worknodeResult(replica, state, node, schemaOrEmpty(work));
+    }
+    await showInPager(this.context, escapeTerminalMultiline(withFinalNewline(text)));
+    return undefined;
+  }
+
+  private async showPathsOfCommit(
+    repository: Repository,
+    what: string,
+    words: readonly string[],
+  ): Promise<ShownCommit> {
+    const { context, argv } = this;
+    const commit = await this.commitNamed(repository, what);
+    const wasPath = (path: string): boolean => wasEverPath(repository.replica, path);
+    const { revisions, paths } = await sortHistoryWords(
+      context,
+      repository,
+      { argv, words },
+      wasPath,
+    );
+    if (commit !== null && revisions.length === 0 && !this.flags.raw)
+      return this.showCommit(repository, commit, selectPaths(repository, paths, wasPath));
+    throw tooManyWords();
   }
 
   /** Finds a file or folder by its id, even if it is deleted, or else a task by its present name. */
-  private async otherNode(repository: Repository, word: string): Promise<NodeId | null> {
+  private async otherNode(
+    repository: Repository,
+    word: string,
+    isPresent: boolean,
+  ): Promise<NodeId | null> {
     await repository.flush();
     const byId = isIdPrefix(word) ? nodeByPrefix(repository.replica.history, word) : null;
-    if (byId !== null || this.flags.at !== undefined) return byId;
+    if (byId !== null || !isPresent) return byId;
     return taskNamedOrNull(repository, word)?.node ?? null;
   }
 
-  private async showCommit(repository: Repository, commit: TimelineCommit): Promise<ShownCommit> {
+  private async showCommit(
+    repository: Repository,
+    commit: TimelineCommit,
+    paths?: PathSelection,
+  ): Promise<ShownCommit> {
     await repository.flush();
     const { replica } = repository;
-    const { each, stat } = this.flags;
-    const options = {
+    const view = this.#view;
+    const { when, path } = styleFor(this.context);
+    const options: ShownCommitOptions = {
       isForText: !this.context.json && !this.context.inBatch,
-      each,
-      stat,
-      time: styleFor(this.context).time,
+      each: this.flags.each,
+      countsLines: view.list !== null,
+      showsLines: view.patch,
+      *pick(changes) {
+        for (const change of applyView(changes, view)) {
+          const { path: to, from = to } = change.diff;
+          if (isSelected(paths, to) || isSelected(paths, from)) yield change;
+        }
+      },
+      shows: { time: when, path },
     };
-    return replica.progress.interruptible(() => shownCommit(replica, commit, options));
+    const shown = await replica.progress.interruptible(() => shownCommit(replica, commit, options));
+    const gaps = new PatchGaps(view);
+    for (const change of shown.changes ?? []) gaps.note(change);
+    await this.notices(gaps.warnings());
+    return shown;
   }
 
   /** Writes in chunks, because the file can be of any size. */
@@ -172,15 +323,12 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     const path = node === null ? null : folded.view.pathOf(node);
     const blob = node === null ? null : folded.view.blobOf(node);
     const shown = node === null || path === null ? null : renderNode(folded, node, path);
+    if (shown?.type === 'symlink') return void (await stdout.write(shown.target));
     const file = shown?.type === 'file' ? shown : blob && (await this.fetched(blob));
     if (file === null) {
-      throw new WnError(
-        'not_found',
-        `not a file, or not all of it is here: ${this.args.what ?? '.'}`,
-        {
-          hint: 'wn show tells what is there; wn sync fetches what is missing',
-        },
-      );
+      throw new WnError('not_found', `not a file, or not all of it is here: ${this.what ?? '.'}`, {
+        hint: 'wn show tells what is there; wn sync fetches what is missing',
+      });
     }
     const { replica } = await this.repository();
     await forEachPiece(replica.progress, 'writing', file, (piece) => {
@@ -220,64 +368,52 @@ export default class Show extends WnCommand<typeof Show, ShowResult> {
     );
   }
 
-  private async commitNamed({ replica }: Repository, word: string): Promise<CommitRef | null> {
-    if (/^(?:@|HEAD$|\w[\w.+/@{}-]*[~^][\d~^]*$)/.test(word))
-      return (await revisionArgument(this.context, replica, word)).commit;
-    return isIdPrefix(word) ? commitByPrefix(replica.history, word) : null;
+  /** Null if the word is no revision. */
+  private async revisionNamed(repository: Repository, word: string): Promise<Revision | null> {
+    const found = await readRevisionWord(this.context, repository, word);
+    if (found instanceof WnError) throw found;
+    if (found?.from === undefined) return found?.to ?? null;
+    throw new WnError('usage', `${word} is a range, and wn show takes one commit`, {
+      hint: `for the changes of each: wn log -p ${shellQuoteIfNeeded(word)}`,
+    });
+  }
+
+  private async commitNamed(repository: Repository, word: string): Promise<TimelineCommit | null> {
+    // A task may be called `main` or `today`.
+    const revision = await this.revisionNamed(repository, word);
+    if (revision === null || (/^[a-z]+$/.test(word) && taskNamedOrNull(repository, word) !== null))
+      return null;
+    return revision.strong ?? revision.commit ?? newestListed(repository, { until: revision });
   }
 
   protected render(result: ShowResult, out: TextOutput): void {
     if ('moves' in result) renderTagDetails(result, out);
-    else if ('commit' in result)
-      renderCommit(result, { isTty: this.context.stdout.isTty, exact: this.flags.exact }, out);
-    else renderWorknode(result, out);
+    else if (!('commit' in result)) renderWorknode(result, out);
+    else if (this.#printer === null) renderCommit(result, this.#view, out);
+    else {
+      out.raw(this.#printer(result, out.style));
+      renderChanges(result, this.#view, out);
+    }
   }
+}
+
+function tooManyWords(): WnError {
+  return new WnError('usage', 'wn show takes one file, or one commit and paths', {
+    hint: 'run it once for each; for the changes of several commits: wn log -p',
+  });
+}
+
+/** The first commit that `wn log` lists at a terminal. */
+function newestListed(
+  { replica }: Repository,
+  scope: Pick<CommitLogOptions, 'path' | 'until'>,
+): TimelineCommit | null {
+  const log = new CommitLog(replica, { ...scope, limit: 1, ignoresCase: false, hidesRights: true });
+  for (const entry of log.entries()) if (entry !== null) return entry.commit;
+  return null;
 }
 
 function nodeAtPath(repository: Repository, { view }: FoldedState, what: string): NodeId | null {
   const path = repository.printedPath(what);
   return path === '' ? view.root : (view.entry(path)?.node ?? null);
-}
-
-function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
-  const { style } = out;
-  if (shown.receipt !== undefined) {
-    out.block(shown.receipt);
-    return;
-  }
-  const kind = [shown.declared, shown.type === 'file' ? null : shown.type].filter(
-    (part) => part !== null,
-  );
-  const place = shown.path === '' ? '(the workspace)' : shown.path;
-  const notes = [
-    ...kind,
-    ...(shown.children === undefined ? [] : [countWithNoun(shown.children, 'entry', 'entries')]),
-    ...(shown.deleted === true ? ['deleted'] : []),
-    ...(shown.conflict === true ? ['has conflicts: wn conflicts'] : []),
-  ];
-  out.line`${style.bold(place)}${notes.length === 0 ? '' : style.dim(`  ${notes.join(', ')}`)}`;
-  renderFields(shown.fields, out);
-  if (shown.claim !== undefined) {
-    const { owner, ownerName, token, until } = shown.claim;
-    out.line`claimed by ${deviceNameOrShortKey(owner, ownerName)}, token ${token}, until ${style.time(until)}`;
-  }
-  for (const reason of shown.notReady ?? []) out.line`not ready: ${reason}`;
-  if (shown.abandoned === true) out.line('abandoned: its claim ran out, so others may take it');
-  if (shown.owned !== undefined) {
-    out.line`${style.dim(`strong: ${Object.keys(shown.owned).join(', ')}`)}`;
-  }
-  if (shown.byName !== undefined) {
-    const { by = '', byName, time = '', created } = shown;
-    const made =
-      created === null
-        ? ''
-        : `, made ${style.time(created.time)} by ${deviceNameOrShortKey(created.by, created.byName)}`;
-    out.line`${style.dim(`changed ${style.time(time)} by ${deviceNameOrShortKey(by, byName)}${made}`)}`;
-  }
-  if (shown.body !== null) {
-    out.line();
-    out.block(shown.body);
-  } else if (shown.size !== undefined) {
-    out.line`${countWithNoun(shown.size, 'byte')}${shown.missing === true ? ', not all of them here: wn pull --old-versions' : ''}, ${shown.hash ?? ''}`;
-  }
 }

@@ -80,6 +80,43 @@ describe('wn diff', function () {
     assert.ok(!fs.existsSync(join(copy, 'docs/old.txt')));
   });
 
+  for (const when of ['on disk', 'committed'])
+    it(`makes a patch with moved folders, modes and line ends, ${when}`, async function () {
+      if (spawnSync('git', ['--version']).status !== 0) skip(this, 'needs git');
+      needs(this, 'file modes');
+      const [copy, filter] = [join(desk.root, 'copy'), (path: string) => !path.endsWith('.wn')];
+      fs.cpSync(desk.folder, copy, { recursive: true, filter });
+      desk.rename('docs', 'my texts');
+      desk.write('my texts/a.txt', 'a\nb\nc\nd');
+      desk.write('notes.md', FILES['notes.md'].replaceAll('\n', '\r\n'));
+      desk.write('empty', '');
+      desk.write('bom.txt', '\ufeffmarked\n');
+      fs.chmodSync(join(desk.folder, 'data.lock'), 0o755);
+      if (when === 'committed') await desk.ok('commit', '-m', 'all');
+      const { text, notices } = await desk.run(
+        'diff',
+        ...(when === 'committed' ? ['HEAD^..'] : []),
+      );
+      assert.equal(notices, '');
+      execFileSync('git', ['apply', '--whitespace=nowarn'], { input: text, cwd: copy });
+      const contents = (top: string): unknown[] =>
+        (fs.readdirSync(top, { recursive: true }) as string[])
+          .filter((path) => !path.startsWith('.wn') && fs.statSync(join(top, path)).isFile())
+          .sort()
+          .map((path) => join(top, path))
+          .map((at) => [at.slice(top.length), fs.statSync(at).mode & 0o100, fs.readFileSync(at)]);
+      assert.deepEqual(contents(copy), contents(desk.folder));
+    });
+
+  it('warns of what a patch lacks', async () => {
+    desk.write('raw.bin', Uint8Array.of(0, 255));
+    desk.write('docs/a.txt', '\u001b[31m\n');
+    const notices = async (...argv: string[]) => (await desk.run('diff', ...argv)).notices;
+    assert.match(await notices(), /aren’t text.*: raw\.bin\n.*in docs\/a\.txt.*--exact\n$/);
+    assert.equal(await notices('docs', '--exact'), '');
+    assert.equal(await notices('--stat'), '');
+  });
+
   it('tells new, deleted and moved files', async () => {
     desk.write('docs/new.txt', 'new\n');
     desk.remove('docs/old.txt');

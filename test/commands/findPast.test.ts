@@ -26,7 +26,7 @@ describe('finding the past', function () {
     assert.deepEqual(await listed('--deleted'), ['food/a.md', 'food/b.md']);
     assert.deepEqual(await listed('--deleted', 'cake'), ['food/a.md']);
     assert.deepEqual(await listed('--at', 'HEAD^', 'food'), ['food/a.md', 'food/b.md']);
-    assert.equal((await desk.ok('show', 'HEAD~1:food/b.md')).body, 'soup\n');
+    assert.equal((await desk.ok('show', 'HEAD~1:food/b.md', '--json')).body, 'soup\n');
     await desk.ok('restore', '.', '--at', 'HEAD~1', '--to', '../old');
     assert.equal(desk.read('../old/food/b.md'), 'soup\n');
     await assert.rejects(desk.ok('restore', '.', '--to', '../old'));

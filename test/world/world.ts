@@ -107,7 +107,7 @@ export class SimMachine extends Machine {
     world.processes.push(process);
     const context = memoryContext({
       cwd,
-      env: { WN_HOME: home, HOME: home, CI: 'true', ...this.env, ...env },
+      env: { WN_HOME: home, HOME: home, CI: 'true', PAGER: 'cat', ...this.env, ...env },
       lockTimeoutMs: LOCK_TIMEOUT_MS,
       interactive: this.interactive,
       notify: async (title, text) => void this.notifications.push(`${title}: ${text}`),

@@ -4,6 +4,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { commitsInRange, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versions/commitDiffs.js';
+import type { FileComparison, FileDiff } from '../../tree/history/compare.js';
 import type { Versions } from '../../tree/versions/versions.js';
 import { opResults, opText, type OpResult } from '../results/operations.js';
 import type { TimelineCommit } from '../results/timeline.js';
@@ -53,15 +54,15 @@ export interface ChangedLineCounts {
 
 /** One item for each file, even if it has several diffs. */
 export function countChangedLines(
-  changes: Iterable<DiffWithVersions>,
+  changes: Iterable<FileComparison & { readonly node?: NodeId }>,
 ): readonly ChangedLineCounts[] {
-  const stats = new Map<NodeId, ChangedLineCounts>();
+  const stats = new Map<NodeId | FileDiff, ChangedLineCounts>();
   for (const { node, diff } of changes) {
     const { path, change, from, hunks, fields, binary } = diff;
-    const earlier = stats.get(node);
+    const earlier = stats.get(node ?? diff);
     const count = (sign: string): number =>
       hunks.flatMap(({ lines }) => lines.filter((line) => line.startsWith(sign))).length;
-    stats.set(node, {
+    stats.set(node ?? diff, {
       ...earlier,
       path,
       change: change === 'modified' ? (earlier?.change ?? change) : change,
@@ -86,7 +87,12 @@ const VERBS: Partial<Record<OpResult['op'], string>> = {
 };
 
 /** Stands in for a missing message, such as `added a.md, changed status of b.md`. */
-export function touchedText(replica: Replica, ref: CommitRef): string {
+export function touchedText(
+  replica: Replica,
+  ref: CommitRef,
+  showPath: (path: string) => string = (path) => path,
+  showOp: (op: OpResult) => string = opText,
+): string {
   const { history } = replica;
   const parts = history.record(ref)?.part === true ? [ref] : commitsOfChange(history, ref);
   const ops = parts
@@ -94,19 +100,22 @@ export function touchedText(replica: Replica, ref: CommitRef): string {
     .flatMap((part) => opResults(replica, history.commit(part)));
   const all = [...groupBy(ops, (op) => op['id']).values()].filter(([op]) => op?.path !== undefined);
   if (all.length === 0)
-    return [...new Set(ops.map(opText))].join(', ') || 'content that isn’t here';
+    return [...new Set(ops.map(showOp))].join(', ') || 'content that isn’t here';
   const files = all.filter(([op]) => op?.['type'] !== 'folder');
   const touched = files.length > 0 ? files : all;
-  const named = touched.slice(0, FILES_NAMED_MAX).map(fileText).join(', ');
+  const named = touched
+    .slice(0, FILES_NAMED_MAX)
+    .map((own) => fileText(own, showPath))
+    .join(', ');
   if (parts.length > PARTS_READ_MAX) return `${named}, …`;
   const more = touched.length - FILES_NAMED_MAX;
   return more > 0 ? `${named} and ${more} more` : named;
 }
 
-function fileText(ops: readonly OpResult[]): string {
+function fileText(ops: readonly OpResult[], showPath: (path: string) => string): string {
   const main = ops.find(({ op }) => op in VERBS);
-  if (main !== undefined) return `${VERBS[main.op]} ${main.path}`;
+  if (main !== undefined) return `${VERBS[main.op]} ${showPath(main.path ?? '')}`;
   const fields = [...new Set(ops.map((op) => op['field']))];
   const isOnlyFields = fields.every((name) => typeof name === 'string' && !name.startsWith('wn:'));
-  return `changed ${isOnlyFields ? `${fields.join(' and ')} of ` : ''}${ops[0]?.path}`;
+  return `changed ${isOnlyFields ? `${fields.join(' and ')} of ` : ''}${showPath(ops[0]?.path ?? '')}`;
 }

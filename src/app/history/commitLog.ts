@@ -1,5 +1,6 @@
 /** One page of `wn log`: the timeline, filtered by message and text, with what each commit changed. */
 import type { NodeId } from '../../core/model/ids.js';
+import type { Op } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
 import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { TextSearch, type TextMatch } from '../../tree/versions/textSearch.js';
@@ -16,8 +17,18 @@ import {
 } from '../results/timeline.js';
 
 export interface CommitLogOptions extends TimelineOptions {
-  /** Only commits whose message matches. */
-  readonly message?: RegExp | undefined;
+  /** Only commits whose message passes this test. */
+  readonly message?: ((message: string) => boolean) | undefined;
+  /** Picks from the changes of a commit. */
+  readonly pick?: (changes: Iterable<DiffWithVersions>) => Iterable<DiffWithVersions>;
+  /** Only commits of which `pick` leaves a change. */
+  readonly needsChange?: boolean;
+  /** Leaves out the commits that only change devices and rights, and counts them. */
+  readonly hidesRights?: boolean;
+  /** The number of matching commits that come before the page. */
+  readonly skip?: number | undefined;
+  /** Turns the page around, after its commits have been chosen. */
+  readonly isOldestFirst?: boolean;
   /** Only commits that added or removed this text. */
   readonly text?: string | undefined;
   readonly ignoresCase: boolean;
@@ -32,6 +43,8 @@ export interface CommitLogEntry {
 export class CommitLog {
   /** The cursor of the next page. Known once `entries` has ended. */
   next: string | null = null;
+  /** The number of commits that `hidesRights` has left out so far. */
+  hidden = 0;
   private readonly timeline: Timeline;
   private readonly only: ReadonlySet<NodeId> | null;
   private lazyVersions: Versions | undefined;
@@ -50,34 +63,55 @@ export class CommitLog {
     return this.timeline.total;
   }
 
-  /** Yields null for each commit that the search rejects, so that the caller can pause. */
-  *entries(): Generator<CommitLogEntry | null> {
-    const { limit, message, text, ignoresCase } = this.options;
+  /** Yields null for each commit that it has looked at without listing it, so that the caller can pause. */
+  *entries(): Generator<CommitLogEntry | null, void> {
+    if (this.options.isOldestFirst !== true) return yield* this.newestFirst();
+    const page: CommitLogEntry[] = [];
+    for (const entry of this.newestFirst()) {
+      if (entry !== null) page.push(entry);
+      yield null;
+    }
+    yield* page.reverse();
+  }
+
+  private *newestFirst(): Generator<CommitLogEntry | null, void> {
+    const { limit, text, ignoresCase, hidesRights, skip = 0 } = this.options;
     const search =
       text === undefined ? null : new TextSearch(this.versions, text, ignoresCase, this.only);
-    let count = 0;
+    let count = -skip;
     let last: TimelineCommit | undefined;
     for (const commit of this.timeline.commits) {
+      const isHidden = hidesRights === true && changesOnlyRights(this.replica, commit);
       // Doesn't look for one more match, which might take the rest of the history.
-      if (last !== undefined && count === limit) {
+      if (!isHidden && last !== undefined && count === limit) {
         this.next = cursorAfter(this.replica.history, last);
         return;
       }
-      const isWanted = message?.test(this.messageOf(commit) ?? '') ?? true;
-      const matches = isWanted ? search?.matchesIn(commit) : [];
-      if (matches?.length === 0) {
-        yield null;
-        continue;
-      }
-      [count, last] = [count + 1, commit];
-      yield { commit, ...(matches && { matches }) };
+      const entry = this.entryIfWanted(commit, search);
+      if (entry !== null && isHidden) this.hidden += 1;
+      const isListed = entry !== null && !isHidden && ++count > 0;
+      if (isListed) last = commit;
+      yield isListed ? entry : null;
     }
+  }
+
+  private entryIfWanted(commit: TimelineCommit, search: TextSearch | null): CommitLogEntry | null {
+    const { message, needsChange } = this.options;
+    if (message?.(this.messageOf(commit) ?? '') === false) return null;
+    const matches = search?.matchesIn(commit);
+    if (matches?.length === 0) return null;
+    const entry = { commit, ...(matches && { matches }) };
+    if (needsChange !== true) return entry;
+    const [change] = this.changesOf(entry);
+    return change === undefined ? null : entry;
   }
 
   /** Only those below the path, or in the files that the search has found. */
   changesOf({ commit, matches }: CommitLogEntry): Iterable<DiffWithVersions> {
+    const { pick, foldsRuns = false } = this.options;
     const only = matches === undefined ? this.only : new Set(matches.map(({ node }) => node));
-    return changesOf(this.versions, commit, { only, withParts: this.options.foldsRuns === true });
+    const changes = changesOf(this.versions, commit, { only, withParts: foldsRuns });
+    return pick?.(changes) ?? changes;
   }
 
   /** A plain list needn't load that code. */
@@ -89,4 +123,31 @@ export class CommitLog {
     const { replica } = this;
     return 'at' in commit ? strongCommitSummary(replica, commit).msg : messageOf(replica, commit);
   }
+}
+
+const RIGHTS_OPS: readonly Op['op'][] = [
+  'genesis',
+  'device',
+  'grant',
+  'revoke',
+  'seen',
+  'format',
+  'barrier',
+];
+
+export function hasRightsChangeAfter(replica: Replica, since: TimelineOptions['since']): boolean {
+  for (const commit of openTimeline(replica, { since }).commits)
+    if (changesOnlyRights(replica, commit)) return true;
+  return false;
+}
+
+/** False if this device can't read all of the commit. */
+function changesOnlyRights({ history, fold }: Replica, commit: TimelineCommit): boolean {
+  if ('at' in commit || commit.autosaves !== undefined) return false;
+  if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true) return false;
+  const groups = fold.groups.of(history.commit(commit));
+  return (
+    groups.some((group) => group?.ops.length !== 0) &&
+    groups.every((group) => group?.ops.every(({ op }) => RIGHTS_OPS.includes(op)) === true)
+  );
 }

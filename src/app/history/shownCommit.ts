@@ -3,7 +3,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { Versions } from '../../tree/versions/versions.js';
 import { quarantinedDiff, type QuarantinedDiff } from '../rights/quarantine.js';
-import { autosavesText, listedAutosaves } from '../results/autosaves.js';
+import { autosavesText, listedAutosaves, type TimesAndPaths } from '../results/autosaves.js';
 import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
 import { commitDetails, type CommitDetails } from '../results/commit.js';
 import { fileDiffResult } from '../results/fileDiff.js';
@@ -23,17 +23,19 @@ export interface ShownCommitOptions {
   readonly isForText: boolean;
   /** Leave out the earlier saves of a run and the earlier parts of a change, as `--json` does. */
   readonly each: boolean;
-  /** Count the lines instead of showing them. */
-  readonly stat: boolean;
-  /** Prints the time at which a run of autosaves began. */
-  readonly time?: (isoTime: string) => string;
+  readonly countsLines: boolean;
+  readonly showsLines: boolean;
+  /** Picks from the commit's changes. */
+  readonly pick: (changes: Iterable<DiffWithVersions>) => Iterable<DiffWithVersions>;
+  /** For the text about a run of autosaves. */
+  readonly shows: TimesAndPaths;
 }
 
 /** All commits made here must be flushed first. */
 export function shownCommit(
   replica: Replica,
   commit: TimelineCommit,
-  { isForText, each, stat, time }: ShownCommitOptions,
+  { isForText, each, countsLines, showsLines, pick, shows }: ShownCommitOptions,
 ): ShownCommit {
   const isStrong = 'at' in commit;
   const details = isStrong ? strongCommitDetails(replica, commit) : commitDetails(replica, commit);
@@ -42,10 +44,14 @@ export function shownCommit(
   const autosaves =
     withParts && !isStrong ? listedAutosaves(replica, commit, (seq) => seq <= commit.seq) : null;
   const isRun = autosaves !== null && autosaves.saves > 1;
-  const shown = isRun ? { ...details, run: autosavesText(replica, autosaves, time) } : details;
+  const shown = isRun ? { ...details, run: autosavesText(replica, autosaves, shows) } : details;
   const listed = isRun ? { ...commit, autosaves } : commit;
-  const changes = changesOf(new Versions(replica), listed, { only: null, withParts });
-  if (stat) return { ...shown, stat: countChangedLines(changes) };
-  if (isForText) return { ...shown, changes: [...changes] };
-  return { ...shown, files: Array.from(changes, ({ diff }) => fileDiffResult(diff)) };
+  const all = pick(changesOf(new Versions(replica), listed, { only: null, withParts }));
+  if (!showsLines) return countsLines ? { ...shown, stat: countChangedLines(all) } : shown;
+  const changes = [...all];
+  return {
+    ...shown,
+    ...(countsLines && { stat: countChangedLines(changes) }),
+    ...(isForText ? { changes } : { files: changes.map(({ diff }) => fileDiffResult(diff)) }),
+  };
 }

@@ -1,11 +1,37 @@
 /** Resolves the NAME of `--author`, so that it means the same in `wn log`, `wn undo` and `wn audit`. */
-import { WnError } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { frontierNow } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { memberBehind } from './memberNames.js';
 
 const NAMES_IN_HINT_MAX = 20;
+
+/**
+ * Like `devicesOfAuthor`. If nobody has exactly this name, it is a pattern, as in Git. That is only for
+ * reading the history: a command that changes something mustn't hit more people than the user named.
+ */
+export function devicesMatchingAuthor(replica: Replica, name: string): ReadonlySet<DeviceId> {
+  const exact = orNull(() => devicesOfAuthor(replica, name));
+  if (exact !== null) return exact;
+  let pattern: RegExp;
+  try {
+    pattern = new RegExp(name.replaceAll('\\|', '|'), 'i');
+  } catch {
+    return devicesOfAuthor(replica, name);
+  }
+  const matching = writers(replica).filter((device) =>
+    [replica.authority.deviceOf(device).name, memberBehind(replica, device)?.name].some(
+      (each) => each != null && pattern.test(each),
+    ),
+  );
+  return matching.length > 0 && name !== '' ? new Set(matching) : devicesOfAuthor(replica, name);
+}
+
+function writers({ history, strong }: Replica): readonly DeviceId[] {
+  const logs = [...frontierNow(history).keys()];
+  return [...logs.map((log) => history.log(log)?.dev ?? ''), ...strong.history.authors()];
+}
 
 /**
  * The devices that a name stands for. A member's name comes first, since a device can take any name.
@@ -17,7 +43,7 @@ export function devicesOfAuthor(
   name: string,
   among: 'writers' | 'all' = 'writers',
 ): ReadonlySet<DeviceId> {
-  const { history, authority, strong } = replica;
+  const { authority } = replica;
   const nameOf = (device: DeviceId): string =>
     authority.deviceOf(device).name ?? showDevice(device);
   const member = authority.roster.isStarted ? authority.roster.memberNamed(name) : null;
@@ -26,11 +52,7 @@ export function devicesOfAuthor(
       ? nameOf(device) === name ||
         (name.startsWith('did:key:') && showDevice(device).startsWith(name))
       : memberBehind(replica, device)?.number === member.number;
-  const devices = [
-    ...[...frontierNow(history).keys()].map((log) => history.log(log)?.dev ?? ''),
-    ...strong.history.authors(),
-    ...(among === 'all' ? authority.allDevices() : []),
-  ];
+  const devices = [...writers(replica), ...(among === 'all' ? authority.allDevices() : [])];
   const meant = new Set(devices.filter(isMeant));
   if (meant.size > 0 || member !== null) return meant;
   const shown = devices.map((device) => memberBehind(replica, device)?.name ?? nameOf(device));

@@ -6,7 +6,6 @@ import type { CommitRef } from '../../repo/history/api.js';
 import type { Autosave } from '../../repo/indexQueries.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { shortTime } from './authorship.js';
 import { countWithNoun } from './counted.js';
 
 /** The listed commits of a run. */
@@ -51,15 +50,21 @@ export function listedAutosaves(
   };
 }
 
+/** How a text shows ISO times, and paths of the workspace. */
+export interface TimesAndPaths {
+  readonly time: (isoTime: string) => string;
+  readonly path: (path: string) => string;
+}
+
 /** Such as `37 autosaves since 2026-03-01 14:02: notes.md, plan.md`. */
 export function autosavesText(
   { view }: Replica,
   { saves, sinceHlc, nodes }: ListedAutosaves,
-  time = shortTime,
+  { time, path }: TimesAndPaths,
 ): string {
   const since = time(showTime(sinceHlc));
   const what = saves > 1 ? `${countWithNoun(saves, 'autosave')} since ${since}` : 'autosave';
-  const paths = [...nodes].slice(0, PATHS_SHOWN_MAX).map((node) => lastKnownPath(view, node));
+  const paths = [...nodes].slice(0, PATHS_SHOWN_MAX).map((node) => path(lastKnownPath(view, node)));
   const more = nodes.size > paths.length ? ` and ${nodes.size - paths.length} more` : '';
   return paths.length === 0 ? what : `${what}: ${paths.join(', ')}${more}`;
 }

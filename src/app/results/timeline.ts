@@ -21,7 +21,6 @@ import type { Replica } from '../../repo/replica.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { StrongCommit, StrongCommitRef } from '../../repo/strong/api.js';
-import { devicesOfAuthor } from './authorNames.js';
 import { listedAutosaves, type FoldedCommit } from './autosaves.js';
 import { decodeCursor, encodeCursor, type Page } from './paging.js';
 import type { Revision } from './revision.js';
@@ -32,16 +31,19 @@ export interface CommitRanges {
   readonly strong: readonly number[];
 }
 
+/** Paths, with all that is below them, or a test that the last path of each file must pass. */
+export type PathSelection = readonly string[] | ((path: string) => boolean);
+
 export interface TimelineOptions {
   /** Only commits that touched this path or something below it. */
-  readonly path?: string | undefined;
+  readonly path?: string | PathSelection | undefined;
   /** Only commits after this revision. */
   readonly since?: Pick<Revision, 'frontier' | 'time' | 'strongIndex'> | undefined;
   /** Only commits that this revision includes. */
   readonly until?: Moment | undefined;
   readonly within?: CommitRanges | undefined;
-  /** Only commits of this device: its name or the beginning of its `did:key`. */
-  readonly author?: string | undefined;
+  /** Only commits of these devices. */
+  readonly authors?: ReadonlySet<DeviceId> | undefined;
   /** 0 for no limit. */
   readonly limit: number;
   readonly after?: string | undefined;
@@ -81,7 +83,7 @@ interface Candidate {
 
 /**
  * Returns one page of ordinary and strong commits, newest first. Throws `not_found` for an unknown
- * author or path, `usage` for a bad cursor.
+ * path, `usage` for a bad cursor.
  */
 export function timeline(replica: Replica, options: TimelineOptions): Page<TimelineCommit> {
   const { commits, total } = openTimeline(replica, options);
@@ -100,15 +102,14 @@ export interface Timeline {
 export function openTimeline(replica: Replica, options: Omit<TimelineOptions, 'limit'>): Timeline {
   const scope = scopeOf(replica, options);
   const after = options.after === undefined ? null : decodeCursor(options.after, isStamp);
-  const nodes = options.path === undefined ? null : nodesAt(replica, options.path);
+  const nodes = options.path === undefined ? null : selectedNodes(replica, options.path);
   const selection = nodes === null ? selectAll(replica, scope) : selectOn(replica, scope, nodes);
   return { commits: newestFirst(replica, scope, selection, after), total: selection.total, nodes };
 }
 
 function scopeOf(replica: Replica, options: Omit<TimelineOptions, 'limit'>): Scope {
   const { history } = replica;
-  const { since, until, within, foldsRuns = false } = options;
-  const authors = options.author === undefined ? null : devicesOfAuthor(replica, options.author);
+  const { since, until, within, authors, foldsRuns = false } = options;
   const isBy = (device: DeviceId): boolean => authors?.has(device) ?? true;
   const [now, start] = [new Map<LogId, number>(), new Map(since?.frontier)];
   for (const [log, seq] of until?.frontier ?? frontierNow(history)) {
@@ -282,6 +283,20 @@ function before(history: History, frontier: Frontier, at: Stamp): Frontier {
     if (last >= (history.log(log)?.firstSeq ?? 0)) older.set(log, last);
   }
   return older;
+}
+
+function selectedNodes(replica: Replica, selection: string | PathSelection): readonly NodeId[] {
+  const { index, view } = replica;
+  if (typeof selection !== 'function')
+    return [...new Set([selection].flat().flatMap((path) => nodesAt(replica, path)))];
+  return index
+    .nodes()
+    .filter((node) => view.typeOf(node) !== 'folder' && selection(lastKnownPath(view, node)));
+}
+
+/** Reads all worknodes if nothing is at the path now. */
+export function wasEverPath(replica: Replica, path: string): boolean {
+  return nodesUnder(replica, path).length > 0;
 }
 
 /** Throws `not_found` if the path never existed. */

@@ -81,7 +81,9 @@ export function quarantinedDiff(replica: Replica, ref: CommitRef): QuarantinedDi
   const before = stateWithVerdicts(replica, seen, standIns);
   const after = stateWithVerdicts(replica, [...seen, ...own], standIns);
   const touched = new Set([...nodeOpsInCommits(replica, own)].map(({ node }) => node));
-  const files = compareViews(before, after, touched, undefined).map(fileDiffResult);
+  const files = compareViews(before, after, touched, undefined).map(({ diff }) =>
+    fileDiffResult(diff),
+  );
   return { files, adopted: adopted.includes(change) };
 }
 

@@ -41,8 +41,6 @@ import { replacedRepositoryError, tryCatchUp } from '../../repo/openIndex.js';
 import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strong/api.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
-import { isTagName } from '../../core/text/tagName.js';
-import { findTag } from '../../repo/tags/api.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
@@ -179,21 +177,9 @@ export class Repository implements RepositorySession {
       const path = this.paths.get(argument);
       return path !== undefined && view.entry(path) === null && view.entry(argument) !== null;
     });
-    if (fromTop === undefined) return this.tagAdvice(argv);
+    if (fromTop === undefined) return null;
     const meant = this.pathFromCurrentFolder(fromTop);
     return `paths begin at the current folder, so write ${pathAsShellArgument(meant)}`;
-  }
-
-  /** For Git's habit of `wn diff v1`. */
-  private tagAdvice(argv: readonly string[]): string | null {
-    const isTag = (word: string): boolean =>
-      this.paths.has(word) &&
-      this.replica.view.entry(word) === null &&
-      isTagName(word) &&
-      findTag(this.replica, word) !== null;
-    const tag = argv.find(isTag);
-    if (tag === undefined) return null;
-    return `${tag} is a tag, which goes after a flag: wn diff --from ${tag}, wn log --until ${tag}, wn restore . --at ${tag}`;
   }
 
   /** Like `under`, but throws `not_found` if a path is neither in the workspace nor on disk. */

@@ -1,11 +1,12 @@
 /** Writes the change of a file as a patch for `git apply`, with renames, modes and line ends. */
+import { firstFew } from '../../app/results/counted.js';
 import { bufferOf } from '../../core/bytes.js';
 import { escapeTerminalMultiline } from '../../core/text/escapeTerminal.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { hunkHeader, unifiedDiffHunks } from '../../crdt/diff/diff.js';
-import type { ComparedFile } from '../../tree/history/compare.js';
-import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
+import type { ComparedFile, FileComparison } from '../../tree/history/compare.js';
 import type { TextOutput } from '../output.js';
+import type { ChangeView, PatchView } from './changeView.js';
 
 /**
  * Everything but the invisible characters of ordinary texts, which a patch needs: CR, form feed,
@@ -13,19 +14,50 @@ import type { TextOutput } from '../output.js';
  */
 const ESCAPABLE = /[^\r\f\ufeff\u061c\u200e\u200f\u2028\u2029]+/g;
 
-/** A pipe often ends at a terminal, so other control characters are escaped unless `isExact`. */
-export function renderGitPatch(change: DiffWithVersions, isExact: boolean, out: TextOutput): void {
+/** A pipe often ends at a terminal, so other control characters are escaped unless `exact`. */
+export function renderGitPatch(change: FileComparison, view: PatchView, out: TextOutput): void {
   if (change.diff.binary !== undefined) return;
-  const patch = patchLines(change).join('\n');
-  const shown = isExact ? patch : patch.replace(ESCAPABLE, escapeTerminalMultiline);
+  const patch = patchLines(change, view).join('\n');
+  const shown = view.exact ? patch : escaped(patch);
   if (shown !== patch) out.line('control characters are escaped; to apply this patch, add --exact');
   if (shown !== '') out.raw(`${shown}\n`);
 }
 
-function patchLines({ diff, before, after }: DiffWithVersions): readonly string[] {
+function escaped(text: string): string {
+  return text.replace(ESCAPABLE, escapeTerminalMultiline);
+}
+
+/** Collects what a patch lacks. `git apply` skips the remarks in the patch, and reports a success. */
+export class PatchGaps {
+  private readonly binary = new Set<string>();
+  private readonly escaped = new Set<string>();
+
+  constructor(private readonly view: ChangeView) {}
+
+  note(change: FileComparison): void {
+    const { view } = this;
+    if (!view.patch || view.isTty) return;
+    const { diff, before, after } = change;
+    const hasEscapes = (text: string): boolean => escaped(text) !== text;
+    if (diff.binary !== undefined) this.binary.add(diff.path);
+    else if (view.exact || ![before, after].some((side) => hasEscapes(side?.file?.text ?? '')))
+      return;
+    else if (patchLines(change, view).some(hasEscapes)) this.escaped.add(diff.path);
+  }
+
+  *warnings(): Generator<string> {
+    if (this.binary.size > 0)
+      yield `the patch lacks files that aren’t text, so copy these yourself: ${firstFew([...this.binary])}`;
+    if (this.escaped.size > 0)
+      yield `the patch escapes control characters in ${firstFew([...this.escaped])}; for git apply, add --exact`;
+  }
+}
+
+function patchLines({ diff, before, after }: FileComparison, view: PatchView): readonly string[] {
+  if (after?.type === 'folder') return [];
   const [from, to] = [diff.from ?? diff.path, diff.path];
   const [a, b] = [quoted(`a/${from}`), quoted(`b/${to}`)];
-  const hunks = unifiedDiffHunks(textOnDisk(before), textOnDisk(after));
+  const hunks = unifiedDiffHunks(textOnDisk(before), textOnDisk(after), view.hunks);
   // The tab ends a name with spaces.
   const nameOf = (side: ComparedFile | null, name: string): string =>
     side === null ? '/dev/null' : name + (name.includes(' ') ? '\t' : '');
@@ -57,8 +89,8 @@ function modeLines(before: string | null, after: string | null): readonly string
 
 /** Quotes a name as Git does: with octal escapes for the bytes of special characters. */
 function quoted(name: string): string {
-  const escaped = name.replace(/["\\\p{Cc}\p{Cf}]/gu, (character) =>
+  const octal = name.replace(/["\\\p{Cc}\p{Cf}]/gu, (character) =>
     [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),
   );
-  return escaped === name ? name : `"${escaped}"`;
+  return octal === name ? name : `"${octal}"`;
 }

@@ -7,9 +7,10 @@ import type { CommitLogEntry } from '../../app/history/commitLog.js';
 import type { FileDiffResult } from '../../app/results/fileDiff.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
 import { strongCommitSummary, type StrongCommitSummary } from '../../app/results/strongCommit.js';
+import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { Replica } from '../../repo/replica.js';
 import type { TextMatch } from '../../tree/versions/textSearch.js';
-import type { OutputCell, Style } from '../output.js';
+import { StyledText, type OutputCell, type Style } from '../output.js';
 import { firstFew } from '../../app/results/counted.js';
 
 export type LogItem = (CommitSummary | StrongCommitSummary) & {
@@ -29,7 +30,7 @@ const MATCHES_NAMED_MAX = 3;
 export function logItemOf(
   replica: Replica,
   { commit, matches }: CommitLogEntry,
-  { time }: Style,
+  style: Style,
 ): LogItem {
   const found = matches && { matches: matches.map(({ path, change }) => ({ path, change })) };
   if ('at' in commit) return { ...strongCommitSummary(replica, commit), ...found };
@@ -38,17 +39,75 @@ export function logItemOf(
   if (autosaves !== undefined)
     return {
       ...item,
-      run: { commits: autosaves.commits, text: autosavesText(replica, autosaves, time) },
+      run: {
+        commits: autosaves.commits,
+        text: autosavesText(replica, autosaves, { time: style.when, path: style.path }),
+      },
     };
-  return subjectOf(item) === '' ? { ...item, summary: touchedText(replica, commit) } : item;
+  return subjectOf(item) === ''
+    ? { ...item, summary: touchedText(replica, commit, style.path, opTextFor(style)) }
+    : item;
 }
 
-export function logLineCells(item: LogItem, style: Style): readonly OutputCell[] {
-  const text = messageLine(item) + matchesText(item);
-  return [
-    ...commitCells(item, authorText(item), style),
-    item.valid ? text : style.red(`${text} (void)`),
-  ];
+/**
+ * The rows of a table, each after its part of the graph. On a plain screen, a message that doesn't fit
+ * the window is cut, but not the marks after it.
+ */
+export function logRows(
+  items: readonly LogItem[],
+  style: Style,
+  {
+    graph,
+    showTime = style.when,
+  }: {
+    readonly graph?: readonly string[] | undefined;
+    readonly showTime?: Style['when'] | undefined;
+  },
+): readonly (readonly OutputCell[])[] {
+  const starts = items.map((item, at) => [
+    ...(graph === undefined ? [] : [new StyledText(graph[at] ?? '', graph[at]?.length ?? 0)]),
+    ...commitCells(item, authorText(item), style, showTime),
+  ]);
+  const room = roomAfter(starts, style);
+  return items.map((item, at) => {
+    const strong =
+      item.level === 'strong' ? ` (strong${style.isPlain ? '' : ` ${item.index}`})` : '';
+    const marks = strong + matchesText(item, style) + (item.valid ? '' : ' (void)');
+    const message = cutToWidth(messageLine(item, style), Math.max(room - marks.length, room / 2));
+    const text = cutToWidth(message + marks, room);
+    return [...starts[at]!, item.valid ? text : style.red(text)];
+  });
+}
+
+/** In a narrower window, the last column still gets this many characters. */
+const LAST_COLUMN_MIN = 16;
+
+/** The width that these first columns of a table leave on a plain screen. Otherwise Infinity. */
+export function roomAfter(rows: readonly (readonly StyledText[])[], style: Style): number {
+  if (!style.isPlain) return Infinity;
+  const widths: number[] = [];
+  for (const row of rows)
+    for (const [at, { width }] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, width + 2);
+  return Math.max(
+    LAST_COLUMN_MIN,
+    widths.reduce((left, width) => left - width, style.columns),
+  );
+}
+
+/** Ends a longer text with `…`. */
+export function cutToWidth(text: string, width: number): string {
+  const characters = width === Infinity ? [] : [...escapeTerminal(text)];
+  if (characters.length <= Math.max(width, 0)) return text;
+  return `${characters.slice(0, Math.max(0, width - 1)).join('')}…`;
+}
+
+/** A plain screen speaks of rights, where scripts get the format's word for them. */
+export function opTextFor({ isPlain }: Style): (op: OpResult) => string {
+  const plain: Partial<Record<OpResult['op'], string>> = {
+    grant: 'gave a right',
+    revoke: 'ended a right',
+  };
+  return (op) => (isPlain ? plain[op.op] : undefined) ?? opText(op);
 }
 
 /** The columns with which every list of commits begins. */
@@ -56,37 +115,39 @@ export function commitCells(
   { commit, time }: Pick<LogItem, 'commit' | 'time'>,
   author: string,
   style: Style,
-): readonly OutputCell[] {
-  return [style.yellow(commit.slice(0, 10)), style.dim(style.time(time)), style.cyan(author)];
+  showTime = style.time,
+): readonly StyledText[] {
+  return [style.yellow(commit.slice(0, 10)), style.dim(showTime(time)), style.cyan(author)];
 }
 
 function subjectOf({ msg }: LogItem): string {
   return msg?.split('\n', 1)[0] ?? '';
 }
 
-function messageLine(item: LogItem): string {
-  if (item.level === 'strong') return strongText(item, subjectOf(item));
+function messageLine(item: LogItem, style: Style): string {
+  if (item.level === 'strong') return subjectOf(item) || strongText(item, style);
   const { run, summary, part } = item;
   if (summary === undefined) return run?.text ?? subjectOf(item);
   return part === true ? `(${summary}, a part of the next)` : `(${summary})`;
 }
 
-function matchesText({ matches }: LogItem): string {
+function matchesText({ matches }: LogItem, style: Style): string {
   if (matches === undefined) return '';
   const named = matches.map(
-    ({ path, change }) => `${change === 'added' ? 'added to' : 'removed from'} ${path}`,
+    ({ path, change }) => `${change === 'added' ? 'added to' : 'removed from'} ${style.path(path)}`,
   );
   return `  [${firstFew(named, MATCHES_NAMED_MAX)}]`;
 }
 
-function strongText({ index, wrote, ops }: StrongCommitSummary, message: string): string {
+function strongText({ wrote, ops }: StrongCommitSummary, style: Style): string {
   const [write] = wrote;
   // A write under a token releases its field in the same entry. That is no second change.
   const releases = wrote.filter((one) => one.op === 'release' && wrote.some(isWriteTo(one)));
   const others = ops - releases.length - 1;
   const more = others > 0 ? `, and ${others} more` : '';
-  const what = write === undefined ? '' : `${write.path ?? ''} ${opText(write)}${more}`;
-  return `${message === '' ? what : message} (strong ${index})`;
+  return write === undefined
+    ? ''
+    : `${write.path ? style.path(write.path) : ''} ${opText(write)}${more}`;
 }
 
 function isWriteTo({ path, field }: OpResult): (other: OpResult) => boolean {

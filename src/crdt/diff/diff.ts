@@ -6,7 +6,7 @@
 import { Counts } from '../../core/counts.js';
 import { countCodePoints, toCodePoints } from './codepoints.js';
 import { widenToClusters } from './graphemes.js';
-import { diffByLine, linesOf, withFinalNewline, type LineDiff } from './lines.js';
+import { diffByLine, lineStarts, linesOf, withFinalNewline, type LineDiff } from './lines.js';
 import {
   editScript,
   newDiffBudget,
@@ -46,16 +46,44 @@ export interface Hunk {
   readonly lines: readonly string[];
 }
 
-export function unifiedDiffHunks(before: string, after: string): Hunk[] {
-  const diff = diffByLine(before, after);
+export interface HunkOptions {
+  /** The number of unchanged lines around each change. */
+  readonly context?: number | undefined;
+  /** Lines that differ only in this white space count as equal. */
+  readonly ignoredSpace?: keyof typeof WITHOUT_SPACE | undefined;
+}
+
+const WITHOUT_SPACE = {
+  all: (line: string) => line.replace(/\s+/g, ''),
+  amount: (line: string) => line.trimEnd().replace(/\s+/g, ' '),
+  trailing: (line: string) => line.trimEnd(),
+};
+
+export function unifiedDiffHunks(
+  before: string,
+  after: string,
+  { context = DIFF_CONTEXT_LINES, ignoredSpace }: HunkOptions = {},
+): Hunk[] {
+  const diff =
+    ignoredSpace === undefined
+      ? diffByLine(before, after)
+      : diffByChangedLine(before, after, WITHOUT_SPACE[ignoredSpace]);
   const groups: DiffEdit[][] = [];
   for (const edit of diff.edits) {
     const group = groups.at(-1);
-    const isNear = group && edit.aStart - group.at(-1)!.aEnd <= 2 * DIFF_CONTEXT_LINES;
+    const isNear = group && edit.aStart - group.at(-1)!.aEnd <= 2 * context;
     if (isNear === true) group.push(edit);
     else groups.push([edit]);
   }
-  return groups.map((edits) => hunkOf(before, after, diff, edits));
+  return groups.map((edits) => hunkOf(before, after, diff, edits, context));
+}
+
+/** Compares what `change` makes of each line. */
+function diffByChangedLine(a: string, b: string, change: (line: string) => string): LineDiff {
+  const changed = (text: string): string =>
+    Array.from(linesOf(text), (line) => `${change(line)}\n`).join('');
+  const { edits } = diffByLine(changed(a), changed(b));
+  return { edits, aStarts: lineStarts(a), bStarts: lineStarts(b) };
 }
 
 /** Such as `@@ -3,2 +3 @@`. */
@@ -71,10 +99,11 @@ function hunkOf(
   after: string,
   { aStarts, bStarts }: LineDiff,
   edits: readonly DiffEdit[],
+  context: number,
 ): Hunk {
   const [first, last] = [edits[0]!, edits.at(-1)!];
-  const lead = Math.min(DIFF_CONTEXT_LINES, first.aStart);
-  const trail = Math.min(DIFF_CONTEXT_LINES, aStarts.length - 1 - last.aEnd);
+  const lead = Math.min(context, first.aStart);
+  const trail = Math.min(context, aStarts.length - 1 - last.aEnd);
   const same = (from: number, to: number) => marked(' ', before, aStarts, from, to);
   let at = first.aStart - lead;
   const lines = edits.flatMap(({ aStart, aEnd, bStart, bEnd }) => {

@@ -6,7 +6,7 @@ import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { FoldedState } from '../../repo/past/api.js';
-import { compareFiles, type FileDiff, type ComparedFile } from './compare.js';
+import { compareFiles, type FileComparison, type ComparedFile } from './compare.js';
 import type { FieldOrUnset } from '../fields/field.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { fileContentOf, fileContentOfBytes, type FileContent } from '../text/readFile.js';
@@ -27,13 +27,13 @@ export function compareViews(
   after: FoldedState,
   touched: Iterable<NodeId>,
   under: Paths,
-): readonly FileDiff[] {
-  const diffs: FileDiff[] = [];
+): readonly FileComparison[] {
+  const diffs: FileComparison[] = [];
   for (const node of touched) {
     const diff = compareSides(comparedFileIn(before, node), comparedFileIn(after, node), under);
     if (diff !== null) diffs.push(diff);
   }
-  return diffs.sort(byPath);
+  return diffs.sort(byDiffPath);
 }
 
 /**
@@ -46,7 +46,7 @@ export async function compareViewWithDisk(
   before: FoldedState,
   touched: Iterable<NodeId>,
   under: Paths,
-): Promise<readonly FileDiff[]> {
+): Promise<readonly FileComparison[]> {
   const state = await work.treeState();
   const { changes } = await work.status(under);
   const onDisk = new Map<NodeId, string | null>();
@@ -59,7 +59,7 @@ export async function compareViewWithDisk(
   const { progress } = work.replica;
   const read = (path: string, was: ComparedFile | null, known?: TreeEntry) =>
     interruptiblyIfLarge(work, path, () => sideOnDisk(work, schema, path, was, known));
-  const diffs: (FileDiff | null)[] = [];
+  const diffs: (FileComparison | null)[] = [];
   await forEachInSteps(progress, 'comparing', fresh, async (path) => {
     diffs.push(compareSides(null, await read(path, null), under));
   });
@@ -72,7 +72,7 @@ export async function compareViewWithDisk(
     const is = path === null && !onDisk.has(node) ? comparedFileIn(work.replica, node) : now;
     diffs.push(compareSides(was, is, under));
   });
-  return diffs.filter((diff) => diff !== null).sort(byPath);
+  return diffs.filter((diff) => diff !== null).sort(byDiffPath);
 }
 
 /** Reports a folder only if it moved or its private bit changed; its files show all other changes. */
@@ -80,14 +80,19 @@ function compareSides(
   before: ComparedFile | null,
   after: ComparedFile | null,
   under: Paths,
-): FileDiff | null {
+): FileComparison | null {
   const inside = [before, after].some(
     (side) => side !== null && matchesPathFilter(side.path, under),
   );
   if (!inside) return null;
   const isFolder = (side: ComparedFile | null): boolean => side === null || side.type === 'folder';
   if (isFolder(before) && isFolder(after) && (before === null || after === null)) return null;
-  return compareFiles(before, after);
+  const diff = compareFiles(before, after);
+  return diff && { diff, before, after };
+}
+
+function byDiffPath(a: FileComparison, b: FileComparison): number {
+  return byPath(a.diff, b.diff);
 }
 
 /** A worknode as a view shows it. Null if it is hidden, or if another worknode represents it. */

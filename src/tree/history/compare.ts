@@ -46,6 +46,13 @@ export interface FileDiff {
   readonly binary?: BeforeAndAfter<BlobSummary>;
 }
 
+/** A diff with the two versions that it compares. A missing side is null. */
+export interface FileComparison {
+  readonly diff: FileDiff;
+  readonly before: ComparedFile | null;
+  readonly after: ComparedFile | null;
+}
+
 /** Null if nothing differs. A missing side is null. */
 export function compareFiles(
   before: ComparedFile | null,

@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { comparedFileIn } from '../history/changes.js';
-import { compareFiles, type ComparedFile, type FileDiff } from '../history/compare.js';
+import { compareFiles, type FileComparison } from '../history/compare.js';
 import type { AnyCommit, Versions } from './versions.js';
 
 /** Commits of one author on one file, with no change of anybody else between them. */
@@ -14,11 +14,8 @@ export interface FileStretch {
   readonly last: AnyCommit;
 }
 
-export interface DiffWithVersions {
+export interface DiffWithVersions extends FileComparison {
   readonly node: NodeId;
-  readonly diff: FileDiff;
-  readonly before: ComparedFile | null;
-  readonly after: ComparedFile | null;
 }
 
 /**

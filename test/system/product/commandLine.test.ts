@@ -74,7 +74,6 @@ describe('command line', () => {
       [['commit', '--amend'], /commit again/],
       [['fetch'], /wn pull/],
       [['reset', 'HEAD~3'], /wn undo --keep/],
-      [['diff', '--cached'], /no staging area/],
       [['statsu'], /wn status/],
     ] as const) {
       const { status, stdout, stderr } = await wn(line);
