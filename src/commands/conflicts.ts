@@ -304,6 +304,10 @@ function renderList(
       renderLateWork(item, item.late, argumentOf(item.path), out);
       continue;
     }
+    if (item.kind === 'replace') {
+      renderReplaced(item, argumentOf(item.path), out);
+      continue;
+    }
     const { path, kind, field, kept, mine, lost } = item;
     out.line`${style.bold(path)}  ${style.yellow(field ?? kind)}`;
     renderReason(item.reason, out);
@@ -334,6 +338,18 @@ function renderTypedOver(conflicts: readonly ConflictResult[], out: TextOutput):
     for (const { value, ...by } of lost) renderVersion('lost', valueText(value), by, false, out);
   }
   out.line`copy what you still need of the typed-over text; then tick it in ${CONFLICTS_FILE}, or delete that file`;
+}
+
+function renderReplaced({ path, lost }: ConflictResult, argument: string, out: TextOutput): void {
+  const { style } = out;
+  out.line`${style.bold(path)}  ${style.yellow('replace')}`;
+  out.line`  it may be another document now, and has an edit that was made on the old one`;
+  for (const { by, byName, time, commit } of lost) {
+    const show = commit === null ? '' : `: wn show ${commit.slice(0, 10)}`;
+    out.line`  edited by ${deviceNameOrShortKey(by, byName)} ${style.time(time)}${show}`;
+  }
+  out.line`  ${style.dim(`to keep the edit: wn conflicts ${argument} --resolve kept`)}`;
+  out.line`  ${style.dim(`to undo it: wn conflicts ${argument} --resolve lost`)}`;
 }
 
 function renderLateWork(

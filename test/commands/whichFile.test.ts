@@ -1,6 +1,6 @@
 /** Which file is which after changes on disk, shown by where another device's concurrent edit ends up. */
 import assert from 'node:assert/strict';
-import { workspaceOfTwo, type Machine } from './machine.js';
+import { workspaceOfTwo, type Json, type Machine } from './machine.js';
 
 const bill = (client: string, work: string): string =>
   `---\nclient: ${client}\nstatus: open\n---\n${work}\n`;
@@ -185,6 +185,81 @@ describe('a concurrent edit', () => {
       at: ['blue/db.yaml'],
       conflicts: ['delete blue/db.yaml', 'name blue/db.yaml'],
     });
+  });
+});
+
+describe('an edit of a document that another device replaces', () => {
+  const MONDAY = '---\ncook: ann\n---\n# Monday\n\nPea soup with ham.\n\nRoast pork.\n';
+  const TUESDAY = '---\ncook: ann\n---\n# Tuesday\n\nWalnut salad.\n\nPeanut curry.\n';
+  const withEdit = (text: string): string => text.replace('ann', 'ann\nnuts: none');
+  type Devices = { readonly desk: Machine; readonly lap: Machine };
+  const orders: Record<string, (devices: Devices) => Promise<unknown>> = {
+    'both are committed': ({ desk, lap }) => desk.ok('commit').then(() => lap.ok('commit')),
+    'the edit arrives first': async ({ desk, lap }) => {
+      await lap.run('sync', '-m', 'edit');
+      assert.equal(desk.read('menu.md'), TUESDAY);
+      await desk.ok('commit');
+    },
+    'the replacement arrives first': async ({ desk, lap }) => {
+      await desk.ok('commit');
+      await lap.run('sync');
+      assert.equal(lap.read('menu.md'), withEdit(MONDAY));
+      await lap.ok('commit');
+    },
+  };
+  for (const [name, commit] of Object.entries(orders)) {
+    for (const [answer, expected] of [
+      ['kept', withEdit(TUESDAY)],
+      ['mine', TUESDAY],
+    ] as const) {
+      it(`is listed if ${name}, until --resolve ${answer}`, async () => {
+        const { desk, lap, dispose } = await workspaceOfTwo({ 'menu.md': MONDAY });
+        const state = (machine: Machine): Promise<unknown> =>
+          machine
+            .ok('conflicts')
+            .then(({ items }) => [machine.read('menu.md'), items.map(({ kind }: Json) => kind)]);
+        try {
+          desk.write('menu.md', TUESDAY);
+          lap.write('menu.md', withEdit(MONDAY));
+          await commit({ desk, lap });
+          await lap.ok('sync');
+          for (const each of [desk, lap])
+            assert.deepEqual(await state(each), [withEdit(TUESDAY), ['replace']]);
+          assert.match(await desk.text('conflicts'), /edited by lap/);
+          await desk.ok('conflicts', 'menu.md', '--resolve', answer);
+          await lap.ok('sync');
+          for (const each of [desk, lap]) assert.deepEqual(await state(each), [expected, []]);
+        } finally {
+          dispose();
+        }
+      });
+    }
+  }
+
+  it('is listed if a similar file was copied over it', async () => {
+    const change = (desk: Machine): void => desk.write('blue/db.yaml', FILES['green/db.yaml']);
+    assert.deepEqual(await concurrently(change, 'blue/db.yaml'), {
+      at: ['blue/db.yaml'],
+      conflicts: ['replace blue/db.yaml'],
+    });
+  });
+
+  it('waits for the commit of a swap, and then follows its document', async () => {
+    const { desk, lap, dispose } = await workspaceOfTwo(FILES);
+    try {
+      swap(desk, 'blue/db.yaml', 'green/db.yaml');
+      lap.write('blue/db.yaml', FILES['blue/db.yaml'] + EDIT);
+      await lap.run('sync', '-m', 'edit');
+      assert.equal(desk.read('blue/db.yaml'), FILES['green/db.yaml']);
+      await desk.ok('commit');
+      await lap.ok('sync');
+      for (const each of [desk, lap]) {
+        assert.equal(each.read('green/db.yaml'), FILES['blue/db.yaml'] + EDIT);
+        assert.equal(each.read('blue/db.yaml'), FILES['green/db.yaml']);
+      }
+    } finally {
+      dispose();
+    }
   });
 });
 

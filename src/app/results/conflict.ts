@@ -11,6 +11,7 @@ import { chooseSide } from '../../tree/conflicts/chooseSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
 import { isFileWithoutStrongState } from '../../tree/text/contentSides.js';
 import { lateWorkDecision } from '../../tree/conflicts/lateWork.js';
+import { replacedEditsDecision } from '../../tree/conflicts/replacedEdits.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { isMedia } from '../../tree/scan/largeFiles.js';
@@ -131,6 +132,9 @@ function reasonOf(conflict: Conflict, { kept, lost }: Sides): string | undefined
   return isTooLarge ? `a file above ${TEXT_BYTES_MAX / 2 ** 20} MiB doesn’t merge` : undefined;
 }
 
+/** Under `wn up`, each save is an edit. */
+const EDITS_LISTED_MAX = 10;
+
 type Sides = Pick<ConflictResult, 'kept' | 'mine' | 'theirs' | 'lost' | 'place' | 'late'>;
 
 function sides(replica: Replica, conflict: Conflict): Sides {
@@ -180,6 +184,17 @@ function sides(replica: Replica, conflict: Conflict): Sides {
         'deleted',
         conflict.edits.map(({ at }) => lostSide(replica, 'edited', at)),
       );
+    case 'replace': {
+      const lost = conflict.edits.map((ref) =>
+        lostSide(replica, 'edited', replica.history.stampOf(ref)),
+      );
+      return {
+        kept: 'keep',
+        mine: replacedEditsDecision(replica, conflict, 'mine'),
+        theirs: replacedEditsDecision(replica, conflict, 'theirs'),
+        lost: lost.slice(-EDITS_LISTED_MAX),
+      };
+    }
     case 'name': {
       const lost = conflict.others.map(({ path, node }) =>
         lostSide(replica, path, view.record(node).placed?.at ?? ''),

@@ -130,6 +130,19 @@ function describe(conflict: ConflictResult): Description {
         paragraphs: each((side) => `${author(side)} edited it, while another device deleted it.`),
         choices: { keep: 'Leave it deleted', other: 'Bring it back' },
       };
+    case 'replace':
+      return {
+        paragraphs: [
+          ...lost
+            .slice(-1)
+            .map(
+              (side) =>
+                `${author(side)} edited it, while another device replaced it with what may be another document.`,
+            ),
+          'The file has that edit. Check that it belongs there.',
+        ],
+        choices: { keep: 'Keep the edit', other: 'Undo the edit' },
+      };
     case 'name':
       return {
         paragraphs: each(

@@ -295,7 +295,8 @@ export interface UndoResult extends UndoChangeResult {
 export interface CardConflict {
   /** Names the conflict in a `ResolveConflictRequest`. */
   readonly key: string;
-  readonly kind: 'field' | 'type' | 'body' | 'text' | 'delete' | 'name' | 'move' | 'late' | 'edit';
+  readonly kind:
+    'field' | 'type' | 'body' | 'text' | 'delete' | 'name' | 'move' | 'late' | 'edit' | 'replace';
   /** Such as `status`, `line 12` or `name`. For late work, the path of the claimed file. */
   readonly about: string;
   /** The two conflicting versions. The card currently shows the first. */

@@ -70,6 +70,8 @@ export const ATTRIBUTE = {
   private: 11,
   /** Never set. An op on it, on the root, moves a tag (`repo/tags/format.ts`). */
   tag: 12,
+  /** A write says that the file may be another document now (`repo/fold/replacements.ts`). */
+  replaced: 13,
 } as const;
 
 /**

@@ -33,6 +33,7 @@ export {
   type OpLocation,
 } from './nodeOps.js';
 export { nodeAffectedByOp, opAt } from './ops.js';
+export { changesOfReplaced, REPLACEMENT } from './replacements.js';
 export { restampedLogs } from './restampedLogs.js';
 export {
   applyStrongChanges,

@@ -57,6 +57,7 @@ import {
   deviceWroteFieldInEntry,
   type StrongNode,
 } from './strong.js';
+import { changesOfReplaced } from './replacements.js';
 import { FrameSearch } from './storedTexts.js';
 import { OverruledChangeDetector } from './unseen.js';
 import { WholeTextVersions } from './wholeTexts.js';
@@ -478,6 +479,7 @@ export class Fold {
       newestHiddenEditStamp(this.history, node) !== null ||
       textHidesWholeContent(node) ||
       lostMoves(node).length > 0 ||
+      changesOfReplaced(this.history, node).length > 0 ||
       (node.strong?.deleted === true && this.hasEditsUnseenByDelete(id, node)) ||
       (isShown && this.deletes.needsDecision(node))
     );

@@ -44,6 +44,7 @@ import { isDatabaseFile } from '../text/fileBytes.js';
 import { writeDatabaseVersion } from './databaseVersions.js';
 import { deletedEntries, withoutTakenPaths } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';
+import { ReplacementFinder } from './replacement.js';
 import { placeOps } from './placeOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
@@ -103,7 +104,8 @@ function isOneFreshEdit({ added, modified }: ScanResult, nowMs: number): boolean
   return added.length === 0 && modified.length === 1 && isFresh;
 }
 
-function begin(input: WritePlanInput, draft: OpSink, options: CommitOptions, found: ScanResult) {
+function begin(input: WritePlanInput, draft: OpSink, options: CommitOptions, findings: Findings) {
+  const { found } = findings;
   const { replica, commitsEachSave } = input;
   const { storage } = replica.ports;
   const nowMs = input.nowMs();
@@ -121,6 +123,8 @@ function begin(input: WritePlanInput, draft: OpSink, options: CommitOptions, fou
     namesTimes: replica.author.mayNameTimes && !isOneFreshEdit(found, nowMs),
     refused: [...found.refused],
     modes: new PrivacyRecorder(replica, draft),
+    // A strong commit conflicts with concurrent edits anyway, and a restore brings the same document.
+    replacements: draft.whole || options.restored ? null : new ReplacementFinder(input, findings),
     /** Folders by path, as they are after this draft. */
     folders: new Map<string, NodeId>(),
     put: [] as TreeEntry[],
@@ -140,7 +144,7 @@ export async function addScanToDraft(
 ): Promise<ScanToDraftResult> {
   const findings = withoutTakenPaths(taken);
   const { found, moves } = findings;
-  const recording = begin(input, draft, options, found);
+  const recording = begin(input, draft, options, findings);
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
   const { progress } = input.replica;
   draft.expectFiles?.(found.added.length - moves.moved.size);
@@ -482,6 +486,8 @@ function writeText(
   const paths = changes.flatMap((op) => (op.op === 'field' ? [op.path] : []));
   const written = edited || wasWhole ? [BODY_FIELD_PATH, ...paths] : paths;
   if (refusesOwned(recording, node, item.path, written, from === null)) return;
+  if (written.length > 0)
+    recording.replacements?.mark(draft, from, item, projection.text, content.text);
   const { eol, bom } = content.form;
   if (eol !== base.form.eol) setAttribute(recording, node, ATTRIBUTE.eol, eol);
   if (bom !== base.form.bom) setAttribute(recording, node, ATTRIBUTE.bom, bom);

@@ -80,6 +80,7 @@ import { explainIgnored } from '../scan/whyIgnored.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
 import { keptBackIn } from '../private/keptBack.js';
 import { writePrivateRecord } from '../private/record.js';
+import { mixingTest } from './replacement.js';
 import { findChanges } from './findChanges.js';
 import { followMovedCommits } from './movedBases.js';
 
@@ -223,11 +224,10 @@ export class WorkCopy {
 
   private materialiseInput(state: TreeState, beforeOwn?: MaterialiseResult): WritePlanInput {
     const { replica, dir } = this;
+    const places = { replica, dir, state, schema: this.schemaOrNone() };
     return {
-      replica,
-      dir,
-      state,
-      schema: this.schemaOrNone(),
+      ...places,
+      mixingTest: () => mixingTest(places),
       commitsEachSave: this.commitsEachSave,
       beforeChange: arrivalListener(this.hooks, beforeOwn),
       nowMs: () => replica.ports.clock.wallMs(),
@@ -421,7 +421,11 @@ export class WorkCopy {
     const { replica, dir } = this;
     const { force = false, restored, undeleted = NONE } = options;
     const { found, moves, unsynced, privateRecord } = await replica.progress.interruptible(() =>
-      findChanges({ replica, dir, state, commitsEachSave: this.commitsEachSave }, options, true),
+      findChanges(
+        { replica, dir, state, commitsEachSave: this.commitsEachSave },
+        { ...options, keepsPaths: draft.whole },
+        true,
+      ),
     );
     await writePrivateRecord(replica.ports.storage, privateRecord);
     options.onUnsynced?.(unsynced);

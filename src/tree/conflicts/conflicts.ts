@@ -24,6 +24,7 @@ import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { editsLostToStrongDelete } from './deletedEdits.js';
 import { waitingChanges } from './waitingChanges.js';
+import { editsOfReplaced } from './replacedEdits.js';
 import { losingMoves, conflictingDeletes } from './treeConflicts.js';
 
 export type Conflict = { readonly node: NodeId; readonly path: string } & (
@@ -48,6 +49,8 @@ export type Conflict = { readonly node: NodeId; readonly path: string } & (
   | { readonly kind: 'name'; readonly others: readonly ViewEntry[] }
   /** Moves without effect, newest first: a later move won, or they would have made a cycle. */
   | { readonly kind: 'move'; readonly moves: readonly Placement[] }
+  /** Edits that were made on a document which another device has replaced. The file has them. */
+  | { readonly kind: 'replace'; readonly edits: readonly CommitRef[] }
   | LateConflict
 );
 
@@ -107,6 +110,18 @@ function* inWorknodes(replica: Replica): Iterable<Conflict> {
 }
 
 function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Conflict> {
+  const inContent = [...inContentOf(replica, node, path)];
+  yield* inContent;
+  // Whoever settles another conflict of the content has seen both documents.
+  const edits = inContent.length > 0 ? [] : editsOfReplaced(replica, node);
+  if (edits.length > 0) yield { node, path, kind: 'replace', edits };
+  const deletes = conflictingDeletes(replica, node);
+  if (deletes.length > 0) yield { node, path, kind: 'delete', deletes };
+  const moves = losingMoves(replica, node);
+  if (moves.length > 0) yield { node, path, kind: 'move', moves };
+}
+
+function* inContentOf(replica: Replica, node: NodeId, path: string): Iterable<Conflict> {
   const { open, covered } = groupClashesByField(replica, node, path);
   const waiting = waitingChanges(replica, node);
   for (const place of open.length > 0 ? open : waiting)
@@ -118,6 +133,7 @@ function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Con
       ...(place === open.at(-1) && waiting.length > 0 && { waiting }),
     };
   for (const shown of shownFields(replica.view.record(node).fields)) {
+    if (shown.path[0] === ATTRIBUTE.replaced) continue;
     const isContent = shown.path[0] === ATTRIBUTE.body && isFileWithoutStrongState(replica, node);
     const own = isContent
       ? contentConflictSides(replica, node, shown)
@@ -130,10 +146,6 @@ function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Con
   for (const field of fieldsWithIgnoredWrites(replica, node, hidden)) {
     yield { node, path, kind: kindOf(field), field };
   }
-  const deletes = conflictingDeletes(replica, node);
-  if (deletes.length > 0) yield { node, path, kind: 'delete', deletes };
-  const moves = losingMoves(replica, node);
-  if (moves.length > 0) yield { node, path, kind: 'move', moves };
 }
 
 function kindOf({ path, type, losers }: ShownField): 'field' | 'type' | 'body' {

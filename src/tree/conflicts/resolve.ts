@@ -19,6 +19,7 @@ import type { ViewEntry } from '../../repo/view.js';
 import { chooseSide, type SideName } from './chooseSide.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { bothVersions } from './keepBoth.js';
+import { settleReplacedEdits } from './replacedEdits.js';
 import { settleLateWork } from './lateWork.js';
 import type { NotUndonePart } from '../history/inverse.js';
 import { isFileWithoutStrongState, resolveContentOps } from '../text/contentSides.js';
@@ -90,7 +91,7 @@ export interface ResolveRequest {
 export interface ResolveOutcome extends CommitOutcome {
   readonly resolved: number;
   readonly remaining: number;
-  /** Parts of late work that stay although it was to be undone. */
+  /** Parts of a change that stay although it was to be undone. */
   readonly notUndone: readonly NotUndonePart[];
 }
 
@@ -137,6 +138,11 @@ export async function resolveConflicts(
         inOrdinaryCommit(draft, (sink) =>
           settleLostEdits(replica, sink, conflict.node, takesOtherSide(choice)),
         );
+      if (conflict.kind === 'replace' && isSide(choice))
+        inOrdinaryCommit(draft, (sink) => {
+          const left = settleReplacedEdits(replica, sink, conflict, choice.take);
+          notUndone = [...notUndone, ...left];
+        });
       for (const copy of choice.take === 'both' ? losingVersions(work, conflict) : [])
         addFileBeside(replica, draft, copy.node, baseName(copy.path), copy.value);
       const ops = resolutionOps(work, conflict, choice, path);
@@ -237,6 +243,9 @@ function resolutionOps(
         : [{ op: 'revive', node: conflict.node }];
     case 'edit':
       if (!isSide(choice)) throw noValue('a delete');
+      return [];
+    case 'replace':
+      if (!isSide(choice)) throw noValue('an edit of a replaced file');
       return [];
     case 'name':
       return nameOps(replica, conflict, choice, path);

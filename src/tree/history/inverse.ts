@@ -226,6 +226,7 @@ function invertEdits(taking: InverseState, node: NodeId, edits: readonly OpOfCha
   for (const [key, path] of new Map(paths.map((each) => [pathKey(each), each]))) {
     const [name] = path;
     if (keepsContent && (name === ATTRIBUTE.format || name === ATTRIBUTE.body)) continue;
+    if (name === ATTRIBUTE.replaced) continue;
     const valueInText = () => {
       if (typeof name !== 'string' || path.length > 1) return undefined;
       formerText ??= texts[0] ? textBefore(replica, node, texts[0]) : replica.view.text(node);

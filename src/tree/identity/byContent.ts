@@ -10,7 +10,12 @@ import { baseName } from '../paths/names.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { Recognise } from './distinctiveLines.js';
-import { hasSeveralLines, isAnotherDocument, MOVE_SIMILARITY_MIN } from './likeness.js';
+import {
+  hasSeveralLines,
+  isAnotherDocument,
+  MOVE_SIMILARITY_MIN,
+  RENAME_SHARE_MIN,
+} from './likeness.js';
 import { isSideName, isWrittenInPlace, stemOf, type Matching } from './matching.js';
 
 /** A line or a name that more files have doesn't help to find one of them. */
@@ -107,8 +112,9 @@ export function pairBySharedLines(matching: Matching, isRecognised: Recognise): 
       const before = matching.before(entry) ?? '';
       // Added text doesn't count against a match: otherwise the old text would exist twice.
       const kept = fractionOfLinesKept(before, now);
-      if (kept < MOVE_SIMILARITY_MIN || isSideName(item.path, entry.path)) return [];
-      const likeness = (kept * before.length) / Math.max(before.length, now.length);
+      const likeness = (kept * before.length) / Math.max(before.length, now.length, 1);
+      if (kept < MOVE_SIMILARITY_MIN && likeness < RENAME_SHARE_MIN) return [];
+      if (matching.reused.has(entry.path) && isSideName(item.path, entry.path)) return [];
       const hasName = baseName(item.path) === baseName(entry.path);
       return [{ entry, item, score: likeness + (hasName ? 1 : 0) }];
     });

@@ -12,7 +12,7 @@ import type { TreeEntries } from '../snapshot/entries.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { isProse } from '../text/content.js';
 import { bodyText } from '../text/readFile.js';
-import { MOVE_SIMILARITY_MIN, titleOf } from './likeness.js';
+import { RENAME_SHARE_MIN, titleOf } from './likeness.js';
 import { stemOf, type Matching } from './matching.js';
 
 /** Whether a file with the same or similar content is the recorded file, and no other. */
@@ -28,7 +28,7 @@ export function recogniser(matching: Matching): Recognise {
     if (haveDifferentDates(name, formerName)) return false;
     const now = matching.now(item) ?? '';
     if (hasName && titleOf(now) === titleOf(matching.before(entry) ?? '')) return true;
-    return fractionOfLinesKept(distinctiveLinesOf(entry), now) >= MOVE_SIMILARITY_MIN;
+    return fractionOfLinesKept(distinctiveLinesOf(entry), now) >= RENAME_SHARE_MIN;
   };
 }
 

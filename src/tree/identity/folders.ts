@@ -9,7 +9,7 @@ import { baseName, byPath, joinPath, parentPath } from '../paths/names.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { keepsWords } from './likeness.js';
+import { keepsWords, RENAME_SHARE_MIN } from './likeness.js';
 import { inodeKey, isWrittenInPlace, type Matching } from './matching.js';
 
 /** A name that more new files have doesn't show where a folder went. */
@@ -124,7 +124,13 @@ function pairByName(matching: Matching, folder: TreeEntry, target: ScannedItem):
     const item = entry && matching.items.get(joinPath(target.path, baseName(entry.path)));
     if (!entry || item?.type !== entry.type || !matching.pair(entry, item)) continue;
     if (isFolder(entry)) pairByName(matching, entry, item);
-    else if (!isSameFolder && !resembles(matching, entry, item)) matching.doubtful.add(item.path);
+    // Nothing but the name says that this is the same file.
+    else if (
+      !isSameFolder &&
+      entry.hash !== item.hash &&
+      !matching.continues(entry, item, RENAME_SHARE_MIN)
+    )
+      matching.doubtful.add(item.path);
   }
 }
 

@@ -4,6 +4,8 @@ import { isProse } from '../text/content.js';
 
 /** A file with at least this share of another's lines can be a version of it. */
 export const MOVE_SIMILARITY_MIN = 0.6;
+/** As in Git, a file was renamed if it shares this much with the larger of the two. */
+export const RENAME_SHARE_MIN = 0.5;
 /** Texts that share less than this, of their lines and of their words, are different documents. */
 const SHARED_MIN = 0.5;
 /** A shorter text is a value, such as a number or a state. */
@@ -34,7 +36,7 @@ export function keepsLines(
 /** Like `keepsLines`, for a change of most lines, such as a new name in each of them. */
 export function keepsWords(path: string, before: string, after: string): boolean {
   const [was, is] = [wordsOf(before), wordsOf(after)];
-  const isKept = countShared(was, is) >= MOVE_SIMILARITY_MIN * was.size;
+  const isKept = lengthOf(sharedWords(was, is)) >= MOVE_SIMILARITY_MIN * lengthOf(was);
   return isKept && haveOneTitle(path, before, after);
 }
 
@@ -44,7 +46,8 @@ export function isAnotherDocument(path: string, before: string, after: string): 
   if (shorter.trim() === '' || fractionOfLinesKept(shorter, longer) >= SHARED_MIN) return false;
   const [was, is] = [wordsOf(before), wordsOf(after)];
   if (was.size < DOCUMENT_WORDS_MIN) return false;
-  const isShared = countShared(was, is) >= SHARED_MIN * Math.min(was.size, is.size);
+  const isShared =
+    lengthOf(sharedWords(was, is)) >= SHARED_MIN * Math.min(lengthOf(was), lengthOf(is));
   return !isShared || (hasSeveralLines(before) && !haveOneTitle(path, before, after));
 }
 
@@ -56,8 +59,11 @@ function wordsOf(text: string): ReadonlySet<string> {
   return new Set(text.match(WORD));
 }
 
-function countShared(one: ReadonlySet<string>, other: ReadonlySet<string>): number {
-  let count = 0;
-  for (const word of one) if (other.has(word)) count += 1;
-  return count;
+function sharedWords(one: ReadonlySet<string>, other: ReadonlySet<string>): readonly string[] {
+  return [...one].filter((word) => other.has(word));
+}
+
+/** Long words say more about a text than "the" or "and". */
+function lengthOf(words: Iterable<string>): number {
+  return [...words].reduce((sum, word) => sum + word.length, 0);
 }

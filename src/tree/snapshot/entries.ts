@@ -155,6 +155,17 @@ export class TreeEntries {
     }
   }
 
+  /** The entries with one of these hashes. Compares the snapshot in place, so it is quick. */
+  withHashes(hashes: ReadonlySet<string>): readonly TreeEntry[] {
+    const starts = new Set([...hashes].map((hash) => parseInt(hash.slice(0, 8), 16) | 0));
+    const found = this.later.flatMap((entry) => entry ?? []);
+    for (let number = 0; number < this.snapshot.count; number++) {
+      if (this.replaced[number] === 0 && starts.has(this.snapshot.hashStart(number)))
+        found.push(this.at(number));
+    }
+    return found.filter(({ hash }) => hashes.has(hash));
+  }
+
   /** Paths of the entries that are marked as invalid. */
   invalidPaths(): readonly string[] {
     return [...this.invalid];

@@ -217,6 +217,11 @@ export class PackedEntries {
     return packedType(this.bytes, this.offset(number));
   }
 
+  /** The first four bytes of an entry's hash. */
+  hashStart(number: number): number {
+    return this.view.getInt32(this.offset(number) + 17);
+  }
+
   hash(number: number): string {
     return packedEntryHash(this.bytes, this.offset(number));
   }

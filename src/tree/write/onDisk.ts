@@ -9,6 +9,7 @@ import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import { linkStaysInWorkspace } from '../paths/names.js';
 import { fileHash } from '../text/renderFile.js';
 import { readFileBytes, type FileBytes } from '../text/fileBytes.js';
+import type { RenderedNode } from '../text/renderFile.js';
 
 /** A file compared with its recorded entry. */
 export type DiskComparison =
@@ -96,3 +97,11 @@ export function statOf(dir: WorkDir, path: string): FileStat | null {
     throw error;
   }
 }
+
+/** Whether `arriving`, at the path `to`, is meant for another document than the one `seen` on disk. */
+export type MixingTest = (
+  known: TreeEntry,
+  seen: DiskComparison | null,
+  to: string,
+  arriving: RenderedNode,
+) => boolean;

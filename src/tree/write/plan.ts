@@ -28,6 +28,7 @@ import {
   blockingPath,
   statOf,
   type DiskComparison,
+  type MixingTest,
 } from './onDisk.js';
 import { isOnlyInICloud, ONLY_IN_ICLOUD } from '../scan/placeholders.js';
 import { spareOpenFiles } from './openFiles.js';
@@ -60,6 +61,8 @@ export interface WritePlanInput {
   readonly isExact?: boolean;
   /** True for a path at which the caller expects nothing, so that the plan needn't look. */
   readonly isFree?: (path: string) => boolean;
+  /** Makes the test of `commit/replacement.ts`, which holds for one plan. */
+  readonly mixingTest?: () => MixingTest;
   readonly nowMs: () => number;
   readonly replica: Replica;
   readonly dir: WorkDir;
@@ -119,6 +122,7 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
     ...input,
     sent,
     replaced: () => (replaced ??= readReplacedVersions(input.replica.ports.storage, input.nowMs())),
+    mixes: input.isExact ? undefined : input.mixingTest?.(),
     faults,
     targets,
     isUnsynced,
@@ -304,7 +308,7 @@ function planStep(
   const { replica, dir, schema } = planning;
   const over = known && staysInPlace(dir, known, path) ? statOf(dir, known.path) : null;
   const seen = known === null ? null : compareWithDisk(dir, known);
-  if (known !== null && seen?.is === 'replaced') {
+  if (known !== null && (seen?.is === 'replaced' || planning.mixes?.(known, seen, path, shown))) {
     planning.staying.set(node, path);
     if (isOnlyInICloud(dir, known.path)) return void planning.faults.set(path, ONLY_IN_ICLOUD);
     const here = statOf(dir, known.path)?.kind === type ? 'changed' : 'gone';

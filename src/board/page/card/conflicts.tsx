@@ -101,6 +101,8 @@ function question({ kind, about }: CardConflict): string {
     return `This change arrived after somebody else had taken over ${about}. Should it stay?`;
   if (kind === 'delete' || kind === 'edit')
     return 'One device deleted this file while another edited it.';
+  if (kind === 'replace')
+    return 'One device edited this file while another replaced its content. Should the edit stay?';
   if (kind === 'name') return 'Two files got this name at the same time. Which one stays?';
   if (kind === 'move') return 'It was moved to two places at the same time. Where should it be?';
   const subject =
@@ -110,7 +112,8 @@ function question({ kind, about }: CardConflict): string {
 
 /** Quotes the value, if it is short enough for a button. */
 function buttonLabel(conflict: CardConflict, value: Json, isShown: boolean): string {
-  if (conflict.kind === 'late') return isShown ? 'Keep the change' : 'Undo the change';
+  if (conflict.kind === 'late' || conflict.kind === 'replace')
+    return isShown ? 'Keep the change' : 'Undo the change';
   if (conflict.kind === 'delete' || conflict.kind === 'edit')
     return value === 'deleted' ? 'Delete the file' : 'Keep the file';
   const text = sideText(conflict, value);
@@ -121,6 +124,7 @@ function buttonLabel(conflict: CardConflict, value: Json, isShown: boolean): str
 
 function sideText({ kind, about }: CardConflict, value: Json): string {
   if (kind === 'delete' || kind === 'edit') return value === 'deleted' ? 'Deleted' : 'Edited';
+  if (kind === 'replace') return value === 'keep' ? 'With the edit' : 'Without the edit';
   if (about === ORDER_FIELD) return 'Arranged by hand';
   if (kind === 'body' && typeof value === 'object' && value !== null && 'size' in value)
     return `A version of ${pluralWithCount(Number(value['size']), 'byte')}`;
