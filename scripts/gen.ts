@@ -21,6 +21,7 @@ async function generate(): Promise<Files> {
   const { commandPage, mainPage, pageName } = await import('./man.js');
   const { reference } = await import('./reference.js');
   const { settingsPage } = await import('./settingsPage.js');
+  const { gitPage } = await import('./gitPage.js');
   const commands = (await describeAll()).filter((command) => !command.hidden);
   const files = new Map<string, string>();
   files.set('man/wn.1', mainPage(commands, VERSION));
@@ -28,7 +29,7 @@ async function generate(): Promise<Files> {
     files.set(`man/${pageName(command)}.1`, commandPage(command, VERSION));
   }
   const options = await resolveConfig(join(ROOT, 'docs/reference/cli.md'));
-  const references = { cli: reference(commands), settings: settingsPage() };
+  const references = { cli: reference(commands), settings: settingsPage(), git: gitPage() };
   for (const [name, text] of Object.entries(references))
     files.set(`docs/reference/${name}.md`, await format(text, { ...options, parser: 'markdown' }));
   files.set('package.json', listPages([...files.keys()].filter((path) => path.startsWith('man/'))));

@@ -77,6 +77,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
   ],
   ['WN_PASSPHRASE_FILE', 'File with the passphrase of a key.'],
   [
+    'WN_EDITOR, EDITOR',
+    'Editor for the message of wn commit. GIT_EDITOR and VISUAL also count. Default: vi.',
+  ],
+  [
     'WN_PAGER, PAGER',
     'Program or pipeline that shows long text on a terminal. Default: less -FRX.',
   ],

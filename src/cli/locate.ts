@@ -70,7 +70,9 @@ function splitGlobalFlags(argv: readonly string[]): {
     const word = argv[at]!;
     if (word === '--') return { globals, words: [...words, ...argv.slice(at)], directory };
     // In `config --get user.name`, the flag is Git's.
-    const hasValue = LEADING_WITH_VALUE.has(word) && argv[at + 1]?.startsWith('user.') !== true;
+    const hasValue =
+      LEADING_WITH_VALUE.has(word) &&
+      !(word === '--get' && /^(user|remote)\./.test(argv[at + 1] ?? ''));
     const value = hasValue ? argv.slice(at + 1, ++at + 1) : [];
     if (hasValue || LEADING.has(word) || isJoined(word)) globals.push(word, ...value);
     else if (!NO_PAGER.has(word)) words.push(word);

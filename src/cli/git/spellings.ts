@@ -178,6 +178,10 @@ const BRANCHES: readonly GitSpelling[] = [
 ];
 
 const HISTORY: readonly GitSpelling[] = [
+  {
+    git: ['log --oneline -n 5', 'log -p A..B', 'diff --stat REV', 'show REV:PATH', 'blame PATH'],
+    native: 'the same, with their common flags; a remote’s name is a revision',
+  },
   { git: ['reflog [show]'], runs: 'log' },
   { git: ['whatchanged'], runs: 'log --stat' },
   { git: ['annotate PATH'], runs: 'blame PATH' },
@@ -251,6 +255,7 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
     runs: 'device rename NAME',
     differs: 'commits carry the name of their device, so this renames the device in this workspace',
   },
+  { git: ['config [--get] [get] remote.origin.url'], runs: 'remote get-url origin' },
   {
     git: ['config [get|set] user.* …'],
     why: 'wn has no email addresses, and signs each commit with the device’s key',
@@ -269,6 +274,14 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
     git: ['config [get|set] core.editor|core.pager …'],
     why: 'wn takes these programs from the environment',
     hint: 'set EDITOR or PAGER in your shell',
+  },
+  {
+    git: [
+      'config [get|set] pull.*|push.*|init.*|merge.*|diff.*|color.*|credential.*|branch.*|remote.* …',
+      'config [get|set] core.autocrlf|core.filemode|core.fileMode|core.ignorecase …',
+    ],
+    why: 'wn doesn’t have this setting of Git’s',
+    hint: 'to list its own: wn config',
   },
   {
     git: ['submodule …', 'subtree …'],
@@ -345,6 +358,11 @@ export const GIT_FLAGS: readonly GitFlags[] = [
     flags: '--ours --theirs',
     hint: 'to see both versions and choose: wn conflicts',
   },
+  {
+    commands: 'status',
+    flags: '--porcelain-v2',
+    hint: 'for scripts: wn status --porcelain, or wn status --json',
+  },
   { commands: 'status', flags: '-v', hint: 'to see the changed lines: wn diff' },
   {
     commands: 'rm',
@@ -379,6 +397,11 @@ export const GIT_FLAG_SYNONYMS: Readonly<Record<string, ReadonlyMap<string, read
   status: new Map([
     ['--porcelain=v1', ['--porcelain']],
     ['--porcelain=1', ['--porcelain']],
+    // The parser would take the value for a path.
+    ['--porcelain=v2', ['--porcelain-v2']],
+    ['--porcelain=2', ['--porcelain-v2']],
+    ['--ignored=matching', ['--ignored']],
+    ['--ignored=traditional', ['--ignored']],
     ['-uno', ['--no-untracked']],
     ['--untracked-files=no', ['--no-untracked']],
     ...[
