@@ -1,29 +1,39 @@
 /** Fetches commits from remotes. */
 import { Flags, type Outcome } from '../cli/command.js';
 import { keepAllVersions } from '../app/remotes/oldVersions.js';
-import type { SyncResult } from '../app/sync/types.js';
+import type { SynchroniseOptions, SyncResult } from '../app/sync/types.js';
 import { ExchangeCommand, exchangeFlags } from '../cli/options/exchangeCommand.js';
+import { gitFlagsOfPull } from '../cli/options/gitExchangeHabits.js';
 
 export default class Pull extends ExchangeCommand {
   static override readonly summary = 'Fetch commits from remotes';
   static override readonly purpose = 'sync';
   static override readonly description =
     'Fetches the commits that this copy lacks and updates your files. wn merges your uncommitted ' +
-    'edits and never overwrites them.';
+    'edits and never overwrites them. If an edit can’t be merged, its file stays as it is, and the ' +
+    'exit code is 3 until you commit or drop the edit.\n\n' +
+    'Git’s --rebase, --autostash and origin main are accepted, and change nothing.';
   static override readonly flags = {
     ...exchangeFlags,
+    ...gitFlagsOfPull,
     'old-versions': Flags.boolean({
       description: 'Also fetch the old versions of large files that this copy has left out.',
     }),
   };
   static override readonly idempotent = true;
-  static override readonly examples = ['wn pull', 'wn pull usb', 'wn pull --old-versions'];
+  static override readonly examples = [
+    'wn pull',
+    'wn pull usb',
+    'wn pull --dry-run -p',
+    'wn pull --old-versions',
+  ];
 
   protected readonly mode = 'pull';
 
-  protected override async execute(): Promise<Outcome<SyncResult>> {
-    if ('old-versions' in this.flags && this.flags['old-versions'] === true)
-      await keepAllVersions(await this.repository());
-    return super.execute();
+  protected override async exchange(
+    options: SynchroniseOptions,
+  ): Promise<Outcome<SyncResult> | void> {
+    if (this.has('old-versions')) await keepAllVersions(await this.repository());
+    return super.exchange(options);
   }
 }

@@ -326,6 +326,7 @@ class Drive {
       for (let frame = this.next(); frame !== undefined; frame = this.next()) {
         await this.channel.send(frame);
         this.count(frame);
+        this.options.onSent?.(frame.byteLength);
         this.lastSentMs = this.ports.clock.monotonicMs();
         this.hasUnanswered = false;
         // During the exchange, a peer that accepts content counts as active.

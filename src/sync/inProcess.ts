@@ -87,7 +87,7 @@ export async function syncStores(
   const [dialler, answerer] = inMemoryChannelPair();
   const [nearReport, farReport] = await Promise.all([
     runSync(near, shared(dialler), ports, { ...options, mode, expected: far.device }),
-    runSync(far, answerer, ports, { ...options, mode: 'answer' }),
+    runSync(far, answerer, ports, { ...options, mode: 'answer', onSent: undefined }),
   ]);
   return { near: nearReport, far: farReport };
 }

@@ -42,6 +42,8 @@ export interface SyncOptions extends SessionOptions {
   readonly spare?: AbortSignal | undefined;
   /** Called if the admitted peer has been silent for two to three seconds of the exchange. It goes on. */
   readonly onStall?: (() => void) | undefined;
+  /** Gets the size of each frame that this side has sent. */
+  readonly onSent?: ((bytes: number) => void) | undefined;
   /** True while this side's disk doesn't answer. It then gives no sign of life. */
   readonly isStalled?: (() => boolean) | undefined;
   /** Protocol versions to offer; by default all that this program supports. */

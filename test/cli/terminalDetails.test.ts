@@ -1,5 +1,7 @@
 /** What a terminal shows of commits and syncs, and a pipe doesn't. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { NO_PROGRESS } from '../../src/core/progress.js';
 import { Machine, workspaceOfOne } from '../commands/machine.js';
 
 describe('a terminal', () => {
@@ -68,9 +70,11 @@ describe('a terminal', () => {
     lap.write('a.md', lap.read('a.md').replace('doing', 'done'));
     lap.write('notes/b.md', 'Edited.\n');
     assert.doesNotMatch(await lap.text('sync'), /uncommitted/);
-    assert.deepEqual((await linesOf(lap, 'sync')).slice(-2), [
-      '! your uncommitted changes to notes/b.md weren’t sent; to send them: wn sync -m MESSAGE',
-      '! your uncommitted changes to a.md weren’t sent; to see what holds them back: wn status',
+    assert.deepEqual((await linesOf(lap, 'sync')).slice(-4), [
+      'Not sent, because not committed: notes/b.md',
+      'To send that, too:  wn sync -m MESSAGE',
+      'Not sent, because a commit isn’t possible now: a.md',
+      'To see why:  wn status',
     ]);
     assert.match(await lap.text('status'), /a\.md: .*--strong/);
     const lines = await linesOf(lap, 'sync', '-m', 'edited');
@@ -78,22 +82,52 @@ describe('a terminal', () => {
       'ID 1 file changed, 1 line added, 2 lines removed',
       '  modified  notes/b.md  +1  -2',
     ]);
-    assert.doesNotMatch(lines.join('\n'), /uncommitted/);
+    assert.doesNotMatch(lines.join('\n'), /not committed/);
     assert.equal(desk.read('notes/b.md'), 'Edited.\n');
   });
 
-  it('hears of decisions that arrive without a commit', async () => {
+  it('hears of decisions that arrive without a commit, if it asks for details', async () => {
     const lap = await cloned();
     await desk.ok('claim', 'notes/b.md');
     await desk.ok('set', 'a.md', 'status=done', '--strong');
-    const lines = await linesOf(lap, 'sync');
+    const lines = await linesOf(lap, 'sync', '--verbose');
     assert.doesNotMatch(lines[0]!, /0 received/);
     assert.match(lines[1]!, /^received 1 strong commit and \d decisions? on claims/);
     await desk.ok('release', 'notes/b.md');
-    assert.deepEqual((await linesOf(lap, 'sync')).slice(0, 2), [
+    assert.deepEqual((await linesOf(lap, 'sync', '-v')).slice(0, 2), [
       'origin: 0 sent',
       'received 1 decision on claims, jobs or voters',
     ]);
-    assert.equal((await linesOf(lap, 'sync'))[0], 'origin: 0 sent, 0 received');
+    assert.deepEqual(await linesOf(lap, 'sync'), ['In sync with origin.']);
+  });
+
+  it('sees how much of an upload has gone', async () => {
+    const lap = await cloned();
+    lap.write('film.bin', createHash('shake128', { outputLength: 1_000_000 }).digest());
+    await lap.ok('commit');
+    const sent: number[] = [];
+    const showBytes = (label: string, bytes: number): unknown =>
+      label === 'sending:' && sent.push(bytes);
+    const context = lap.context({ progress: { ...NO_PROGRESS, showBytes } });
+    lap.context = () => context;
+    const { remotes } = await lap.ok('push');
+    assert.ok(sent.some((bytes) => bytes > 100_000 && bytes < sent.at(-1)!));
+    assert.ok(sent.at(-1)! <= remotes[0].bytes);
+  });
+
+  it('names each combined file, even beyond the files that it lists', async () => {
+    const names = Array.from({ length: 30 }, (_, n) => `${n + 10}.md`);
+    for (const name of names) desk.write(name, 'One.\n\nTwo.\n');
+    await desk.ok('commit');
+    const lap = await cloned();
+    for (const name of names) desk.write(name, 'One, desk.\n\nTwo.\n');
+    await desk.ok('commit', '--allow-mass-change');
+    lap.write('39.md', 'One.\n\nTwo, lap.\n');
+    await lap.ok('commit');
+    assert.deepEqual((await linesOf(lap, 'sync')).slice(20, 23), [
+      '  M 29.md  +1 -1',
+      '  M 39.md  combines changes of both sides',
+      '  … and 9 more',
+    ]);
   });
 });

@@ -93,7 +93,7 @@ describe('front matter, where a file gets another ending', function () {
             await desk.ok('commit');
             rename(lap, from, to);
             lap.write(to, DRAFT + edit);
-            await lap.ok('sync');
+            await lap.partly('sync');
             assert.equal(lap.read(to), DRAFT + edit);
             await lap.ok('commit');
             assert.equal(lap.read(to), typed + edit);

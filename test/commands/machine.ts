@@ -141,6 +141,13 @@ export class Machine {
     return result;
   }
 
+  /** The result of a command that must exit with 3. */
+  async partly(...argv: readonly string[]): Promise<Json> {
+    const { exit, result } = await this.run(...argv);
+    assert.equal(exit, 3, `wn ${argv.join(' ')} must leave a part undone`);
+    return result;
+  }
+
   /** The text of a command that must succeed. */
   async text(...argv: readonly string[]): Promise<string> {
     const { exit, text, failure } = await this.run(...argv);

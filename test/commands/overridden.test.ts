@@ -55,7 +55,7 @@ describe('a delete or a rename that did not stand', function () {
   it('is told when the other commits an edit that he had begun before the delete came', async () => {
     lap.write('a.txt', 'a, edited\n');
     await desk.ok('rm', 'a.txt');
-    const { crossings, overridden } = await lap.ok('sync');
+    const { crossings, overridden } = await lap.partly('sync');
     assert.deepEqual(crossings, [
       { path: 'a.txt', to: 'a.txt', here: 'changed', elsewhere: 'deleted' },
     ]);

@@ -34,7 +34,8 @@ describe('a device that may only read', function () {
     for (const path of ['new.md', 'dir', 'file/in.md']) reader.write(path, 'mine\n');
     for (const path of ['new.md', 'dir/in.md', 'file']) desk.write(path, 'theirs\n');
     await desk.ok('commit');
-    const text = await reader.text('sync');
+    const { text, exit } = await reader.run('sync');
+    assert.equal(exit, 3);
     assert.doesNotMatch(text, /wn commit/);
     for (const path of ['new.md', 'dir', 'file']) {
       assert.ok(text.includes(`move ${path} away, then run wn pull`), text);

@@ -65,7 +65,8 @@ describe('an edit that this device may not commit', function () {
     desk.write('gone.md', 'g, changed\n');
     desk.remove('a.md');
     await desk.ok('commit');
-    const text = await lap.text('sync');
+    const { text, exit } = await lap.run('sync');
+    assert.equal(exit, 3);
     assert.match(text, /a\.md was deleted elsewhere.*delete it here, too/);
     lap.remove('a.md');
     await lap.ok(

@@ -154,7 +154,7 @@ describe('text in files that the group decides over', function () {
     lap.write('notes/b.md', 'b\nlocal\n');
     await desk.ok('rm', 'a.md', '--strong');
     await desk.ok('rm', 'notes', '--strong');
-    assert.deepEqual((await lap.ok('sync')).waiting.sort(), ['a.md', 'notes/b.md']);
+    assert.deepEqual((await lap.partly('sync')).waiting.sort(), ['a.md', 'notes/b.md']);
     await lap.ok('commit');
     await lap.ok('sync');
     for (const machine of [lap, desk]) {
@@ -167,7 +167,7 @@ describe('text in files that the group decides over', function () {
   it('a strong commit of such an edit has lost, and makes the new file only with --force', async () => {
     lap.write('a.md', 'one\ntwo\nlocal\n');
     await desk.ok('rm', 'a.md', '--strong');
-    assert.deepEqual((await lap.ok('sync')).waiting, ['a.md']);
+    assert.deepEqual((await lap.partly('sync')).waiting, ['a.md']);
     assert.equal((await lap.run('commit', '--strong')).exit, 14);
     await lap.ok('commit', '--strong', '--force', 'a.md');
     assert.deepEqual((await lap.ok('sync')).waiting, []);

@@ -188,7 +188,7 @@ describe('hooks', function () {
       await lap.ok('config', 'hooks.arrived', RECORD);
       lap.write('new.conf', 'mine\n');
       await commitAtDesk({ 'a.conf': 'port 81\n', 'new.conf': 'theirs\n' });
-      await lap.ok('pull');
+      await lap.partly('pull');
       assert.deepEqual([runs(), await kinds(lap)], [[], ['hook_due']]);
       lap.remove('new.conf');
       await lap.ok('pull');

@@ -308,7 +308,8 @@ async function exchangeAndLearn(
   return { remotes: [...byName.values()], ends };
 }
 
-async function markCovered(
+/** Notes for each failed remote which other one makes up for it. */
+export async function markCovered(
   here: Repository,
   remotes: readonly Remote[],
   ends: readonly RemoteOutcome[],

@@ -65,6 +65,11 @@ export interface ExchangeSettings {
   readonly acceptsLoss?: boolean;
   /** Makes a pull fetch only wanted chunks, and no commits or decisions. */
   readonly onlyChunks?: boolean;
+  /**
+   * Set for a pull into a copy that is deleted afterwards. It leaves the mail and large files, and
+   * the remote mustn't remember that this device has the commits.
+   */
+  readonly isDryRun?: boolean;
   /** Leaves the strong log out of a session over the network. Otherwise even a push fetches entries. */
   readonly withoutStrongLog?: boolean;
   /** The time limit for connecting to a remote. */
@@ -113,6 +118,7 @@ export class ExchangeContext {
   >();
   readonly wasSilent = new Map<string, boolean>();
   readonly dialOptions: DialOptions;
+  #sentBytes = 0;
 
   constructor(
     readonly context: Context,
@@ -126,6 +132,10 @@ export class ExchangeContext {
     this.failover = new Failover(context.clock);
     this.dialOptions = connectMs === undefined ? {} : { connectMs, signal };
   }
+
+  /** Shows the progress of all uploads together. Their total isn't known, since remotes ask for chunks. */
+  readonly noteSent = (bytes: number): void =>
+    this.here.replica.progress.showBytes?.('sending:', (this.#sentBytes += bytes));
 
   /** Returns this copy's side of a session with a device. */
   store(checkpoints: CheckpointStore): ReplicaStore {

@@ -95,7 +95,7 @@ async function exchangeWithRetries(
   try {
     const endpoint = endpointOf(remote, here.location.root);
     const mail =
-      settings.onlyChunks === true
+      settings.onlyChunks === true || settings.isDryRun === true
         ? NO_MAIL
         : await collectMailBeforeSession(exchange, endpoint, mode).catch(rethrowIfBug);
     const { added: mailed, rejected } = mail instanceof WnError ? NO_MAIL : mail;

@@ -59,7 +59,8 @@ export async function exchangeOverFolder(
       await nearCheckpoints.save();
       return taken;
     }
-    const options = { signal, isInProcess: true };
+    const { isDryRun = false } = exchange.settings;
+    const options = { signal, isInProcess: true, wantsBlobs: !isDryRun, onSent: exchange.noteSent };
     const { near: report } = await shared.read(() =>
       syncStores(near, far, mode, { clock, rng }, options, (end) => shared.channel(end)),
     );
@@ -71,7 +72,7 @@ export async function exchangeOverFolder(
         await there.arrivals.settle();
       });
     }
-    await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
+    if (!isDryRun) await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
     const aheadMs = clock.wallMs() - (diskTimeMs(there.location.data) ?? clock.wallMs());
     if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS)
       warnings.push(clockSkewWarning(remote.name, aheadMs));

@@ -93,7 +93,12 @@ async function exchangeInTurn(
   const { slots, urgency } = settings;
   const isPartial = turn.isOvertaking || urgency === 'renewal';
   const isLimited = address.kind !== 'folder' && !isPartial && slots === undefined;
-  const storage = measured(opened, traffic, isLimited ? context.bandwidth : undefined);
+  const storage = measured(
+    opened,
+    traffic,
+    isLimited ? context.bandwidth : undefined,
+    exchange.noteSent,
+  );
   const seed = async (): Promise<Uint8Array> => (await deviceKey(context, location)).seed;
   const state = await stateForTurn(replica, remote.name, turn);
   // A request shows no progress while it runs, but has a time-out of its own.
@@ -261,6 +266,7 @@ function measured(
   storage: FileStorage,
   traffic: { bytes: number; requests: number },
   bandwidth: Bandwidth | undefined,
+  onSent: (bytes: number) => void,
 ): FileStorage {
   const count = <T>(request: Promise<T>): Promise<T> => {
     traffic.requests += 1;
@@ -280,6 +286,7 @@ function measured(
       await bandwidth?.sending(size);
       const tags = await count(storage.put(files, only));
       traffic.bytes += size;
+      onSent(size);
       return tags;
     },
     delete: (names, when) => count(storage.delete(names, when)),

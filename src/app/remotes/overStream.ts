@@ -22,7 +22,7 @@ export async function exchangeOverStream(
   mayPrompt = false,
 ): Promise<SyncReport> {
   const { context, here, shared, logins } = exchange;
-  const { idleMs, sharesUploads = false, urgency } = exchange.settings;
+  const { idleMs, sharesUploads = false, urgency, isDryRun = false } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
   const checkpoints = checkpointsOfRemote(storage, remote.name);
   const store = exchange.store(checkpoints);
@@ -41,7 +41,9 @@ export async function exchangeOverStream(
             sharesUploads,
             sharesCommits: exchange.settings.sharesCommits,
             ...exchange.sessionOptions.get(remote.name),
-            wantsBlobs: urgency !== 'renewal',
+            wantsBlobs: urgency !== 'renewal' && !isDryRun,
+            isDryRun,
+            onSent: exchange.noteSent,
             about: () => aboutThisSide(clock),
             ownFiles: () => ownFileTrouble(here),
             awaitsFiles: () => exchange.settings.earlyUpdater?.schedule(),

@@ -14,6 +14,7 @@ import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
+import { warnOfNewConflicts } from '../sync/newConflicts.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
 import { withStoredVariables } from './variables.js';
@@ -85,6 +86,7 @@ async function runUnlessRunning(
       tolerateMs,
       backOffAfterRefusedLogin: true,
       skipsConflictsFile: true,
+      reportsConflicts: true,
     };
     return await syncAndShowTrouble({ ...context, interactive: false }, options);
   } finally {
@@ -101,6 +103,8 @@ async function syncAndShowTrouble(
   const ending = await synchronise(context, options).catch(rethrowIfBug);
   const newConflicts = earlier + (await showConflicts(context, repository));
   const result = resultOf(ending);
+  const synced = result instanceof WnError ? (result.result as SyncResult | undefined) : result;
+  await warnOfNewConflicts(context, synced?.conflicted);
   const found = await showProblemsOfRun(context, repository, result).catch(rethrowIfBug);
   const problems = found instanceof WnError ? null : found;
   const hasNewConflicts = newConflicts > 0;

@@ -2,7 +2,7 @@
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { currentReplicaPosition } from '../live/changes.js';
+import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
 import type { Context } from '../workspace/context.js';
 import {
@@ -28,6 +28,8 @@ export interface SyncExchange extends ChosenRemotes {
   readonly committed: SyncCommit;
   /** Why the state wasn't published, or `hooks.arrived` failed. */
   readonly arrivalFailure: WnError | null;
+  /** What this copy had before the exchange. */
+  readonly held: ReplicaPosition;
   readonly received: Awaited<ReturnType<typeof noteLastSync>>;
 }
 
@@ -74,6 +76,7 @@ export async function exchangeInRounds(
     lan,
     exchanged: await withDamageReport(context, repository, { ...last, notes }),
     committed: regained ?? committed,
+    held,
     received,
     arrivalFailure:
       (await repository.arrivals.settle().catch(rethrowIfBug)) ?? repository.arrivals.offError,

@@ -12,6 +12,7 @@ import { withUntoldTakenOut } from '../results/quarantined.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import type { Context } from '../workspace/context.js';
 import { countWithNoun } from '../results/counted.js';
+import { namesInProse } from '../results/inWords.js';
 import { takeSeedingProblem } from '../remotes/seedingState.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
@@ -26,11 +27,18 @@ import {
 import { loadRemoteState, noteGapsSince } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
-import { receivedFiles } from './lastSync.js';
+import {
+  changedNodes,
+  combinedPaths,
+  ownPathsAfter,
+  receivedFiles,
+  type NodesWithAuthors,
+} from './changedFiles.js';
+import { takeNewConflicts } from './newConflicts.js';
 import { blockedAmong } from '../trouble/blockedPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './exchangeStep.js';
-import type { RemoteResult, SynchroniseOptions, SyncResult } from './types.js';
+import type { RemoteResult, SynchroniseOptions, SyncResult, SyncSummary } from './types.js';
 
 /** Throws if no remote could be used. */
 export async function reportSync(
@@ -59,6 +67,16 @@ export async function reportSync(
     ...(isTolerated ? gaps.map(({ message }) => message) : []),
   ];
   const allNotes = remotes.length === 0 && lan === null ? [...notes, NO_REMOTE] : notes;
+  const changed = changedNodes(repository.replica, received);
+  const combined = [
+    ...new Set([...combinedPaths(repository.replica, changed.nodes), ...rest.merged]),
+  ].sort();
+  // The error of a sync that reached nobody has no result, in which to report them.
+  const isInVain = ends.length > 0 && ends.every((end) => end.error && end.received === 0);
+  const conflicted =
+    options.reportsConflicts === true && !isInVain
+      ? await takeNewConflicts(repository.replica, rest.conflicts)
+      : [];
   const result = {
     remotes: results,
     ...rest,
@@ -66,16 +84,41 @@ export async function reportSync(
     ...nonEmpty({ unsynced: [...new Set([...committed.unsynced, ...(rest.unsynced ?? [])])] }),
     refused,
     ...(options.namesFiles === true && {
-      changed: receivedFiles(repository.replica, received),
+      changed: summaryOf(repository, options, exchange, changed),
       commit: committed.commit,
     }),
     ...nonEmpty({ late, blocked, keptBack, madePrivate, overridden }),
     ...(await withUntoldTakenOut(repository.replica, 'output')),
-    ...nonEmpty({ claimed }),
+    ...nonEmpty({ claimed, combined, conflicted }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
   return judgeResult(repository, result, options, exchange, notes, isTolerated ? [] : gaps);
+}
+
+function summaryOf(
+  { replica }: Repository,
+  { mode }: SynchroniseOptions,
+  { received, held, committed, exchanged: { ends } }: SyncExchange,
+  changed: NodesWithAuthors,
+): SyncSummary {
+  const { remotes, knownAnchors = [] } = replica.config;
+  const hasSent = ends.some(({ error, sent }) => error === null && sent > 0);
+  return {
+    mode,
+    received: receivedFiles(replica, changed, held),
+    strongCommits: received.strong.length,
+    otherDecisions: received.decisions - received.strong.length,
+    sent: hasSent ? ownPathsAfter(replica, committed.sentSeq) : [],
+    anchors: remotes.filter(({ url }) => knownAnchors.includes(url)).map(({ name }) => name),
+  };
+}
+
+/** A script that reloads after a pull must not take the old files for the new ones. */
+function leftBehindText({ waiting }: SyncResult, { mode }: SynchroniseOptions): string | null {
+  if (mode === 'push' || waiting.length === 0) return null;
+  const paths = namesInProse(waiting.toSorted(), 3);
+  return `uncommitted changes here keep ${paths} from being updated; the rest is done`;
 }
 
 /** True while all gaps may close by themselves, and have lasted for less than `tolerateMs`. */
@@ -100,6 +143,18 @@ export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | W
   return new WnError(code, message, { hint, details, result });
 }
 
+/** What a sync may have to report although its remote has failed. Each is absent if it is empty. */
+const LOCAL_RESULTS: readonly (keyof SyncResult)[] = [
+  'overridden',
+  'claimed',
+  'combined',
+  'conflicted',
+  'keptBack',
+  'madePrivate',
+  'late',
+  'takenOut',
+];
+
 /** Gives the result its exit code, or throws if no remote could be used. */
 async function judgeResult(
   repository: Repository,
@@ -109,7 +164,7 @@ async function judgeResult(
   notes: readonly string[],
   gaps: readonly Gap[],
 ): Promise<Outcome<SyncResult>> {
-  const { remotes: results, refused, overridden = [], claimed = [] } = result;
+  const { remotes: results, refused } = result;
   const failed = failuresAmong(repository, results);
   const sentTo = options.mode === 'pull' ? [] : ends.map(({ name }) => name);
   const refusal =
@@ -119,17 +174,15 @@ async function judgeResult(
   const undone =
     refusal ??
     skippedPathsMessage(refused, result.unwritten) ??
-    (waits && 'the commit waits; the rest is done');
+    (waits && 'the commit waits; the rest is done') ??
+    leftBehindText(result, options);
   const ofHook =
     arrivalFailure === null ? [] : [arrivalFailure.message, arrivalFailure.hint ?? []].flat();
   const partly = [undone ?? [], ofHook].flat().join('; ') || null;
   const [only] = ends;
   if (only?.error && isTotalFailure(remotes, failed, results)) {
     // The error must include local results, such as paths that weren't committed.
-    const hasLocalResults =
-      partly !== null ||
-      overridden.length + claimed.length > 0 ||
-      (result.keptBack ?? result.madePrivate ?? result.late ?? result.takenOut) !== undefined;
+    const hasLocalResults = partly !== null || LOCAL_RESULTS.some((name) => name in result);
     throw withNotes(
       only.error,
       [refusal ?? [], notes, ofHook].flat(),

@@ -14,6 +14,7 @@ import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
+import { takeNewConflicts, warnOfNewConflicts } from './newConflicts.js';
 import type { SynchroniseOptions } from './types.js';
 import { checkBeforeSync, explainDamage, pullLostCommits } from './healStep.js';
 import { watchDamage } from '../trouble/watchDamage.js';
@@ -49,7 +50,13 @@ export async function stayInSync(
       );
     const now = async (): Promise<readonly Remote[]> =>
       remotesToFollow(context, await currentRemotes(repository.replica, live.shared), options);
-    return new RemoteSupervisor(context, live, now, told).run();
+    const report = async (what: FollowReport): Promise<void> => {
+      await told(what);
+      if (what.error !== null) return;
+      const files = await live.read(() => takeNewConflicts(repository.replica, what.conflicts));
+      await warnOfNewConflicts(context, files);
+    };
+    return new RemoteSupervisor(context, live, now, report).run();
   });
 }
 

@@ -11,7 +11,8 @@ import type { WithGaps } from '../remotes/gaps.js';
 import { type SkippedPath } from '../../tree/paths/names.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { type WithRefusedCommits } from '../results/refusedCommits.js';
-import { type ReceivedFiles } from './lastSync.js';
+import type { ReceivedFiles } from './changedFiles.js';
+import type { ConflictedFile } from './newConflicts.js';
 import type { BlockedPath } from '../trouble/blockedPaths.js';
 import type { HealedCounts } from '../../repo/damage/record.js';
 
@@ -34,6 +35,8 @@ export interface SynchroniseOptions extends Pick<
   readonly failOnConflict: boolean;
   /** Set by a caller that updates the file of conflicts itself, to announce the new ones. */
   readonly skipsConflictsFile?: boolean;
+  /** Adds `conflicted` to the result. Only a caller that shows it to the user may set this. */
+  readonly reportsConflicts?: boolean;
   /** Adds `changed` and `commit` to the result. */
   readonly namesFiles?: boolean;
   /**
@@ -63,10 +66,27 @@ export interface RemoteResult extends Pick<
   readonly toleratedMs?: number;
 }
 
+/** What only a terminal shows of a sync. */
+export interface SyncSummary {
+  readonly mode: SyncMode;
+  readonly received: ReceivedFiles;
+  readonly strongCommits: number;
+  /** Received entries of the strong log that change no file. */
+  readonly otherDecisions: number;
+  /** The paths of this copy's commits that a remote has got for the first time. */
+  readonly sent: readonly string[];
+  /** The names of the remotes that wn keeps for anchors. */
+  readonly anchors: readonly string[];
+}
+
 export interface SyncResult
   extends FileUpdateTotals, WithRefusedCommits, WithGaps, WithMadePrivate {
   readonly remotes: readonly RemoteResult[];
   readonly conflicts: number;
+  /** Files in which this sync has brought together changes that didn't know of each other. */
+  readonly combined?: readonly string[];
+  /** Files with a conflict that no earlier sync has reported. */
+  readonly conflicted?: readonly ConflictedFile[];
   /** Paths that the commit before the exchange left out, so that other members don't get them. */
   readonly refused: readonly SkippedPath[];
   /** Paths that stay on this device although their ignore rule is gone. Each is reported once. */
@@ -86,8 +106,7 @@ export interface SyncResult
   readonly claimed?: readonly ClaimedFile[];
   /** Present if this sync completes an interrupted join of a folder with files. */
   readonly folder?: AdoptedFilesResult;
-  /** Only for a terminal: the files that the received commits changed. */
-  readonly changed?: ReceivedFiles;
+  readonly changed?: SyncSummary;
   /** Only for a terminal: the commit before the exchange, or null. */
   readonly commit?: string | null;
   /** Damage in this copy that was healed since the last sync. It is reported once. */

@@ -4,9 +4,18 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../command.js';
 import type { CommandContext } from '../context.js';
 import { tokenFlag } from './groupFlags.js';
-import { synchronise } from '../../app/sync/synchronise.js';
+import {
+  FORCE_NOTICE,
+  gitFlagsOfBoth,
+  requireFastForward,
+  withoutBranchNames,
+} from './gitExchangeHabits.js';
+import { dryRun, type DryRunResult } from '../../app/history/dryRun.js';
+import { CONFLICTED_SHAPE } from '../../app/sync/newConflicts.js';
+import { runExchange } from '../runExchange.js';
+import { renderDryRun } from '../render/dryRun.js';
 import type { SyncResult, SynchroniseOptions } from '../../app/sync/types.js';
-import { renderSync } from '../render/sync.js';
+import { renderSyncResult } from '../render/syncScreen.js';
 import { GAPS_SHAPE } from '../../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../../app/results/refusedCommits.js';
 
@@ -21,6 +30,16 @@ export const exchangeFlags = {
   }),
   commit: Flags.boolean({ description: 'Commit your changes first.' }),
   token: tokenFlag,
+  'dry-run': Flags.boolean({
+    char: 'n',
+    description: 'Only list what would go and come, by author and file. Change nothing.',
+  }),
+  patch: Flags.boolean({
+    char: 'p',
+    aliases: ['diff'],
+    dependsOn: ['dry-run'],
+    description: 'With --dry-run, show the changed lines and fields.',
+  }),
   all: Flags.boolean({ description: 'Use all remotes. Only needed with --lan.' }),
   lan: Flags.boolean({
     description:
@@ -39,6 +58,7 @@ export const exchangeFlags = {
   'fail-on-conflict': Flags.boolean({
     description: 'Exit with 4 if there are open conflicts afterwards.',
   }),
+  ...gitFlagsOfBoth,
 };
 
 export function syncOptionsFromFlags(
@@ -63,6 +83,7 @@ export function syncOptionsFromFlags(
     lan,
     commit: commit || message !== undefined ? { message: message ?? null, token } : null,
     failOnConflict: flags['fail-on-conflict'],
+    reportsConflicts: true,
     namesFiles: stdout.isTty && !json && !quiet,
     retryMs: retry,
     tolerateMs: tolerate,
@@ -70,26 +91,61 @@ export function syncOptionsFromFlags(
 }
 
 export const EXCHANGE_SHAPE =
+  `merged, waiting, combined?, ${CONFLICTED_SHAPE}, ` +
   'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], madePrivate?: [{path, hint}], ' +
   'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}]';
 
-export abstract class ExchangeCommand extends WnCommand<
+export const DRY_RUN_SHAPE =
+  'with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in wn diff}], uncommitted, commits, combined, conflicted}';
+
+export type ExchangeReport = SyncResult | DryRunResult;
+
+/** `More` is what a subclass prints besides. */
+export abstract class ExchangeCommand<More = never> extends WnCommand<
   { args: typeof exchangeArgs; flags: typeof exchangeFlags },
-  SyncResult
+  ExchangeReport | More
 > {
   static override readonly args = exchangeArgs;
   static override readonly flags = exchangeFlags;
   static override readonly reports = true;
-  static override readonly result = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?}], ${EXCHANGE_SHAPE}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
+  static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?}], ${EXCHANGE_SHAPE}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
 
   protected abstract readonly mode: SyncMode;
 
-  protected async execute(): Promise<Outcome<SyncResult>> {
+  protected async execute(): Promise<Outcome<ExchangeReport | More> | void> {
     const { context, mode, args, flags } = this;
-    return synchronise(context, syncOptionsFromFlags(context, mode, args.remote, flags));
+    if (this.has('v')) this.context = { ...context, verbose: true };
+    const typed = syncOptionsFromFlags(context, mode, args.remote, flags);
+    const options = await withoutBranchNames(context, typed);
+    if (this.has('force')) await this.notice(FORCE_NOTICE);
+    if (this.has('ff-only')) await requireFastForward(context, options);
+    if (!flags['dry-run']) return this.exchange(options);
+    // The list is data that the user asked for.
+    this.context = { ...this.context, quiet: false };
+    return dryRun(context, options, flags.patch ? diffForm(context) : undefined);
   }
 
-  protected render(result: SyncResult, out: TextOutput): void {
-    renderSync(result, out);
+  protected exchange(options: SynchroniseOptions): Promise<Outcome<SyncResult> | void> {
+    return runExchange(this.context, options);
   }
+
+  /** For flags that not all subclasses have. */
+  protected has(flag: string): boolean {
+    return (this.flags as Record<string, unknown>)[flag] === true;
+  }
+
+  protected render(result: ExchangeReport, out: TextOutput): void {
+    if (!('dryRun' in result)) return renderSyncResult(result, out);
+    const { mode, args } = this;
+    const scope = [
+      ...(args.remote ?? []),
+      ...['lan', 'all'].filter((name) => this.has(name)).map((name) => `--${name}`),
+    ];
+    renderDryRun(result, ['wn', mode, ...scope].join(' '), out);
+  }
+}
+
+/** A patch needs both versions of a file, which JSON leaves out. */
+function diffForm({ json, inBatch }: CommandContext): 'json' | 'text' {
+  return json || inBatch ? 'json' : 'text';
 }

@@ -19,34 +19,63 @@ import {
 import { renderStaleSaves } from './staleSaves.js';
 import { renderCommittedFiles } from './committedFiles.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
-import type { ReceivedFiles } from '../../app/sync/lastSync.js';
-import type { SyncResult } from '../../app/sync/types.js';
+import type { RemoteResult, SyncResult, SyncSummary } from '../../app/sync/types.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 
-export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput): void {
+/** `renderReceived` lists the files that came. */
+export function renderSync(
+  result: SyncResult & TerminalDetails,
+  out: TextOutput,
+  renderReceived?: () => void,
+): void {
   const { style } = out;
   const decisions = result.changed === undefined ? '' : decisionsText(result.changed);
   if (result.commit && result.files) renderCommittedFiles(result.commit, result.files, out);
   if (result.note !== undefined) out.line(result.note);
   for (const remote of withoutCrowd(result.remotes, out)) {
-    const { name, ok, sent, received, mailbox, error, toleratedMs, coveredBy, through } = remote;
-    const why = error?.message ?? 'failed';
-    if (mailbox) out.line`${name}: ${LEFT_IN_MAILBOX_TEXT}`;
+    const { name, ok, sent, received, mailbox, toleratedMs, coveredBy, through } = remote;
+    if (mailbox) out.line`${name}: ${remoteText(remote)}`;
     else if (through !== undefined && style.isTerminal)
       out.line`${style.green(name)}: in sync through ${through}`;
     else if (ok && received === 0 && decisions !== '') out.line`${style.green(name)}: ${sent} sent`;
     else if (ok) out.line`${style.green(name)}: ${sent} sent, ${received} received`;
-    else if (coveredBy !== undefined)
-      out.line`${style.yellow(name)}: ${why}; synced with ${coveredBy} instead`;
-    else if (toleratedMs === undefined) out.line`${style.red(name)}: ${why}`;
-    else
-      out.line`${style.yellow(name)}: ${why}; last synced ${timeAgoText(toleratedMs)}, so this is no failure`;
+    else {
+      const colour = (coveredBy ?? toleratedMs) === undefined ? style.red : style.yellow;
+      out.line`${colour(name)}: ${remoteText(remote)}`;
+    }
   }
-  for (const { name, files } of result.remotes) renderFileTrouble(name, files, out);
+  renderRemoteTrouble(result, out);
   if (decisions !== '') out.line`received ${decisions}`;
-  if (result.changed !== undefined) renderReceivedFiles(result.changed, out);
+  renderReceived?.();
+  renderSyncNotices(result, out);
+  if (result.remotes.some((remote) => remote.ok)) {
+    out.line`${countWithNoun(result.applied, 'file')} written, ${countWithNoun(result.conflicts, 'conflict')}`;
+  }
+  const { ready = [], blocked = [] } = result.uncommitted ?? {};
+  renderUncommitted(ready, 'to send them: wn sync -m MESSAGE', out);
+  renderUncommitted(blocked, 'to see what holds them back: wn status', out);
+}
+
+/** Says why an exchange didn't take place, and whether that matters. */
+export function remoteText(
+  remote: Pick<RemoteResult, 'mailbox' | 'error' | 'coveredBy' | 'toleratedMs'>,
+): string {
+  const { mailbox, error, coveredBy, toleratedMs } = remote;
+  if (mailbox) return LEFT_IN_MAILBOX_TEXT;
+  const why = error?.message ?? 'failed';
+  if (coveredBy !== undefined) return `${why}; synced with ${coveredBy} instead`;
+  if (toleratedMs === undefined) return why;
+  return `${why}; last synced ${timeAgoText(toleratedMs)}, so this is no failure`;
+}
+
+export function renderRemoteTrouble({ remotes }: SyncResult, out: TextOutput): void {
+  for (const { name, files } of remotes) renderFileTrouble(name, files, out);
+}
+
+/** The paths that need the user's attention. */
+export function renderSyncNotices(result: SyncResult, out: TextOutput): void {
   for (const path of result.merged) out.line`${path} merged with what you are editing`;
   renderWaiting(result, out);
   renderUnwrittenPaths(result.unwritten, out);
@@ -59,12 +88,6 @@ export function renderSync(result: SyncResult & TerminalDetails, out: TextOutput
   renderTakenOut(result.takenOut, out);
   renderClaimedFiles(result.claimed, out);
   if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);
-  if (result.remotes.some((remote) => remote.ok)) {
-    out.line`${countWithNoun(result.applied, 'file')} written, ${countWithNoun(result.conflicts, 'conflict')}`;
-  }
-  const { ready = [], blocked = [] } = result.uncommitted ?? {};
-  renderUncommitted(ready, 'to send them: wn sync -m MESSAGE', out);
-  renderUncommitted(blocked, 'to see what holds them back: wn status', out);
 }
 
 const REMOTE_LINES_MAX = 8;
@@ -81,17 +104,17 @@ function withoutCrowd(remotes: SyncResult['remotes'], out: TextOutput): SyncResu
 }
 
 function renderTakenOut(takenOut: TakenOutResult | undefined, out: TextOutput): void {
-  if (takenOut !== undefined) out.line`${out.style.yellow('!')} ${takenOutText(takenOut)}`;
+  if (takenOut !== undefined) out.prose`${out.style.yellow('!')} ${takenOutText(takenOut)}`;
 }
 
 function renderFileTrouble(name: string, trouble: FileTrouble | undefined, out: TextOutput): void {
   if (trouble === undefined) return;
-  for (const line of fileTroubleLines(name, trouble)) out.line`${out.style.yellow('!')} ${line}`;
-  out.line`  ${FILE_TROUBLE_REPAIR}`;
+  for (const line of fileTroubleLines(name, trouble)) out.prose`${out.style.yellow('!')} ${line}`;
+  out.prose`  ${FILE_TROUBLE_REPAIR}`;
 }
 
 /** Empty if no decision has arrived. */
-function decisionsText({ strongCommits, otherDecisions }: ReceivedFiles): string {
+function decisionsText({ strongCommits, otherDecisions }: SyncSummary): string {
   const others = `${countWithNoun(otherDecisions, 'decision')} on claims, jobs or voters`;
   return [
     ...(strongCommits > 0 ? [countWithNoun(strongCommits, 'strong commit')] : []),
@@ -104,13 +127,7 @@ const UNCOMMITTED_NAMED_MAX = 3;
 function renderUncommitted(paths: readonly string[], next: string, out: TextOutput): void {
   if (paths.length === 0) return;
   const names = firstFew(paths, UNCOMMITTED_NAMED_MAX);
-  out.line`${out.style.yellow('!')} your uncommitted changes to ${names} weren’t sent; ${next}`;
-}
-
-function renderReceivedFiles({ files, hasMore }: ReceivedFiles, out: TextOutput): void {
-  for (const { path, isDeleted } of files) out.line`  ${path}${isDeleted ? ' (deleted)' : ''}`;
-  if (hasMore) out.line('  and more');
-  if (files.length > 0) out.line(out.style.dim('to see the changes: wn log -p --last-sync'));
+  out.prose`${out.style.yellow('!')} your uncommitted changes to ${names} weren’t sent; ${next}`;
 }
 
 export function renderFollowReport(what: FollowReport, out: TextOutput): void {
@@ -142,7 +159,7 @@ function renderWaiting(
     const { path, here, elsewhere } = crossing;
     if (isBelowAnyFolder(path, crossed)) continue;
     const did = here === 'gone' ? 'deleted or moved' : 'changed';
-    out.line`${mark} ${path} was ${elsewhere} elsewhere, and you have ${did} it: ${nextFor(crossing)}`;
+    out.prose`${mark} ${path} was ${elsewhere} elsewhere, and you have ${did} it: ${nextFor(crossing)}`;
   }
   const hints = new Map(
     blocked.map(({ path, hint, ignored }) => [
@@ -153,7 +170,7 @@ function renderWaiting(
   for (const path of waiting) {
     if (crossed.has(path) || isBelowAnyFolder(path, crossed)) continue;
     const next = hints.get(path) ?? ': wn commit';
-    out.line`${mark} ${path} has arrived, but a file of yours stands there${next}`;
+    out.prose`${mark} ${path} has arrived, but a file of yours stands there${next}`;
   }
 }
 

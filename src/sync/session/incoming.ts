@@ -42,6 +42,8 @@ export interface IncomingConfig {
   /** Largest credit for the peer. See `widen`. */
   readonly creditMax: number;
   readonly isInProcess?: boolean | undefined;
+  /** If true, the peer gets no receipt. */
+  readonly isDryRun?: boolean | undefined;
   /**
    * The strong log's part. Its entries may refer to chunks, which are requested once the log is
    * complete.
@@ -331,7 +333,7 @@ export class IncomingStream {
     this.hasPostponed = this.config.interleaves === true && wanted.length > FEW_CHUNKS;
     if (wanted.length > 0 && !this.hasPostponed) return this.ask(wanted);
     this.done = true;
-    if (nothingDue) return [];
+    if (nothingDue || this.config.isDryRun === true) return [];
     const done = sendMessage({
       type: 'done',
       commits: this.commits,

@@ -282,6 +282,7 @@ export class SyncSession {
         wantsBlobs,
         creditMax: creditMax(peer.version),
         isInProcess: this.config.isInProcess,
+        isDryRun: this.config.isDryRun,
         strong: this.strong,
       }),
     };
@@ -459,7 +460,9 @@ export class SyncSession {
     const follows = peer.hello.mode === 'follow';
     if (isThrough && strong.done && (follows || routing.vouches.isDone)) {
       if (peer.isUnproven) checkProvenByNow(this.config.store, peer.hello);
-      effects.push(...this.remember(halves, compared));
+      if (this.config.isDryRun !== true) effects.push(...this.remember(halves, compared));
+      else if (!incoming.satisfied)
+        effects.push(sendMessage({ type: 'error', code: 'interrupted', text: 'only a dry run' }));
       if (follows) effects.push(...this.stay(halves, compared));
       else effects.push(this.end(strong.forkError));
     }

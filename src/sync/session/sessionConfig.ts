@@ -9,6 +9,8 @@ import type { RoutingConfig } from './routing.js';
 export interface SessionOptions extends Omit<RoutingConfig, 'fetching'> {
   /** If true, only commits and chunks are exchanged. */
   readonly withoutStrongLog?: boolean;
+  /** Ends a pull with ERROR in place of DONE, so that the peer saves no checkpoint. */
+  readonly isDryRun?: boolean;
   /** Set on both sides if frames never leave this process. Digests then leave out the content. */
   readonly isInProcess?: boolean;
   /** Describes this side to an admitted peer. Left out if this process runs both sides. */

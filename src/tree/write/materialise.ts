@@ -242,7 +242,9 @@ async function writeNodes(input: WritePlanInput, dirty: readonly NodeId[]): Prom
       modes,
       step,
     );
-    upToDate = upToDate.concat(await carryOut(pass));
+    // A file whose edit keeps a change out stays marked, so that each later update reports it, too.
+    const behind = new Set(pass.unmerged.map((path) => state.entries.get(path)?.node));
+    upToDate = upToDate.concat((await carryOut(pass)).filter((node) => !behind.has(node)));
     for (const { entry, from, writes } of pass.free)
       if (entry.type === 'folder' && from === null && writes) newFolders.add(entry.path);
     // A file that couldn't follow its moved folder needs its own mark, since the folder's is removed.

@@ -103,7 +103,7 @@ describe('a text that two change at once', function () {
     a.write('color.md', theirs);
     await a.json(['commit']);
     b.write('color.md', mine);
-    assert.deepEqual((await b.json(['sync'])).result?.['waiting'], ['color.md']);
+    assert.deepEqual((await b.json(['sync'], 3)).result?.['waiting'], ['color.md']);
     assert.equal(read(b, 'color.md'), mine);
     assert.deepEqual((await b.json(['commit'])).result?.['clashing'], ['color.md']);
     const [clash] = await conflicts(b, 'color.md');
@@ -122,7 +122,7 @@ describe('a text that two change at once', function () {
       await device.json(['commit']);
     }
     b.write('shirt.md', 'Shirt: dark red\n');
-    assert.deepEqual((await b.json(['sync'])).result?.['waiting'], ['shirt.md']);
+    assert.deepEqual((await b.json(['sync'], 3)).result?.['waiting'], ['shirt.md']);
     await b.json(['commit']);
     const [clash] = await conflicts(b, 'shirt.md');
     assert.deepEqual([clash?.['kept'], clash?.['theirs']], ['Shirt: dark red\n', 'Shirt: blue\n']);

@@ -1,0 +1,229 @@
+/**
+ * Finds out what a sync would send and receive. Commits that reach the repository would show in the
+ * files at the next command, so this pulls into a copy of the repository, and then deletes the copy.
+ */
+import { getOrInsert } from '../../core/collections.js';
+import { EXIT } from '../../core/errors.js';
+import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import { mapConcurrent } from '../../core/pool.js';
+import { makeScratchCopy, removeScratchCopy } from '../../node/disk/scratchCopy.js';
+import { commitsInRange, commonFrontier } from '../../repo/history/api.js';
+import { waitForLock, withWriterLock } from '../../repo/lock.js';
+import { openReplica } from '../../repo/openReplica.js';
+import type { Replica } from '../../repo/replica.js';
+import { frontierOfLogHeads } from '../../repo/runs.js';
+import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versions/commitDiffs.js';
+import { Versions } from '../../tree/versions/versions.js';
+import { readFilesStatus } from '../findings/fileFindings.js';
+import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
+import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
+import { ExchangeContext, type RemoteOutcome } from '../remotes/exchangeContext.js';
+import { markCovered } from '../remotes/exchangeAll.js';
+import { exchangeOne } from '../remotes/exchangeOne.js';
+import { exchangeWithLan, nameLanOutcomes } from '../remotes/lan.js';
+import { deviceAndMember, type DeviceAndMember } from '../results/authorship.js';
+import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
+import type { CommitRanges } from '../results/timeline.js';
+import type { Context } from '../workspace/context.js';
+import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
+import {
+  createDiskPorts,
+  deviceSigner,
+  openCurrentRepository,
+  repositoryFromReplica,
+  type Repository,
+} from '../workspace/repository.js';
+import { changedNodes, combinedPaths } from '../sync/changedFiles.js';
+import { chooseRemotes, NO_REMOTE, type ChosenRemotes } from '../sync/chooseRemotes.js';
+import { commitsSince } from '../sync/lastSync.js';
+import { conflictedFiles, conflictNotesOf, type ConflictedFile } from '../sync/newConflicts.js';
+import type { RemoteResult, SynchroniseOptions } from '../sync/types.js';
+
+const LOCK_PATH = 'dry-run.lock';
+
+type DiffForm = 'json' | 'text';
+
+export interface ChangesOfAuthor extends DeviceAndMember {
+  readonly files: readonly ChangedLineCounts[];
+  /** Present if the caller asked for diffs. Each is as its author saw it. */
+  readonly diffs?: readonly FileDiffResult[];
+  /** The same with both versions of each file, for a patch. */
+  readonly changes?: readonly DiffWithVersions[];
+}
+
+export interface DryRunResult {
+  readonly dryRun: true;
+  readonly remotes: readonly Pick<RemoteResult, 'name' | 'ok' | 'error' | 'coveredBy'>[];
+  readonly incoming: readonly ChangesOfAuthor[];
+  /** What at least one of the remotes lacks. */
+  readonly outgoing: readonly ChangesOfAuthor[];
+  /** Paths with uncommitted changes. They go, too, if `commits` is true. */
+  readonly uncommitted: readonly string[];
+  readonly commits: boolean;
+  /** Only of committed changes. */
+  readonly combined: readonly string[];
+  readonly conflicted: readonly ConflictedFile[];
+  readonly note?: string;
+}
+
+/** Throws if all remotes fail. If only some fail, the exit code is 3. */
+export async function dryRun(
+  context: Context,
+  options: SynchroniseOptions,
+  diffForm?: DiffForm,
+): Promise<Outcome<DryRunResult>> {
+  const repository = await openCurrentRepository(context);
+  await repository.flush();
+  const chosen = await chooseRemotes(repository, options);
+  const { changes } = await readFilesStatus(repository);
+  return withScratchCopy(context, repository, async (copy) => {
+    const { replica } = copy;
+    const { mode } = options;
+    const held = currentReplicaPosition(replica);
+    const known = new Set(conflictNotesOf(replica).map(({ key }) => key));
+    const ends = await pullInto(context, copy, chosen, options);
+    const failed = ends.filter(({ error, coveredBy }) => error && coveredBy === undefined);
+    if (failed[0]?.error && failed.length === ends.length) throw failed[0].error;
+    const incoming = commitsSince(replica, held);
+    const outgoing = lackedByRemotes(replica, held, ends);
+    const merges = mode !== 'push';
+    const result: DryRunResult = {
+      dryRun: true,
+      remotes: ends.map(remoteOf),
+      incoming: merges ? changesByAuthor(replica, incoming, diffForm) : [],
+      outgoing: mode === 'pull' ? [] : changesByAuthor(replica, outgoing, diffForm),
+      uncommitted: changes.map(({ path }) => path),
+      commits: options.commit !== null,
+      combined: merges ? combinedPaths(replica, changedNodes(replica, incoming).nodes) : [],
+      conflicted: merges ? conflictedFiles(conflictNotesOf(replica), known) : [],
+      ...(ends.length === 0 && { note: NO_REMOTE }),
+    };
+    if (failed.length === 0) return result;
+    const names = failed.map(({ name }) => name).join(', ');
+    return new ResultWithExitCode(result, EXIT.partly, `the list leaves out ${names}`);
+  });
+}
+
+async function withScratchCopy<T>(
+  context: Context,
+  { replica, location }: Repository,
+  work: (copy: Repository) => Promise<T>,
+): Promise<T> {
+  const { lockTimeoutMs } = context;
+  const release = await waitForLock(replica.ports, lockTimeoutMs, LOCK_PATH);
+  try {
+    const data = await withWriterLock(replica.ports, lockTimeoutMs, async () =>
+      makeScratchCopy(location.data),
+    );
+    // Addresses of remotes may begin at the tracked folder. Nothing here updates its files.
+    const scratch = { ...location, data };
+    const ports = createDiskPorts(context, scratch);
+    Object.assign(ports, { signer: deviceSigner(context, location) });
+    const copy = await openReplica(ports, lockTimeoutMs);
+    try {
+      return await work(repositoryFromReplica(context, scratch, copy));
+    } finally {
+      await copy.close();
+      ports.storage.close();
+    }
+  } finally {
+    try {
+      removeScratchCopy(location.data);
+    } finally {
+      release();
+    }
+  }
+}
+
+async function pullInto(
+  context: Context,
+  copy: Repository,
+  { remotes, lan }: ChosenRemotes,
+  { retryMs = 0, remotes: names }: SynchroniseOptions,
+): Promise<readonly RemoteOutcome[]> {
+  const exchange = new ExchangeContext(context, copy, { retryMs, isDryRun: true });
+  const pullEach = (all: ChosenRemotes['remotes']): Promise<RemoteOutcome[]> =>
+    mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
+      const end = await exchangeOne(exchange, remote, 'pull');
+      if (names === null && end.error === null) exchange.failover.noteSuccess(remote);
+      return end;
+    });
+  const [named, nearby] = await Promise.all([
+    pullEach(remotes),
+    lan && exchangeWithLan(exchange.lan, lan, pullEach),
+  ]);
+  const all = [...named, ...(nearby?.ends ?? [])];
+  const ends = lan === null ? all : await nameLanOutcomes(exchange, lan, named.length, all);
+  await exchange.shared.settle();
+  return names === null ? markCovered(copy, remotes, ends) : ends;
+}
+
+function remoteOf({ name, error, coveredBy }: RemoteOutcome): DryRunResult['remotes'][number] {
+  if (error === null) return { name, ok: true };
+  const { code, message, hint } = error;
+  const failure = { code, message, ...(hint !== undefined && { hint }) };
+  return { name, ok: false, error: failure, ...(coveredBy !== undefined && { coveredBy }) };
+}
+
+function lackedByRemotes(
+  { strong }: Replica,
+  held: ReplicaPosition,
+  ends: readonly RemoteOutcome[],
+): CommitRanges {
+  const answered = ends.filter(({ error, holds }) => error === null && holds !== null);
+  if (answered.length === 0) return { logs: [], strong: [] };
+  const common = commonFrontier(answered.map(({ holds }) => frontierOfLogHeads(holds!)));
+  const logs = [...held.frontier]
+    .map(([log, last]) => ({ log, first: (common.get(log) ?? -1) + 1, last }))
+    .filter(({ first, last }) => first <= last);
+  const oldest = Math.min(...answered.map(({ strongIndex = 0 }) => strongIndex));
+  // Copies take the entries of a deciding storage only from there.
+  const indexes = strong.storage === null ? [...strong.history.commitIndexesAfter(oldest)] : [];
+  return { logs, strong: indexes.filter((index) => index <= held.strong) };
+}
+
+function changesByAuthor(
+  replica: Replica,
+  { logs, strong }: CommitRanges,
+  diffForm: DiffForm | undefined,
+): readonly ChangesOfAuthor[] {
+  const { history } = replica;
+  const versions = new Versions(replica);
+  const byAuthor = new Map<DeviceId, Iterable<DiffWithVersions>[]>();
+  for (const range of logs) {
+    const { dev = '', firstSeq = 0 } = history.log(range.log) ?? {};
+    const commits = commitsInRange({ ...range, first: Math.max(range.first, firstSeq) });
+    const live = commits.filter((ref) => history.record(ref)?.state === 'live');
+    getOrInsert(byAuthor, dev, () => []).push(
+      changesIn(versions, stretchesOf(versions, live, null)),
+    );
+  }
+  for (const index of strong.toSorted((a, b) => a - b)) {
+    const commit = replica.strong.history.commit(index);
+    getOrInsert(byAuthor, commit.author, () => []).push(
+      changesOf(versions, commit, { only: null, withParts: false }),
+    );
+  }
+  const authors = [...byAuthor].map(([device, parts]): ChangesOfAuthor => {
+    const diffs = (function* () {
+      for (const part of parts) yield* part;
+    })();
+    // Without diffs, the texts of an import needn't all be in memory.
+    const changes = diffForm && [...diffs];
+    const files = countChangedLines(changes ?? diffs).toSorted((a, b) =>
+      a.path < b.path ? -1 : 1,
+    );
+    return {
+      ...deviceAndMember(replica, device),
+      files,
+      ...(changes &&
+        (diffForm === 'text'
+          ? { changes }
+          : { diffs: changes.map(({ diff }) => fileDiffResult(diff)) })),
+    };
+  });
+  return authors
+    .filter(({ files }) => files.length > 0)
+    .sort((a, b) => ((a.deviceName ?? '') < (b.deviceName ?? '') ? -1 : 1));
+}

@@ -1,0 +1,66 @@
+/** Shows what a sync, pull or push would do. */
+import { authorText } from '../../app/results/authorship.js';
+import { countWithNoun, firstFew } from '../../app/results/counted.js';
+import type { ChangesOfAuthor, DryRunResult } from '../../app/history/dryRun.js';
+import type { TextOutput } from '../output.js';
+import { renderFileChange } from './changes.js';
+import { renderFileRows, type FileRow } from './fileRows.js';
+import { remoteText } from './sync.js';
+
+/** `command` is the one that would do it, such as `wn pull usb`. */
+export function renderDryRun(result: DryRunResult, command: string, out: TextOutput): void {
+  const { incoming, outgoing, uncommitted, commits, conflicted, note } = result;
+  if (note !== undefined) return out.prose(note);
+  const conflicts = new Map(conflicted.map((file) => [file.path, file]));
+  const [combined, edited] = [new Set(result.combined), new Set(uncommitted)];
+  const remarkOn = (path: string): string | undefined => {
+    if (edited.has(path)) return 'meets your uncommitted edit';
+    return combined.has(path) ? 'would combine changes of both sides' : undefined;
+  };
+  for (const author of incoming) {
+    out.prose`Would receive from ${authorText(author)}:`;
+    renderChanges(
+      author,
+      (path) => ({ conflict: conflicts.get(path), remark: remarkOn(path) }),
+      out,
+    );
+  }
+  for (const author of outgoing) {
+    out.prose`Would send, by ${authorText(author)}:`;
+    renderChanges(author, () => ({}), out);
+  }
+  if (commits && uncommitted.length > 0) {
+    out.line('Would commit first:');
+    for (const path of uncommitted) out.line`  ${out.style.path(path)}`;
+  }
+  for (const remote of result.remotes.filter(({ ok }) => !ok))
+    out.prose`${out.style.yellow(remote.name)}: ${remoteText(remote)}`;
+  const all = [...incoming, ...outgoing];
+  const isIdle = all.length === 0 && !(commits && uncommitted.length > 0);
+  if (isIdle) out.line('No file would go or come.');
+  if (!commits && uncommitted.length > 0)
+    out.prose`Uncommitted, so staying here: ${firstFew(uncommitted.map(out.style.path))}`;
+  if (isIdle) return;
+  const warning =
+    conflicts.size > 0 ? ` ${countWithNoun(conflicts.size, 'file')} would have a conflict.` : '';
+  out.line`Nothing was changed.${warning}`;
+  if (all.some(({ changes }) => changes === undefined))
+    out.nextStep('To read the changes', `${command} --dry-run -p`);
+  if (commits && uncommitted.length > 0)
+    out.nextStep('To read your uncommitted changes', 'wn diff');
+}
+
+function renderChanges(
+  { files, changes = [] }: ChangesOfAuthor,
+  detailsOf: (path: string) => Pick<FileRow, 'conflict' | 'remark'>,
+  out: TextOutput,
+): void {
+  renderFileRows(
+    files.map((counts) => ({ path: counts.path, counts, ...detailsOf(counts.path) })),
+    out,
+  );
+  if (changes.length > 0) out.line();
+  for (const change of changes)
+    renderFileChange(change, { isTty: out.style.isTerminal, exact: false }, out);
+  if (changes.length > 0) out.line();
+}

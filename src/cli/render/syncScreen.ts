@@ -1,0 +1,119 @@
+/** Shows a sync at a terminal: what came, what went, what needs attention, and with whom it is done. */
+import { countChangedLines } from '../../app/history/changes.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import { namesInProse } from '../../app/results/inWords.js';
+import type { RemoteResult, SyncResult, SyncSummary } from '../../app/sync/types.js';
+import { groupBy } from '../../core/collections.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { TextOutput } from '../output.js';
+import type { TerminalDetails } from '../terminalDetails.js';
+import { renderCommittedFiles } from './committedFiles.js';
+import { renderFileRows, type FileRow } from './fileRows.js';
+import { remoteText, renderRemoteTrouble, renderSync, renderSyncNotices } from './sync.js';
+
+const NAMED_MAX = 3;
+
+/** A pipe, and `--verbose`, get a line for each remote instead. */
+export function renderSyncResult(result: SyncResult & TerminalDetails, out: TextOutput): void {
+  const { changed: summary, commit, files, note } = result;
+  if (summary === undefined) return renderSync(result, out);
+  if (!out.style.isPlain)
+    return renderSync(result, out, () => renderReceived(result, summary, out));
+  if (commit && files) renderCommittedFiles(commit, files, out);
+  renderReceived(result, summary, out);
+  if (summary.sent.length > 0 && !commit)
+    out.prose`Sent your changes of ${pathsText(summary.sent, out)}.`;
+  if (note !== undefined) out.prose(note);
+  renderOtherRemotes(result.remotes, out);
+  renderRemoteTrouble(result, out);
+  renderSyncNotices({ ...result, merged: [], waiting: unlisted(result) }, out);
+  renderState(result, summary, out);
+  // Without a remote, the failure says what to do next.
+  if (result.remotes.some(({ ok }) => ok)) renderNextSteps(result, summary, out);
+}
+
+/** The waiting paths that a commit wouldn't free, or that others have moved or deleted. */
+function unlisted({ waiting, crossings = [], blocked = [] }: SyncResult): readonly string[] {
+  const explained = new Set([...crossings, ...blocked].map(({ path }) => path));
+  return waiting.filter((path) => explained.has(path));
+}
+
+function renderReceived(result: SyncResult, summary: SyncSummary, out: TextOutput): void {
+  const { combined = [], conflicted = [], merged, waiting } = result;
+  const { from, files, more } = summary.received;
+  const rows = new Map<string, FileRow>(
+    countChangedLines(files).map((counts) => [counts.path, { path: counts.path, counts }]),
+  );
+  const amend = (path: string, part: Partial<FileRow>): unknown =>
+    rows.set(path, { ...rows.get(path), path, ...part });
+  for (const path of combined) amend(path, { remark: 'combines changes of both sides' });
+  for (const path of merged) amend(path, { remark: 'combined with your uncommitted edit' });
+  for (const path of waiting) if (rows.has(path)) amend(path, { remark: 'not in your file yet' });
+  for (const conflict of conflicted) amend(conflict.path, { conflict });
+  if (rows.size === 0) return;
+  out.prose(from.length > 0 ? `Received from ${namesInProse(from)}:` : 'Received earlier:');
+  renderFileRows(
+    [...rows.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
+    out,
+  );
+  const rest = more - (rows.size - files.length);
+  if (rest > 0) out.line`  … and ${rest} more`;
+}
+
+/** Remotes that failed for the same cause share a line. */
+function renderOtherRemotes(remotes: readonly RemoteResult[], out: TextOutput): void {
+  const others = remotes.filter(({ ok, mailbox }) => !ok || mailbox);
+  for (const [text, group] of groupBy(others, remoteText)) {
+    const names = group.map(({ name }) => name);
+    out.prose`${out.style.yellow(namesInProse(names))}: ${text}`;
+  }
+}
+
+function renderState(result: SyncResult, { mode, anchors }: SyncSummary, out: TextOutput): void {
+  const names = result.remotes.filter(({ ok, mailbox }) => ok && !mailbox).map(({ name }) => name);
+  if (names.length === 0) return;
+  const [voters, others] = [true, false].map((is) =>
+    names.filter((name) => anchors.includes(name) === is),
+  ) as [string[], string[]];
+  const who = namesInProse([
+    ...(others.length > NAMED_MAX ? [countWithNoun(others.length, 'remote')] : others),
+    ...(voters.length > 1 ? [countWithNoun(voters.length, 'anchor')] : voters),
+  ]);
+  const { gaps = [], refusedCommits = [], waiting, unwritten } = result;
+  const behind = mode === 'push' ? 0 : waiting.length + unwritten.length;
+  if (gaps.length + refusedCommits.length + behind > 0) out.prose`Partly synced with ${who}.`;
+  else if (mode === 'push') out.prose`All your commits are at ${who}.`;
+  else out.prose`${mode === 'pull' ? 'Up to date' : 'In sync'} with ${who}.`;
+}
+
+function renderNextSteps(
+  result: SyncResult & TerminalDetails,
+  { mode, received }: SyncSummary,
+  out: TextOutput,
+): void {
+  const { conflicts, conflicted: [first, second] = [] } = result;
+  if (received.files.length > 0) out.nextStep('To see the changes', 'wn log -p --last-sync');
+  if (first !== undefined) {
+    const path = second === undefined ? ` ${pathAsShellArgument(out.style.path(first.path))}` : '';
+    out.nextStep('To choose a version', `wn conflicts${path}`);
+  } else if (conflicts > 0)
+    out.nextStep(`To settle ${countWithNoun(conflicts, 'open conflict')}`, 'wn conflicts');
+  const inTheWay = new Set(result.waiting);
+  for (const path of unlisted(result)) inTheWay.delete(path);
+  if (inTheWay.size > 0 && mode !== 'push')
+    out.nextStep('To merge your edits with what has arrived', 'wn commit');
+  if (mode === 'pull') return;
+  const { ready = [], blocked = [] } = result.uncommitted ?? {};
+  if (ready.length > 0) {
+    out.prose`Not sent, because not committed: ${pathsText(ready, out)}`;
+    out.nextStep('To send that, too', `wn ${mode} -m MESSAGE`);
+  }
+  if (blocked.length > 0) {
+    out.prose`Not sent, because a commit isn’t possible now: ${pathsText(blocked, out)}`;
+    out.nextStep('To see why', 'wn status');
+  }
+}
+
+function pathsText(paths: readonly string[], { style }: TextOutput): string {
+  return namesInProse(paths.map(style.path), NAMED_MAX);
+}

@@ -1,0 +1,84 @@
+/** A dry run lists what the sync then does, and leaves no trace here or at the remote. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Json } from '../commands/machine.js';
+import { Shell } from '../scenarios/runner/shell.js';
+import { SimulatedHost } from '../scenarios/runner/simulated.js';
+import { inWorld } from './load.js';
+
+const SETUPS = {
+  'a folder': 'two-devices',
+  'an anchor': 'one-anchor',
+  'a storage': 'storage-decides',
+};
+
+function contentsOf(folder: string): Record<string, string> {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !entry.name.endsWith('lock'))
+    .map((entry) => join(entry.parentPath, entry.name))
+    .filter((path) => !/\.wn.(index|tree)/.test(path));
+  return Object.fromEntries(files.map((path) => [path, readFileSync(path, 'base64')]));
+}
+
+function filesOf(authors: Json[]): string[] {
+  return authors.flatMap(({ deviceName, files }) =>
+    files.map(({ path, change }: Json) => `${deviceName} ${change} ${path}`),
+  );
+}
+
+describe('a dry run', () => {
+  for (const [kind, setup] of Object.entries(SETUPS)) {
+    it(`with ${kind} foretells the sync, and changes nothing`, () =>
+      inWorld(async (world) => {
+        await new Shell(new SimulatedHost(world)).run({
+          before: '',
+          line: `@use ${setup}`,
+          below: '',
+        });
+        const [ann, ben] = [world.machine('ann'), world.machine('ben')];
+        ann.write('both.md', 'One.\n\nTwo.\n');
+        ann.write('clash.md', 'Red.\n');
+        await ann.ok('sync', '-m', 'start');
+        await ben.ok('sync');
+        ann.write('both.md', 'One, by Ann.\n\nTwo.\n');
+        ann.write('clash.md', 'Green.\n');
+        ann.write('photo.bin', Buffer.alloc(100_000, 0).fill('ab\0'));
+        await ann.ok('sync', '-m', 'ann');
+        ben.write('both.md', 'One.\n\nTwo, by Ben.\n');
+        ben.write('clash.md', 'Blue.\n');
+        await ben.ok('commit', '-m', 'ben');
+        ben.write('draft.md', 'Later.\n');
+
+        const before = contentsOf(ben.folder);
+        const dry = await ben.ok('sync', '--dry-run', '-p', '-m', 'draft', '--json');
+        assert.deepEqual(filesOf(dry.incoming), [
+          'ann modified both.md',
+          'ann modified clash.md',
+          'ann added photo.bin',
+        ]);
+        assert.deepEqual(filesOf(dry.outgoing), ['ben modified both.md', 'ben modified clash.md']);
+        assert.deepEqual(dry.uncommitted, ['draft.md']);
+        assert.match(JSON.stringify(dry.incoming[0].diffs[0]), /\+One, by Ann/);
+        assert.deepEqual((await ben.ok('push', '--dry-run')).incoming, []);
+        assert.deepEqual((await ben.ok('pull', '--dry-run')).outgoing, []);
+        assert.deepEqual(contentsOf(ben.folder), before);
+        await ann.ok('sync');
+        assert.equal(ann.read('clash.md'), 'Green.\n');
+        await ben.ok('commit', '-m', 'draft');
+        assert.equal(ben.has('photo.bin'), false);
+
+        const real = await ben.ok('sync');
+        assert.deepEqual(real.combined, ['both.md', 'clash.md']);
+        assert.deepEqual(real.conflicted, [{ path: 'clash.md', kind: 'text', line: 1 }]);
+        assert.deepEqual([dry.combined, dry.conflicted], [real.combined, real.conflicted]);
+        assert.equal(ben.read('photo.bin').length, 100_000);
+        const again = await ben.ok('sync');
+        assert.deepEqual([again.combined, again.conflicted], [undefined, undefined]);
+        const idle = await ben.ok('sync', '--dry-run');
+        assert.deepEqual([idle.incoming, idle.outgoing], [[], []]);
+        // A remote that had noted the dry run would take this device for a restored one.
+        for (const { output } of world.commands) assert.doesNotMatch(output, /fewer commits/);
+      }));
+  }
+});
