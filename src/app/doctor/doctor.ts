@@ -19,6 +19,7 @@ import { checkControl } from './controlCheck.js';
 import { checkDamage, checkDisk, checkService } from './machineChecks.js';
 import { fromList, ok, problem, type Finding } from './finding.js';
 import { checkFormat } from './formatCheck.js';
+import { checkOlderMerges } from './olderMergesCheck.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
 import { checkQuorum } from './quorumCheck.js';
 import { checkClocks, checkRemotes, checkVersions } from './remoteChecks.js';
@@ -46,7 +47,11 @@ export async function runChecks(
     remotes: () => checkRemotes(here, probes),
     quorum: () => checkQuorum(context, here, probes, timeoutMs),
     clocks: () => checkClocks(probes),
-    versions: () => [...checkVersions(here, probes), ...checkFormat(here)],
+    versions: () => [
+      ...checkVersions(here, probes),
+      ...checkOlderMerges(here, probes),
+      ...checkFormat(here),
+    ],
     rights: () => checkRights(here),
     control: () => checkControl(here),
     schedule: () => checkSchedule(context, here, probes, timeoutMs),

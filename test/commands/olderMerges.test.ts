@@ -1,0 +1,39 @@
+/** The doctor names the files that an older program on another device merges differently. */
+import assert from 'node:assert/strict';
+import { Machine, workspaceOfTwo, type Json } from './machine.js';
+
+describe('the doctor', () => {
+  it('says which files an older program shows differently, until they are edited', async () => {
+    const files = { 'app.conf': 'release=1\nworkers=4\n', 'note.md': 'One.\n\nTwo.\n' };
+    const { desk, lap, dispose } = await workspaceOfTwo(files);
+    const warnings = async (): Promise<string[]> =>
+      (await desk.run('doctor')).result.findings
+        .map(({ message }: Json) => message)
+        .filter((message: string) => message.includes('different text'));
+    try {
+      desk.write('app.conf', 'release=2\nworkers=4\n');
+      desk.write('note.md', 'One, desk.\n\nTwo.\n');
+      await desk.ok('commit');
+      lap.write('app.conf', 'release=1\nworkers=16\n');
+      lap.write('note.md', 'One.\n\nTwo, lap.\n');
+      await lap.ok('sync', '--commit');
+      assert.deepEqual(await warnings(), []);
+
+      // A reader has no edits, so only the version that it named in a session tells.
+      const { ticket } = await desk.ok('invite', '--act', 'read');
+      const web = new Machine(desk.root, 'web');
+      await web.ok('join', ticket, web.folder);
+      await web.ok('sync');
+      const { device } = JSON.parse(web.read('.wn/config'));
+      desk.write(`.wn/remotes/programs/${device}`, '0.2.0');
+      assert.deepEqual(await warnings(), [
+        'web shows a different text in app.conf: wn 0.2.0 merges by older rules',
+      ]);
+      desk.write('app.conf', 'release=2\nworkers=16\n');
+      await desk.ok('commit');
+      assert.deepEqual(await warnings(), []);
+    } finally {
+      dispose();
+    }
+  });
+});
