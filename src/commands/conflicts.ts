@@ -51,6 +51,7 @@ import { CONFLICTS_FILE } from '../tree/scan/ignore.js';
 import { listStaleSaves } from '../tree/text/staleSaveNotes.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { renderCommitted, renderNotUndone } from '../cli/render/committed.js';
+import { renderConflictChoices, renderConflictVersions } from '../cli/render/conflictScreen.js';
 import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
 import { renderStaleSaveList } from '../cli/render/staleSaves.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
@@ -86,8 +87,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'fields, whole files, deletes, names and moves.\n\n' +
     'To resolve a conflict, edit that place and commit, or use --resolve. Use mine or ours to keep ' +
     'what this device wrote, theirs to keep the other version, and both to keep the two versions ' +
-    'of a text, or of a whole file as two files. The labels kept and lost choose the version ' +
-    'that this command lists after them. ' +
+    'of a text, or of a whole file as two files. kept chooses the version in the file, ' +
+    'and lost the other one. ' +
     'Any other value replaces them; for a name conflict, it is the new name. For a ' +
     'field, ours and both are values, too, and so are kept and lost if one of the versions or ' +
     'wn.yaml has that value. With --literal, every word is a value. The conflict is then gone on every device.\n\n' +
@@ -274,6 +275,9 @@ function renderResolved(result: ResolvedResult, out: TextOutput): void {
     out.line`${out.style.yellow('!')} ${path}: ${why}`;
   renderNotUndone(result.notUndone ?? [], out);
   out.line`${result.resolved} resolved, ${result.remaining} left`;
+  if (!out.style.isPlain) return;
+  if (result.remaining > 0) out.nextStep('To see what is left', 'wn conflicts');
+  else out.nextStep('To send your choice', 'wn sync');
 }
 
 type InText = ConflictResult & { readonly place: TextConflictLocation };
@@ -288,7 +292,16 @@ function renderList(
   argumentOf: (path: string) => string,
 ): void {
   const { style } = out;
+  if (style.isPlain && items.length > 0)
+    out.line`${countWithNoun(total, 'conflict')}. wn keeps both sides until you choose.`;
   for (const [at, item] of items.entries()) {
+    if (style.isPlain) out.line();
+    if (style.isPlain && item.late === undefined) {
+      renderConflictVersions(item, out);
+      renderConflictChoices(item, items, out);
+      if (item.waiting !== undefined) renderWaiting(item.path, item.waiting, out);
+      continue;
+    }
     if (isInText(item)) {
       renderPlace(item, out);
       if (item.waiting !== undefined) renderWaiting(item.path, item.waiting, out);
@@ -326,7 +339,7 @@ function renderList(
   }
   if (items.length > 0) renderNextPageHint({ items, total, next }, out);
   if (typedOver.length > 0) renderTypedOver(typedOver, out);
-  else if (items.length === 0) out.line('no conflicts');
+  else if (items.length === 0) out.line(style.isPlain ? 'No conflicts.' : 'no conflicts');
   renderStaleSaveList(staleSaves, argumentOf, out);
 }
 
@@ -334,10 +347,11 @@ function renderTypedOver(conflicts: readonly ConflictResult[], out: TextOutput):
   const { style } = out;
   for (const { path, place, field, kind, lost } of conflicts) {
     const where = place === undefined ? (field ?? kind) : `line ${place.line}`;
-    out.line`${style.bold(path)}  ${style.yellow(`${where}, typed over`)}`;
-    for (const { value, ...by } of lost) renderVersion('lost', valueText(value), by, false, out);
+    out.line`${style.bold(style.path(path))}  ${style.yellow(`${where}, typed over`)}`;
+    const label = style.isPlain ? 'was:' : 'lost';
+    for (const { value, ...by } of lost) renderVersion(label, valueText(value), by, false, out);
   }
-  out.line`copy what you still need of the typed-over text; then tick it in ${CONFLICTS_FILE}, or delete that file`;
+  out.prose`copy what you still need of the typed-over text; then tick it in ${CONFLICTS_FILE}, or delete that file`;
 }
 
 function renderReplaced({ path, lost }: ConflictResult, argument: string, out: TextOutput): void {
@@ -359,15 +373,15 @@ function renderLateWork(
   out: TextOutput,
 ): void {
   const { style } = out;
-  out.line`${style.bold(path)}  ${style.yellow('late work')}`;
+  out.line`${style.bold(style.path(path))}  ${style.yellow('late work')}`;
   for (const { value, by, byName, time } of lost) {
     const [author, holder] = [
       deviceNameOrShortKey(by, byName),
       deviceNameOrShortKey(next.owner, next.ownerName),
     ];
-    out.line`  ${author} changed it under the claim on ${claim}  ${style.dim(`token ${token}, ${out.style.time(time)}`)}`;
+    out.prose`  ${author} changed it under the claim on ${claim}  ${style.dim(`token ${token}, ${style.when(time)}`)}`;
     for (const line of String(value).split('\n')) out.line`    ${line}`;
-    out.line`  the file has this change, but the next holder, ${holder}, began without it`;
+    out.prose`  the file has this change, but the next holder, ${holder}, began without it`;
   }
   const [keep, undo] = mine === 'keep' ? ['mine', 'theirs'] : ['theirs', 'mine'];
   const command = `wn conflicts ${argument} --late --resolve`;
@@ -402,12 +416,12 @@ function renderWaiting(
   const linesOf = (text: string): readonly string[] =>
     text === '' ? [] : text.replace(/\n$/, '').split('\n');
   for (const { line, shown, value, by, byName, time } of changes) {
-    const who = `${deviceNameOrShortKey(by, byName)} ${style.time(time)}`;
-    out.line`${style.bold(path)}  ${style.yellow(`line ${line}, waiting`)}  ${style.dim(who)}`;
+    const who = `${deviceNameOrShortKey(by, byName)} ${style.when(time)}`;
+    out.line`${style.bold(style.path(path))}  ${style.yellow(`line ${line}, waiting`)}  ${style.dim(who)}`;
     for (const each of linesOf(shown)) out.line`     ${style.red(`- ${each}`)}`;
     for (const each of linesOf(value)) out.line`     ${style.green(`+ ${each}`)}`;
   }
-  out.line`  ${style.dim('what waits goes into the file when you resolve its conflicts; check that it fits')}`;
+  out.prose`  ${style.dim('what waits goes into the file when you resolve its conflicts; check that it fits')}`;
 }
 
 function renderReason(reason: string | undefined, out: TextOutput): void {
@@ -415,13 +429,13 @@ function renderReason(reason: string | undefined, out: TextOutput): void {
 }
 
 function renderVersion(
-  label: 'kept' | 'lost',
+  label: 'kept' | 'lost' | 'was:',
   text: string,
   { by, byName, time }: Omit<LosingValue, 'value'>,
   isMine: boolean,
   out: TextOutput,
 ): void {
-  const who = `${deviceNameOrShortKey(by, byName)} ${out.style.time(time)}${isMine ? '  mine' : ''}`;
+  const who = `${deviceNameOrShortKey(by, byName)} ${out.style.when(time)}${isMine ? '  mine' : ''}`;
   const lines = text === '' ? ['nothing'] : text.trimEnd().split('\n');
   for (const [at, each] of lines.entries()) {
     const lead = at === 0 ? label : '    ';

@@ -1,0 +1,116 @@
+/** Shows a conflict on a plain screen: its versions, and the command that chooses each. */
+import { deviceNameOrShortKey } from '../../app/results/authorship.js';
+import type { ConflictResult, LosingValue } from '../../app/results/conflict.js';
+import { sizeText } from '../../app/results/inWords.js';
+import { sideOf } from '../../app/trouble/conflictNotes.js';
+import { placeText } from '../../app/trouble/conflictsText.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { isDataFile } from '../../crdt/merge/data/mergeData.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { lineOfFile, type Style, type TextOutput } from '../output.js';
+
+type Author = Omit<LosingValue, 'value'>;
+
+interface Wording {
+  /** What the other device did. `path` is the path that it wanted. */
+  readonly what: (path: string) => string;
+  readonly keep: string;
+  readonly other: string;
+}
+
+const WITHOUT_VERSIONS: Partial<Record<ConflictResult['kind'], Wording>> = {
+  delete: {
+    what: () => 'deleted it, while another device worked on it',
+    keep: 'To keep it',
+    other: 'To delete it',
+  },
+  edit: {
+    what: () => 'edited it, while another device deleted it',
+    keep: 'To leave it deleted',
+    other: 'To bring it back',
+  },
+  replace: {
+    what: () => 'edited it, while another device replaced it with what may be another document',
+    keep: 'To keep the edit',
+    other: 'To undo the edit',
+  },
+  name: {
+    what: (path) => `gave this name to another file, which shows as ${path}`,
+    keep: 'To keep both names',
+    other: 'To give the name to that file',
+  },
+  move: {
+    what: (path) => `moved it to ${path}`,
+    keep: 'To leave it here',
+    other: 'To move it there',
+  },
+};
+
+export function renderConflictVersions(conflict: ConflictResult, out: TextOutput): void {
+  const { style } = out;
+  const { kind, kept, lost, place, reason } = conflict;
+  const path = style.path(conflict.path);
+  out.line(style.bold(placeText({ ...conflict, path })));
+  if (reason !== undefined) out.prose`  Why: ${reason}.`;
+  const wording = WITHOUT_VERSIONS[kind];
+  if (wording !== undefined) {
+    for (const side of kind === 'replace' ? lost.slice(-1) : lost)
+      out.prose`  ${authorText(side, style)} ${wording.what(style.path(String(side.value)))}.`;
+    return;
+  }
+  const around = (line: string | null | undefined): void => {
+    if (line?.trim()) out.line`    ${style.dim(lineOfFile(line))}`;
+  };
+  const renderVersion = (title: string, author: Author | undefined, value: unknown): void => {
+    out.prose`  ${style.yellow(title)}${author ? `, by ${authorText(author, style)}` : ''}:`;
+    around(place?.before);
+    for (const line of valueText(value).split(/\r?\n/)) out.line`  > ${lineOfFile(line)}`;
+    around(place?.after);
+  };
+  renderVersion('In the file', place?.keptBy, kept);
+  for (const side of lost) {
+    renderVersion(conflict.isWaiting ? 'Waiting' : 'The other version', side, side.value);
+    if (kind !== 'body' || side.commit === null || typeof side.value === 'string') continue;
+    const at = side.commit.slice(0, 10);
+    out.nextStep('  To read it', `wn show ${pathAsShellArgument(path)} --at ${at} --raw`);
+  }
+}
+
+export function renderConflictChoices(
+  conflict: ConflictResult,
+  listed: readonly ConflictResult[],
+  out: TextOutput,
+): void {
+  const { kind, path, place, field, isWaiting } = conflict;
+  const only =
+    place !== undefined
+      ? ` --line ${place.line}`
+      : field !== null && kind !== 'body'
+        ? ` --field ${shellQuoteIfNeeded(field)}`
+        : '';
+  const command = `wn conflicts ${pathAsShellArgument(out.style.path(path))}${only} --resolve`;
+  const { keep = 'To keep the first', other = 'To take the other' } = WITHOUT_VERSIONS[kind] ?? {};
+  const isAlsoDecided = (each: ConflictResult): boolean =>
+    each !== conflict && matchesPathFilter(each.path, [path]);
+  if (only === '' && listed.some(isAlsoDecided))
+    out.line('  These commands also decide the other conflicts at this path.');
+  if (isWaiting) {
+    out.nextStep('  To drop the change', `${command} kept`);
+    return out.nextStep('  To take it', `${command} theirs`);
+  }
+  out.nextStep(`  ${keep}`, `${command} ${sideOf(conflict, true)}`);
+  out.nextStep(`  ${other}`, `${command} ${sideOf(conflict, false)}`);
+  if (kind === 'body' || (place !== undefined && !isDataFile(path)))
+    out.nextStep('  To keep both', `${command} both`);
+}
+
+function authorText({ by, byName, time }: Author, { when }: Style): string {
+  return `${deviceNameOrShortKey(by, byName)} (${when(time)})`;
+}
+
+function valueText(value: unknown): string {
+  if (typeof value === 'object' && value !== null && 'size' in value)
+    return `(${sizeText(Number(value.size))})`;
+  if (value === null || value === '') return '(nothing)';
+  return typeof value === 'string' ? value.replace(/\r?\n$/, '') : JSON.stringify(value);
+}
