@@ -20,6 +20,13 @@ describe('a schedule', () => {
   const follow = (text: string, command: RegExp): Promise<unknown> =>
     lap.ok(...splitWords(command.exec(text)?.[1] ?? assert.fail(text)));
 
+  /** Runs the line of the crontab, without its pause. A run takes its variables into the process. */
+  async function cron(): Promise<Answer> {
+    const words = splitWords(/ (-C .*) --jitter /.exec(table())?.[1] ?? assert.fail(table()));
+    const before = { ...process.env };
+    return lap.run(...words).finally(() => Object.assign(process.env, before));
+  }
+
   before(function () {
     needs(this, 'a POSIX shell');
   });
@@ -48,12 +55,40 @@ describe('a schedule', () => {
     );
   });
 
+  it('names the new place of a renamed folder once, and syncs it after that command', async () => {
+    const moved = join(lap.root, 'my notes');
+    fs.renameSync(lap.folder, moved);
+    const first = await cron();
+    const second = await cron();
+    assert.deepEqual([first.exit, second.exit, said(second)], [2, 2, '']);
+    await follow(said(first), /to sync it there: wn ([^;]*)/);
+    fs.writeFileSync(join(moved, 'b.md'), 'Two.\n');
+    assert.equal((await cron()).exit, 0);
+    assert.equal(desk.read('b.md'), 'Two.\n');
+    assert.equal(table().trim().split('\n').length, 1);
+  });
+
+  for (const gone of ['.', '.wn']) {
+    it(`can be stopped as its run says, after rm -r ${gone}`, async () => {
+      lap.remove(gone);
+      await follow(said(await cron()), /to stop the schedule: wn (.*)/);
+      assert.equal(table(), '');
+      assert.deepEqual(fs.readdirSync(join(lap.home, 'schedules')), []);
+    });
+  }
+
   it('is found from another folder after its own was deleted', async () => {
     lap.remove('.');
     const refused = await lap.run('schedule', '--remove');
     assert.equal(refused.failure?.code, 'no_repository');
     await follow(said(refused), /is gone: wn (.*)/);
     assert.equal(table(), '');
+  });
+
+  it('doesn’t sync a workspace above the folder in place of its own', async () => {
+    lap.remove('.wn');
+    await desk.ok('init', lap.root);
+    assert.match(said(await cron()), /is no workspace any more/);
   });
 
   it('ends with wn leave, but not with its dry run', async () => {

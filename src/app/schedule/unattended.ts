@@ -11,6 +11,7 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
+import { checkScheduledFolder } from './goneFolder.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
@@ -67,6 +68,7 @@ async function runUnlessRunning(
   { jitterMs, commit, tolerateMs, variablesFile }: ScheduledSyncOptions,
 ): Promise<ScheduledRun> {
   const context = variablesFile === null ? given : withStoredVariables(given, variablesFile);
+  checkScheduledFolder(context, variablesFile);
   const { storage } = createDiskPorts(context, findRepository(context.cwd, context.env));
   const release = await lockUnlessRunning(storage, context.clock);
   if (release === null) return { ending: { skipped: true }, problems: null };

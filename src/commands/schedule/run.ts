@@ -26,6 +26,7 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     '--quiet it reports only failures, the problems that wn status finds, new conflicts, and files ' +
     'in which it restored overwritten changes or from which a revocation took work. Unless the output is a terminal or JSON, it reports a ' +
     'failure that lasts only once. The exit code shows it at each run.';
+  static override readonly allowsMissingFolder = true;
   static override readonly flags = {
     jitter: Flags.duration({
       default: 0,

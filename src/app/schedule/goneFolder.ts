@@ -1,0 +1,44 @@
+/** Explains a schedule whose workspace was renamed, moved or deleted. Only the user knows which. */
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { tryOr, WnError } from '../../core/errors.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Context } from '../workspace/context.js';
+import { findRepositoryOrNull, repositoryLocationAt } from '../workspace/location.js';
+import { scheduleId } from './plan.js';
+import { readSchedules, removalCommand, scheduleAgainCommand } from './schedule.js';
+
+/**
+ * Throws unless a run has its workspace. A run with `variablesFile` comes from `wn schedule`, so it
+ * must not sync a workspace further up in place of its own.
+ */
+export function checkScheduledFolder(context: Context, variablesFile: string | null): void {
+  const { cwd, env } = context;
+  const exists = existsSync(cwd);
+  if (exists && variablesFile === null) return;
+  const find = env['WN_DIR'] ? findRepositoryOrNull : repositoryLocationAt;
+  if (exists && find(cwd, env) !== null) return;
+  const moved = variablesFile && renamedHint(context, basename(variablesFile, '.json'));
+  const again = moved || 'if you have moved it, run wn schedule at its new place';
+  throw new WnError(
+    exists ? 'no_repository' : 'usage',
+    `the schedule can’t sync ${cwd}, because ${exists ? 'it is no workspace any more' : 'that folder is gone'}`,
+    {
+      hint: `no file was deleted on other devices; ${again}; to stop the schedule: ${removalCommand(cwd)}`,
+    },
+  );
+}
+
+/** Looks beside the old folder. The id of a schedule stays the same when its folder is renamed. */
+function renamedHint(context: Context, id: string): string | null {
+  const parent = dirname(context.cwd);
+  for (const name of tryOr([], () => readdirSync(parent))) {
+    const location = tryOr(null, () => repositoryLocationAt(join(parent, name)));
+    if (location === null || tryOr('', () => scheduleId(location)) !== id) continue;
+    const [schedule] = readSchedules(context, location, [id]);
+    const again = schedule ? scheduleAgainCommand(schedule) : 'wn schedule';
+    const there = `wn -C ${shellQuoteIfNeeded(location.root)}${again.slice('wn'.length)}`;
+    return `it was renamed to ${name}; to sync it there: ${there}`;
+  }
+  return null;
+}
