@@ -17,6 +17,7 @@ import {
   createCopyFrom,
   safeFolderName,
   targetFolder,
+  warnIfNested,
   type JoinOrCloneOptions,
 } from '../copies/adopt.js';
 import { isNonEmptyFolder } from '../copies/create.js';
@@ -81,6 +82,7 @@ async function acceptOffer(
   const folder = safeFolderName(name);
   const copy = await findExistingCopy(context, { ws: workspace }, dir, folder);
   const root = copy?.root ?? targetFolder(context, dir, folder);
+  if (copy === null && dir === undefined) await warnIfNested(context, root, null);
   const { seed, name: deviceName } = await deviceKey(context, copy);
   const signer = signerFromSeed(seed);
   const device = signer.publicKey;

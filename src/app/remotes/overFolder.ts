@@ -18,6 +18,7 @@ import {
 import { syncStores, pullFromRevokedStore } from '../../sync/inProcess.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { dropRestampedCommits } from '../../tree/commit/clockAhead.js';
+import { mergeIntoOtherHint } from './twoWorkspaces.js';
 import type { Context } from '../workspace/context.js';
 import { isOrphanedWorktreeData, repositoryLocationAt } from '../workspace/location.js';
 import { contextAsDeviceOf, openRepositoryAt, type Repository } from '../workspace/repository.js';
@@ -154,6 +155,6 @@ export async function openFolderRemote(
   if (there.replica.ws === here.replica.ws) return there;
   await there.close();
   throw new WnError('unreachable', `${folder} holds another workspace`, {
-    hint: 'nothing was exchanged; change the address with: wn remote add',
+    hint: `nothing was exchanged; change the address with: wn remote add; ${mergeIntoOtherHint(here.location.root, there.replica.device === here.replica.device ? [folder] : null)}`,
   });
 }

@@ -42,6 +42,7 @@ import { MISSING_KEY_HINT } from './lag.js';
 import { changeRemotes, saveMissingKeyState } from './remotes.js';
 import { SecondAddress } from './secondAddress.js';
 import { stateForTurn, takeStorageTurn, type StorageTurn } from './storageTurn.js';
+import { warnOfOtherWorkspaces } from './twoWorkspaces.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 
 export async function exchangeOverStorage(
@@ -105,6 +106,7 @@ async function exchangeInTurn(
   const downloads = shared.downloads.join(Infinity);
   try {
     let { memory } = state;
+    const isFirstExchange = memory.keys.length === 0;
     const outcome = await shared.read(() =>
       syncWithStorage(
         {
@@ -142,6 +144,11 @@ async function exchangeInTurn(
     for (const { why } of unread) others[why === 'missing' ? 'late' : why] = 0;
     warnings.push(...warningsAbout(others).map((warning) => `${remote.name}: ${warning}`));
     await reportHealing(exchange, remote.name, outcome);
+    // Only a person gains enough from a listing of a whole bucket or host.
+    const mayList =
+      ['folder', 'git-https', 'git-ssh'].includes(address.kind) || context.interactive;
+    if (isFirstExchange && outcome.error === null && mayList)
+      await warnOfOtherWorkspaces(context, here, remote.name, opened);
     if (outcome.sameAs !== undefined) await noteSameAs(exchange, remote, outcome.sameAs);
     if (slots !== undefined) slots.outcome = outcome.slots;
     if (outcome.slots?.state === 'lost' || outcome.slots?.state === 'absent') {

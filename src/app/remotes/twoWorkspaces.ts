@@ -2,7 +2,12 @@
  * `wn init` on two machines makes two workspaces, which can never sync. The way out is that one
  * folder gives up its history, and joins the other workspace with its files.
  */
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import type { FileStorage } from '../../core/ports.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { keyFilesIn, workspaceFolderName } from '../../sync/storage/names.js';
+import { notice, type Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
 
 /** `source` has the arguments with which `wn clone` reaches the other workspace. Null if it needs a ticket. */
 export function mergeIntoOtherHint(root: string, source: readonly string[] | null): string {
@@ -10,4 +15,26 @@ export function mergeIntoOtherHint(root: string, source: readonly string[] | nul
   const words = source === null ? ['join', 'TICKET', root] : ['clone', address, root, ...flags];
   const command = ['wn', ...words, '--fresh'].map(shellQuoteIfNeeded).join(' ');
   return `each wn init makes a separate workspace; to merge your files into the other one: ${command}`;
+}
+
+/**
+ * Several workspaces may share a storage, so both sides of two `wn init` would sync without an error,
+ * and never meet. Call this after a copy's first exchange with the storage.
+ */
+export async function warnOfOtherWorkspaces(
+  context: Context,
+  { replica, location }: Repository,
+  remote: string,
+  storage: FileStorage,
+): Promise<void> {
+  if (replica.authority.genesis()?.creator !== replica.device) return;
+  // The login may reach only this workspace's folder.
+  const files = await storage.list('').catch(rethrowIfBug);
+  if (files instanceof WnError) return;
+  const own = `${workspaceFolderName(replica.ws)}/`;
+  if (keyFilesIn(files).every(({ name }) => name.startsWith(own))) return;
+  await notice(
+    context,
+    `warning: ${remote} also holds another workspace, whose files won’t come here; ${mergeIntoOtherHint(location.root, null)}`,
+  );
 }
