@@ -144,10 +144,7 @@ async function exchangeInTurn(
     for (const { why } of unread) others[why === 'missing' ? 'late' : why] = 0;
     warnings.push(...warningsAbout(others).map((warning) => `${remote.name}: ${warning}`));
     await reportHealing(exchange, remote.name, outcome);
-    // Only a person gains enough from a listing of a whole bucket or host.
-    const mayList =
-      ['folder', 'git-https', 'git-ssh'].includes(address.kind) || context.interactive;
-    if (isFirstExchange && outcome.error === null && mayList)
+    if (isFirstExchange && outcome.error === null && mayListAll(address, context.interactive))
       await warnOfOtherWorkspaces(context, here, remote.name, opened);
     if (outcome.sameAs !== undefined) await noteSameAs(exchange, remote, outcome.sameAs);
     if (slots !== undefined) slots.outcome = outcome.slots;
@@ -174,6 +171,11 @@ async function exchangeInTurn(
   } finally {
     downloads.end(false);
   }
+}
+
+/** A listing of a whole bucket or host may be long, so only a person at a terminal gets that. */
+function mayListAll({ kind }: StorageAddress, isInteractive: boolean): boolean {
+  return isInteractive || kind === 'folder' || kind === 'git-https' || kind === 'git-ssh';
 }
 
 /** Lets `decidingRemoteOf` choose this remote. Each exchange checks the declaration again. */
