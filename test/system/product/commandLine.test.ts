@@ -132,7 +132,7 @@ describe('usage errors', () => {
     ['a bad duration', ['completion', 'bash', '--lock-timeout', '5y'], /not a duration: 5y$/],
     ['a flag without its value', ['completion', 'bash', '-C'], /directory expects a value$/],
     ['a leading flag without its value', ['-C'], /^-C expects a value$/],
-    ['a first word that needs a second', ['remote'], /^wn remote needs one of: .*add/],
+    ['a first word that needs a second', ['anchors'], /^wn anchors needs one of: .*add/],
     ['help for no command', ['help', 'frobnicate'], /^no command: frobnicate$/],
   ];
   for (const [title, line, message] of lines) {
