@@ -134,6 +134,6 @@ export async function explainRemoteAsNewerSide(
   if (side === undefined || !('remote' in side)) return;
   await notice(
     context,
-    `this is ${side.remote} as of the last exchange; to get what is new there: wn pull ${side.remote}`,
+    `this is ${side.remote} as of the last exchange; to see what is new there: wn pull ${side.remote} --dry-run`,
   );
 }
