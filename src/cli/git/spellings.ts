@@ -242,6 +242,15 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
     hint: 'add it again: wn remote add NEW ADDRESS, then: wn remote remove OLD',
   },
   {
+    git: ['push -u origin main', 'pull --rebase', 'pull --ff-only'],
+    native: 'the same; all commits and tags travel',
+  },
+  {
+    git: ['fetch [--all] [-p|--prune] [-t|--tags] [REMOTE] [main|master]'],
+    runs: 'pull --dry-run REMOTE',
+    differs: 'this only lists what would come; to receive and merge it: wn pull',
+  },
+  {
     git: ['fetch …', 'remote update|prune …', 'ls-remote …'],
     why: 'wn merges whatever it receives',
     hint: 'to receive and merge: wn pull',

@@ -72,7 +72,7 @@ describe('command line', () => {
   it("answers Git's words and flags with what does the same here", async () => {
     for (const [line, hint] of [
       [['commit', '--amend'], /commit again/],
-      [['fetch'], /wn pull/],
+      [['cherry-pick', 'x'], /wn pull/],
       [['reset', 'HEAD~3'], /wn undo --keep/],
       [['statsu'], /wn status/],
     ] as const) {
