@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { confirmUpload } from '../../src/app/copies/ssh/installOnHost.js';
+import type { Prompter } from '../../src/app/workspace/context.js';
+import { WN_MISSING_REASON } from '../../src/node/ssh/remoteCommand.js';
 import { styleFor, TextOutput } from '../../src/cli/output.js';
 import { printFailure } from '../../src/cli/present.js';
 import { WnError } from '../../src/core/errors.js';
@@ -48,6 +51,18 @@ describe('text for a terminal', () => {
     out.nextStep('To send', 'wn sync');
     out.nextStep('To come back', 'wn join TICKET --name ann');
     assert.equal(out.content(), 'To send:  wn sync\nTo come back:\n  wn join TICKET --name ann\n');
+  });
+
+  it('asks in one line whether to install wn on a host', async () => {
+    let asked = '';
+    const confirm: Prompter['confirm'] = async (_context, { text }) => (asked = text) !== '';
+    const context = memoryContext({
+      interactive: true,
+      prompter: { ...memoryContext().prompter, confirm },
+    });
+    const why = new WnError('unreachable', 'no wn', { details: { reason: WN_MISSING_REASON } });
+    await confirmUpload(context, 'server', why);
+    assert.equal(asked, 'server has no wn. Install it there, in ~/.wn-program');
   });
 
   it('tells times by their distance', () => {

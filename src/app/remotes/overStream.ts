@@ -1,4 +1,8 @@
 /** Exchanges commits with a `wn` on another machine, over any connection that leads to it. */
+import { overrideChannel } from '../../core/channels.js';
+import type { SecureChannel } from '../../core/ports.js';
+import { escapeTerminal } from '../../core/text/escapeTerminal.js';
+import type { Context } from '../workspace/context.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import { waitAtMost } from '../../core/retry.js';
 import type { Connection } from '../../node/net/connection.js';
@@ -12,6 +16,23 @@ import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
 import { ownFileTrouble } from './fileTrouble.js';
 import { gapOfLag } from './gaps.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
+
+/** The peer asks for chunks as it goes, so the total isn't known. */
+function showingSentBytes(
+  channel: SecureChannel,
+  { progress }: Context,
+  remote: Remote,
+): SecureChannel {
+  if (progress === undefined) return channel;
+  const label = `sending to ${escapeTerminal(remote.name)}:`;
+  let bytes = 0;
+  return overrideChannel(channel, {
+    send: (frame) => {
+      progress.showBytes?.(label, (bytes += frame.byteLength));
+      return channel.send(frame);
+    },
+  });
+}
 
 export async function exchangeOverStream(
   exchange: ExchangeContext,
@@ -34,7 +55,7 @@ export async function exchangeOverStream(
       const report = await shared.read(() =>
         runSync(
           store,
-          shared.channel(watchLogin(channel)),
+          shared.channel(watchLogin(showingSentBytes(channel, context, remote))),
           { clock, rng },
           {
             mode,

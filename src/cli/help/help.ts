@@ -89,7 +89,7 @@ const STEPS_WITH_ANCHORS: typeof FIRST_STEPS = [
 ];
 
 /** The commands that `wn help` lists without `--all`. */
-const EVERYDAY = new Set([
+export const EVERYDAY = new Set([
   ...['init', 'status', 'commit', 'log', 'show', 'blame', 'diff', 'undo', 'restore', 'conflicts'],
   ...['clone', 'sync', 'remote add', 'schedule', 'up', 'down', 'pair', 'invite', 'join'],
   ...['list', 'set', 'claim', 'release', 'board', 'backup', 'anchors status', 'doctor'],

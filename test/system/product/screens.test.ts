@@ -91,6 +91,16 @@ describe('screens of the built program at 80 columns', function () {
     }
   });
 
+  it('a long transfer', async () => {
+    terminal!.run('desk', 'head -c 20000000 /dev/urandom > film.mp4; wn commit -m film');
+    const push = start('desk', 'wn push origin');
+    await push.printed(/sending to origin: [\d.]+ [kM]B/);
+    await push.ended;
+    const pull = start('lap', 'wn -C ~/notes pull');
+    await pull.printed(/receiving files: [\d.]+ [kM]B/);
+    await pull.ended;
+  });
+
   it('wn board', async () => {
     const board = start('desk', 'trap true INT; wn board');
     await board.printed(/http:\S+\s/);
