@@ -32,7 +32,7 @@ export function previewFolder(context: Context): readonly string[] {
   const dir = openFolder(context, context.cwd);
   const state = { entries: new TreeEntries(), leftovers: new Set<string>() };
   const scanned = scan(dir, state, { nowMs: context.clock.wallMs() });
-  const moves = { moved: new Map(), ambiguous: [] };
+  const moves = { moved: new Map(), ambiguous: [], doubtful: new Set<string>() };
   const { found } = withoutNewColons({ found: scanned, moves });
   const input = { dir, replica: { config: { settings: {} } } };
   const { added, refused } = withoutLargeOrSecret(input, found, moves, { allFiles: true });
