@@ -53,7 +53,7 @@ export function comparable(text: string): string {
   return text
     .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?/g, 'TIME')
     .replace(/\b\d{4}-\d\d-\d\d\b/g, 'DAY')
-    .replace(/\b(just now|\d+ min ago)\b/g, 'LATELY')
+    .replace(/\b(just now|\d+ min ago) */g, 'LATELY ')
     .replace(/(?<=wn join )[a-z]+(-[a-z]+){3}/g, 'WORDS')
     .replace(/(?<=wn device revoke )[\w:]+/g, 'KEY')
     .replace(/\bdid:key:\w+/g, 'KEY')
