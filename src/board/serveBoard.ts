@@ -10,7 +10,7 @@ import { BoardSession, EventFeed } from './cards/session.js';
 import { pollGroupDecisions } from '../app/live/liveGroup.js';
 import { LiveWorkspace } from '../app/live/liveWorkspace.js';
 import { BackgroundRemoteSync } from '../app/live/remoteSync.js';
-import { ConflictWatch, watchMadePrivate, watchTakenOut } from '../app/trouble/watchTrouble.js';
+import { ConflictWatch, watchPrivacyChanges, watchTakenOut } from '../app/trouble/watchTrouble.js';
 import { autoCommitSavedFiles } from '../app/live/saves.js';
 import { pushUnsentCommits } from '../app/remotes/catchUp.js';
 import type { GrantEnd } from '../app/results/grantEnd.js';
@@ -119,7 +119,7 @@ async function keepCurrent(
       await group.poll(GROUP_POLL_INTERVAL_MS);
   });
   watchTakenOut(live, warn);
-  watchMadePrivate(live, warn);
+  watchPrivacyChanges(live, warn);
   // Reads the files before the first search needs them. If this fails, the search tries again.
   live.start(async () => void (await catalog.current().catch(() => null)));
   live.start(async () => {

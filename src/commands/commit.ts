@@ -77,7 +77,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly result =
     '{commit, hlc, ops, level, refused, unwritten?: [{path, why}], unsynced?, clashing?, ' +
     'bound?: [{path, fields}], ignored?: [{path, why}], keptBack?: [{path, why}], secrets?: [{path, looksLike}], ' +
-    'madePrivate?: [{path, hint}], invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
+    'privacyChanges?: [{path, isPrivate, hint}], invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
     if (this.flags.resume) return resumePendingRequests(await this.group(), this.flags.timeout);

@@ -36,7 +36,7 @@ const KINDS = {
   unpublished: { check: 'files', level: 'problem', holdsWork: true },
   edits_aside: { check: 'files', level: 'warning', holdsWork: false },
   kept_back: { check: 'files', level: 'warning', holdsWork: false },
-  made_private: { check: 'files', level: 'warning', holdsWork: false },
+  privacy_change: { check: 'files', level: 'warning', holdsWork: false },
   ambiguous_move: { check: 'files', level: 'warning', holdsWork: false },
   invalid: { check: 'files', level: 'warning', holdsWork: false },
   skipped_patterns: { check: 'files', level: 'warning', holdsWork: false },

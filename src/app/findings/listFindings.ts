@@ -3,14 +3,14 @@
  * from this copy alone, and takes no lock. Anything new that can hold work up belongs in it: give
  * it a kind in `finding.ts`, and find it in the file for its source.
  */
-import { pathsMadePrivate, type PathMadePrivate } from '../../tree/commit/madePrivate.js';
+import { privacyChanges, type PrivacyChange } from '../../tree/commit/privacyChanges.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
 import { readTroubleElsewhere, type TroubleElsewhere } from '../remotes/fileTrouble.js';
 import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
-import { madePrivateMessage } from '../results/madePrivate.js';
+import { privacyChangeMessage } from '../results/privacyChanges.js';
 import { REFUSED } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
 import { backgroundFindings, problemFinding } from './backgroundFindings.js';
@@ -90,7 +90,7 @@ export function findingsIn(
     ...deliveryFindings(repository),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...staleSaveFindings(replica),
-    ...pathsMadePrivate(replica).map(madePrivateFinding),
+    ...privacyChanges(replica).map(privacyChangeFinding),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
       remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), maxLagMs),
@@ -106,9 +106,10 @@ function isRefusalOfCheck({ kind, message }: Pick<LiveProblem, 'kind' | 'message
 }
 
 /** Lasts only while no command has said it, as after a commit of `wn up`. */
-function madePrivateFinding({ path: subject, hint }: PathMadePrivate): CopyFinding {
+function privacyChangeFinding(change: PrivacyChange): CopyFinding {
+  const { path: subject, hint } = change;
   const repair = `if you meant that, run: wn commit; to take that back: ${hint}`;
-  return finding('made_private', { subject, message: madePrivateMessage(subject), repair });
+  return finding('privacy_change', { subject, message: privacyChangeMessage(change), repair });
 }
 
 function conflictsFinding(count: number): CopyFinding {

@@ -1,7 +1,7 @@
 /** Commits the changes on disk, for `wn commit` and the library. */
 import { nonEmpty } from '../../core/collections.js';
 import { restampFutureCommits } from '../../tree/commit/clockAhead.js';
-import { takePathsMadePrivate } from '../../tree/commit/madePrivate.js';
+import { takePrivacyChanges } from '../../tree/commit/privacyChanges.js';
 import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
@@ -10,7 +10,7 @@ import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { commitResult, partlyIfSkipped, type CommitCommandResult } from '../results/committed.js';
-import type { WithMadePrivate } from '../results/madePrivate.js';
+import type { WithPrivacyChanges } from '../results/privacyChanges.js';
 import { takeUnreportedOverrides } from '../results/overridden.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
@@ -34,7 +34,7 @@ export async function commitFiles(
   context: Context,
   repository: Repository,
   request: CommitFilesRequest,
-): Promise<Outcome<CommitCommandResult & WithMadePrivate>> {
+): Promise<Outcome<CommitCommandResult & WithPrivacyChanges>> {
   const { message = null, force = false, allowsMassChange = false, trustsClock = false } = request;
   repository.existing(request.paths.filter((path) => !isSavedAndGone(repository, path)));
   const under = repository.under(request.paths);
@@ -71,8 +71,8 @@ export async function commitFiles(
       keptBack: await takeUntoldKeptBack(repository.replica.ports.storage, under),
     },
   );
-  const madePrivate = await takePathsMadePrivate(repository.replica);
-  return partlyIfSkipped({ ...result, ...nonEmpty({ madePrivate }) });
+  const privacyChanges = await takePrivacyChanges(repository.replica);
+  return partlyIfSkipped({ ...result, ...nonEmpty({ privacyChanges }) });
 }
 
 /** A strong commit can still decide such a file, and an ordinary one can close its saves. */

@@ -4,7 +4,7 @@ import { EXIT, WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
-import { takePathsMadePrivate } from '../../tree/commit/madePrivate.js';
+import { takePrivacyChanges } from '../../tree/commit/privacyChanges.js';
 import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { takeUnreportedOverrides } from '../results/overridden.js';
@@ -53,7 +53,7 @@ export async function reportSync(
   const { tolerateMs = 0 } = options;
   const overridden = await takeUnreportedOverrides(context, repository);
   const keptBack = await takeUntoldKeptBack(repository.replica.ports.storage);
-  const madePrivate = await takePathsMadePrivate(repository.replica);
+  const privacyChanges = await takePrivacyChanges(repository.replica);
   // The exchange may have brought claims that this copy didn't know when it committed.
   const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
@@ -87,7 +87,7 @@ export async function reportSync(
       changed: summaryOf(repository, options, exchange, changed),
       commit: committed.commit,
     }),
-    ...nonEmpty({ late, blocked, keptBack, madePrivate, overridden }),
+    ...nonEmpty({ late, blocked, keptBack, privacyChanges, overridden }),
     ...(await withUntoldTakenOut(repository.replica, 'output')),
     ...nonEmpty({ claimed, combined, conflicted }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
@@ -150,7 +150,7 @@ const LOCAL_RESULTS: readonly (keyof SyncResult)[] = [
   'combined',
   'conflicted',
   'keptBack',
-  'madePrivate',
+  'privacyChanges',
   'late',
   'takenOut',
 ];

@@ -1,5 +1,5 @@
 /** What a sync is asked to do, and what it reports. */
-import type { WithMadePrivate } from '../results/madePrivate.js';
+import type { WithPrivacyChanges } from '../results/privacyChanges.js';
 import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
@@ -80,7 +80,7 @@ export interface SyncSummary {
 }
 
 export interface SyncResult
-  extends FileUpdateTotals, WithRefusedCommits, WithGaps, WithMadePrivate {
+  extends FileUpdateTotals, WithRefusedCommits, WithGaps, WithPrivacyChanges {
   readonly remotes: readonly RemoteResult[];
   readonly conflicts: number;
   /** Files in which this sync has brought together changes that didn't know of each other. */

@@ -1,12 +1,12 @@
 /** Keeps the conflicts file and the notifications of a live workspace current. */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
-import { pathsMadePrivate } from '../../tree/commit/madePrivate.js';
+import { privacyChanges } from '../../tree/commit/privacyChanges.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
-import { madePrivateText } from '../results/madePrivate.js';
+import { privacyChangeText } from '../results/privacyChanges.js';
 import { takenOutText, withUntoldTakenOut } from '../results/quarantined.js';
 import { checkWorkspaceIsThere } from '../workspace/location.js';
 import { noteOf } from './conflictNotes.js';
@@ -120,18 +120,18 @@ export function watchTakenOut(live: LiveWorkspace, log: (text: string) => unknow
   repository.voided.onTakenOut = () => task.schedule(PROBLEM_DELAY_MS);
 }
 
-/** Tells the user at the desktop, and by `log`, when a save has made a stored path private. */
-export function watchMadePrivate(live: LiveWorkspace, log: (text: string) => unknown): void {
+/** Tells the user at the desktop, and by `log`, when a save has changed the private bit of a stored path. */
+export function watchPrivacyChanges(live: LiveWorkspace, log: (text: string) => unknown): void {
   const { context, repository } = live;
-  let reported = new Set(pathsMadePrivate(repository.replica).map(({ path }) => path));
+  let reported = new Set(privacyChanges(repository.replica).map(({ path }) => path));
   const task = live.start(async () => {
-    const paths = await live.read(() => pathsMadePrivate(repository.replica));
+    const paths = await live.read(() => privacyChanges(repository.replica));
     const [first, ...others] = paths.filter(({ path }) => !reported.has(path));
     reported = new Set(paths.map(({ path }) => path));
     if (first === undefined) return undefined;
     const more = others.length > 0 ? `; wn status lists ${others.length} more` : '';
-    await log(madePrivateText(first) + more);
-    await notify(context, repository, madePrivateText(first) + more);
+    await log(privacyChangeText(first) + more);
+    await notify(context, repository, privacyChangeText(first) + more);
     return undefined;
   });
   live.signal.addEventListener(

@@ -17,7 +17,7 @@ import { deciderOfCopy, errorOfSession } from '../servers/copyHost.js';
 import { SessionServer, type Caller, type ServedWorkspace } from '../servers/sessionServer.js';
 import {
   ConflictWatch,
-  watchMadePrivate,
+  watchPrivacyChanges,
   watchProblems,
   watchTakenOut,
 } from '../trouble/watchTrouble.js';
@@ -211,7 +211,7 @@ export class UpWorkspace {
     }).start();
     watchPurges(live);
     watchTakenOut(live, options.log);
-    watchMadePrivate(live, options.log);
+    watchPrivacyChanges(live, options.log);
     watchDamage(live, options.log);
     leaveStartingPoints(live);
     await this.saveState();

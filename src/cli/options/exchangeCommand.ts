@@ -92,7 +92,7 @@ export function syncOptionsFromFlags(
 
 export const EXCHANGE_SHAPE =
   `merged, waiting, combined?, ${CONFLICTED_SHAPE}, ` +
-  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], madePrivate?: [{path, hint}], ' +
+  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], privacyChanges?: [{path, isPrivate, hint}], ' +
   'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}]';
 
 export const DRY_RUN_SHAPE =

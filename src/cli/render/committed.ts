@@ -15,12 +15,12 @@ import {
   type UndoCommandResult,
 } from '../../app/results/committed.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
-import { madePrivateText, type WithMadePrivate } from '../../app/results/madePrivate.js';
+import { privacyChangeText, type WithPrivacyChanges } from '../../app/results/privacyChanges.js';
 import type { OverriddenChangeResult } from '../../app/results/overridden.js';
 import { releaseHint } from '../../tree/fields/owned.js';
 
 export function renderCommitted(
-  result: CommitCommandResult & TerminalDetails & WithMadePrivate,
+  result: CommitCommandResult & TerminalDetails & WithPrivacyChanges,
   out: TextOutput,
 ): void {
   const { style } = out;
@@ -41,7 +41,7 @@ export function renderCommitted(
   renderSkippedPaths(result.refused, out);
   renderSkippedPaths(result.ignored ?? [], out);
   renderKeptBack(result.keptBack, out);
-  renderMadePrivate(result.madePrivate, out);
+  renderPrivacyChanges(result.privacyChanges, out);
   for (const { path, looksLike } of result.secrets ?? []) {
     out.line`${style.yellow('!')} committed ${path}, which looks like ${looksLike}; every member can read it after a sync; to erase it, see: wn purge --help`;
   }
@@ -119,9 +119,12 @@ export function renderKeptBack(all: readonly SkippedPath[] | undefined, out: Tex
   if (more > 0) out.line`… and ${more} more; to list all: wn status --json`;
 }
 
-export function renderMadePrivate(paths: WithMadePrivate['madePrivate'], out: TextOutput): void {
+export function renderPrivacyChanges(
+  paths: WithPrivacyChanges['privacyChanges'],
+  out: TextOutput,
+): void {
   for (const path of paths?.slice(0, SHOWN_MAX) ?? [])
-    out.line`${out.style.yellow('!')} ${madePrivateText(path)}`;
+    out.line`${out.style.yellow('!')} ${privacyChangeText(path)}`;
   const more = (paths?.length ?? 0) - SHOWN_MAX;
   if (more > 0) out.line`… and the same for ${countWithNoun(more, 'more path')}`;
 }

@@ -10,7 +10,7 @@ import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
 import {
   renderClaimedFiles,
   renderKeptBack,
-  renderMadePrivate,
+  renderPrivacyChanges,
   renderOverriddenChanges,
   renderSkippedPaths,
   renderUnsyncedPaths,
@@ -83,7 +83,7 @@ export function renderSyncNotices(result: SyncResult, out: TextOutput): void {
   renderStaleSaves(result.late, out);
   renderSkippedPaths(result.refused, out);
   renderKeptBack(result.keptBack, out);
-  renderMadePrivate(result.madePrivate, out);
+  renderPrivacyChanges(result.privacyChanges, out);
   renderOverriddenChanges(result.overridden, out);
   renderTakenOut(result.takenOut, out);
   renderClaimedFiles(result.claimed, out);

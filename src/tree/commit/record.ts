@@ -32,7 +32,7 @@ import {
   refuseUnseen,
   lostToNewestError,
 } from './lostRace.js';
-import { noteMadePrivate } from './madePrivate.js';
+import { notePrivacyChanges } from './privacyChanges.js';
 import { PrivacyRecorder } from './recordPrivacy.js';
 import { refusesDamagedText, refusesFormerText } from './unusableBases.js';
 import { affectsOtherFiles } from '../write/batches.js';
@@ -155,7 +155,7 @@ export async function addScanToDraft(
   await forEachInSteps(progress, 'reading', found.modified, (item) => recordEdit(recording, item));
   for (const entry of deletedEntries(findings)) recordDelete(recording, entry, staying.has(entry));
   const { put, removed, refused, late, texts, onDisk, state } = recording;
-  if (!options.restored) await noteMadePrivate(input.replica.ports.storage, state, put);
+  if (!options.restored) await notePrivacyChanges(input.replica.ports.storage, state, put);
   const kept = new Set(put.map((entry) => entry.path));
   const nodeOf = (folder: string): NodeId | null => folderAt(recording, folder);
   const changed = [...put, ...found.restamped];

@@ -29,15 +29,28 @@ export class PrivacyUpdate {
   /** Others must not be able to read what is written for these worknodes. */
   readonly closed = new Set<NodeId>();
 
+  /** Open worknodes that come to or from the path of a private one, whose mode they would get. */
+  private readonly besidePrivate = new Set<NodeId>();
+
   constructor(private readonly places: Places) {}
 
   /** Closes the paths that have become private. Call it before the batch is planned. */
   async close(targets: WriteTargets): Promise<void> {
     const { replica, dir, state } = this.places;
     const put: TreeEntry[] = [];
+    const privatePaths = new Set<string>();
     for (const [node, entry] of targets) {
-      if (entry === null || entry.type === 'symlink' || !isPrivateNode(replica.view, node))
+      if (entry === null || entry.type === 'symlink') continue;
+      const former = state.entries.peek(entry.path);
+      const takesPath = former?.type === entry.type && former.node !== node;
+      if (!isPrivateNode(replica.view, node)) {
+        if (takesPath && former.privacy?.isPrivate === true) this.besidePrivate.add(node);
         continue;
+      }
+      privatePaths.add(entry.path);
+      // The folder that is there stays on disk, and gets this one's files.
+      if (takesPath && entry.type === 'folder' && statOf(dir, entry.path)?.isPrivate === false)
+        catchPathFault(this.faults, entry.path, () => dir.setPrivate(entry.path, true));
       const known = state.entryOf(node);
       const { path } = known ?? entry;
       catchPathFault(this.faults, path, () => {
@@ -49,6 +62,11 @@ export class PrivacyUpdate {
         if (known !== undefined) put.push(this.setPrivate(known, true));
         else if (entry.type === 'folder') dir.setPrivate(path, true);
       });
+    }
+    for (const path of privatePaths) {
+      const leaving = state.entries.peek(path)?.node;
+      if (leaving !== undefined && !isPrivateNode(replica.view, leaving))
+        this.besidePrivate.add(leaving);
     }
     if (put.length > 0) await state.store(replica, put);
   }
@@ -73,7 +91,7 @@ export class PrivacyUpdate {
     const done = written.filter((node) => {
       const known = state.entries.peek(state.pathOf(node) ?? '');
       if (known?.node !== node) return true;
-      const isRight = isPrivacyUpToDate(replica, known);
+      const isRight = isPrivacyUpToDate(replica, known) && !this.besidePrivate.has(node);
       if (isRight && known.privacy !== undefined) return true;
       this.faults.delete(known.path);
       catchPathFault(this.faults, known.path, () => {

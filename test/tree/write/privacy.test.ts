@@ -50,9 +50,9 @@ describe('the private bit', function () {
       const { text, result } = await on.run(...command.split(' '));
       const back = command.includes('--strong') ? 'commit --strong a.conf' : 'commit a.conf';
       const hint = `chmod go+rX a.conf && wn ${back}`;
-      assert.deepEqual(result.madePrivate, [{ path: 'a.conf', hint }]);
+      assert.deepEqual(result.privacyChanges, [{ path: 'a.conf', isPrivate: true, hint }]);
       assert.ok(text.includes('a.conf has become private') && text.includes(hint), text);
-      assert.equal((await on.ok('commit')).madePrivate, undefined);
+      assert.equal((await on.ok('commit')).privacyChanges, undefined);
       chmod(on, 'a.conf', 0o644);
       await on.ok(...back.split(' '));
       await lap.ok('sync');
@@ -90,6 +90,39 @@ describe('the private bit', function () {
     await lap.ok('sync');
     assert.equal(modes(lap, 'keys', 'keys/k', 'a.conf'), '700 600 600');
     assert.deepEqual([await changes(desk), await changes(lap)], [[], []]);
+  });
+
+  it('stays with its file or folder through a swap, and doesn’t pass to the next of that name', async () => {
+    for (const name of ['one', 'two', 'site']) desk.write(`${name}/a.md`, `All about ${name}.\n`);
+    for (const path of ['one', 'site']) chmod(desk, path, 0o700);
+    chmod(desk, 'a.conf', 0o600);
+    await desk.ok('commit');
+    await lap.ok('sync');
+    for (const [from, to] of [
+      ['one', 'aside'],
+      ['two', 'one'],
+      ['aside', 'two'],
+      ['site', 'old-site'],
+      ['a.conf', 'b.conf'],
+    ] as const)
+      desk.rename(from, to);
+    for (const path of ['site/new.md', 'a.conf']) desk.write(path, `The new ${path}.\n`);
+    assert.equal((await desk.ok('commit')).privacyChanges, undefined);
+    await lap.ok('sync');
+    const paths = ['one', 'two', 'site', 'old-site', 'a.conf', 'b.conf'];
+    assert.equal(modes(lap, ...paths), modes(desk, ...paths));
+    assert.equal(modes(lap, 'two', 'old-site', 'b.conf'), '700 700 600');
+    assert.deepEqual(await changes(lap), []);
+  });
+
+  it('is reported if a save by renaming takes it away', async () => {
+    chmod(desk, 'a.conf', 0o600);
+    await desk.ok('commit');
+    desk.replace('a.conf', 'b\n');
+    chmod(desk, 'a.conf', 0o644);
+    assert.deepEqual((await desk.ok('commit')).privacyChanges, [
+      { path: 'a.conf', isPrivate: false, hint: 'chmod go-rwx a.conf && wn commit a.conf' },
+    ]);
   });
 
   it('doesn’t change when the record of the files is lost', async () => {

@@ -1,0 +1,69 @@
+/**
+ * Remembers the stored files and folders whose private bit a commit has changed, until a command has
+ * said so. `mktemp` and `mv` make a file private by accident, and a server on another device can then
+ * no longer read it. `sed … > new && mv new FILE` opens a private one.
+ */
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
+import type { Storage } from '../../core/ports.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { isOwned } from '../../repo/fold/api.js';
+import type { Replica } from '../../repo/replica.js';
+import { byPath } from '../paths/names.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import { isPrivateNode } from '../text/renderFile.js';
+
+const UNREPORTED = 'tree/privacy-changes.json';
+
+/** A worknode, and whether it has become private. */
+type Note = readonly [NodeId, boolean];
+
+/** `state` is as before the commit, and `put` has the entries after it. */
+export async function notePrivacyChanges(
+  storage: Storage,
+  state: TreeState,
+  put: readonly TreeEntry[],
+): Promise<void> {
+  const notes = put.flatMap(({ node, path, type, stamp, privacy }): Note[] => {
+    const atPath = state.entries.peek(path);
+    // A new file counts by its path, but one that only moved there keeps its own bit.
+    if (privacy?.isPrivate === true)
+      return (state.entryOf(node) ?? atPath)?.privacy?.isPrivate === false ? [[node, true]] : [];
+    // Nobody runs `chmod` by accident.
+    const isReplaced = type === 'file' && atPath?.node === node && atPath.stamp?.ino !== stamp?.ino;
+    return isReplaced && atPath.privacy?.isPrivate === true ? [[node, false]] : [];
+  });
+  if (notes.length === 0) return;
+  const all = new Map([...readJsonList<Note>(storage, UNREPORTED), ...notes]);
+  await writeJsonList(storage, UNREPORTED, [...all]);
+}
+
+export interface PrivacyChange {
+  readonly path: string;
+  readonly isPrivate: boolean;
+  /** The commands that take it back. */
+  readonly hint: string;
+}
+
+/** Leaves out what was taken back, and what a failed commit has noted. */
+export function privacyChanges({ ports, view }: Replica): readonly PrivacyChange[] {
+  return readJsonList<Note>(ports.storage, UNREPORTED)
+    .flatMap(([node, isPrivate]) => {
+      const path = view.pathOf(node);
+      if (path === null || isPrivateNode(view, node) !== isPrivate) return [];
+      const argument = pathAsShellArgument(path);
+      const level = isOwned(view.record(node).strong, [ATTRIBUTE.private]) ? '--strong ' : '';
+      const hint = `chmod ${isPrivate ? 'go+rX' : 'go-rwx'} ${argument} && wn commit ${level}${argument}`;
+      return { path, isPrivate, hint };
+    })
+    .sort(byPath);
+}
+
+/** Returns each path once. */
+export async function takePrivacyChanges(replica: Replica): Promise<readonly PrivacyChange[]> {
+  const changes = privacyChanges(replica);
+  await writeJsonList(replica.ports.storage, UNREPORTED, []);
+  return changes;
+}
