@@ -243,7 +243,9 @@ async function writeNodes(input: WritePlanInput, dirty: readonly NodeId[]): Prom
       step,
     );
     // A file whose edit keeps a change out stays marked, so that each later update reports it, too.
-    const behind = new Set(pass.unmerged.map((path) => state.entries.get(path)?.node));
+    // If each save is committed, the change must wait for that commit, and no other update may merge it.
+    const unmerged = input.commitsEachSave === true ? [] : pass.unmerged;
+    const behind = new Set(unmerged.map((path) => state.entries.get(path)?.node));
     upToDate = upToDate.concat((await carryOut(pass)).filter((node) => !behind.has(node)));
     for (const { entry, from, writes } of pass.free)
       if (entry.type === 'folder' && from === null && writes) newFolders.add(entry.path);
