@@ -62,6 +62,8 @@ function conflictText({ kind, field, line }: ConflictedFile): string {
       return 'both made a file of this name';
     case 'move':
       return 'both moved it';
+    case 'replace':
+      return 'one edited it, another replaced it';
     case 'late':
       return 'changed after its claim had ended';
   }
