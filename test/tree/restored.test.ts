@@ -128,6 +128,120 @@ describe('a restored folder', () => {
       assert.deepEqual(filesOn(lap), filesOn(desk));
     }));
 
+  describe('with edits of files whose names have changed', () => {
+    const REMARK = 'A remark.\n';
+    const doc = (name: string): string =>
+      [1, 2, 3, 4].map((line) => `${name}-${line} is about ${name}${line}.\n\n`).join('');
+    const revised = (name: string): string => doc(name).replace('is about', 'was about');
+
+    /** Saves the files, lets `desk` change them, and saves the `.wn` that knows of the change. */
+    async function saveBefore(
+      world: SimWorld,
+      change: (desk: SimMachine) => Promise<void>,
+    ): Promise<readonly [SimMachine, SimMachine]> {
+      const [desk, lap] = [world.machine('desk'), world.machine('lap')];
+      for (const name of ['one', 'two', 'old', 'plan']) desk.write(`${name}.md`, doc(name));
+      desk.write('photo.bin', picture('first'));
+      await shareFolder(world, 'folder', [lap]);
+      shell(world, `mkdir saved; cp -Rp ${lap.folder}/* saved`);
+      await change(desk);
+      await desk.ok('commit');
+      await lap.ok('sync');
+      shell(world, `cp -Rp ${lap.folder}/.wn saved`);
+      return [desk, lap];
+    }
+
+    async function move(desk: SimMachine, ...moves: string[]): Promise<void> {
+      for (const each of moves) await desk.ok('mv', ...each.split(' '));
+    }
+
+    async function swapAndReuse(desk: SimMachine): Promise<void> {
+      await move(desk, 'one.md x.md', 'two.md one.md', 'x.md two.md', 'old.md past/2020/old.md');
+      desk.write('old.md', doc('fresh'));
+      desk.write('two.md', revised('one'));
+      desk.write('plan.md', revised('plan'));
+    }
+
+    /** Appends to the files, and expects each remark at the path given, and no other change. */
+    async function assertRemarksReach(
+      [desk, lap]: readonly [SimMachine, SimMachine],
+      homes: Record<string, string>,
+    ): Promise<void> {
+      const wanted = { ...filesOn(desk) };
+      for (const [path, home] of Object.entries(homes)) {
+        wanted[home] = (desk.has(home) ? desk.read(home) : lap.read(path)) + REMARK;
+        lap.write(path, lap.read(path) + REMARK);
+      }
+      const { notices } = await lap.run('sync', '-m', 'mine');
+      assert.deepEqual([filesOn(desk), filesOn(lap)], [wanted, wanted]);
+      for (const home of Object.values(homes)) assert.ok(notices.includes(home), notices);
+      assert.deepEqual((await desk.ok('conflicts')).items, []);
+    }
+
+    for (const [how, script] of Object.entries(RESTORES)) {
+      it(`puts each edit into its own document if it comes back ${how}`, () =>
+        inWorld(async (world) => {
+          const both = await saveBefore(world, swapAndReuse);
+          shell(world, script(both[1].folder));
+          const homes = { 'one.md': 'two.md', 'old.md': 'past/2020/old.md', 'plan.md': 'plan.md' };
+          await assertRemarksReach(both, homes);
+        }));
+    }
+
+    const CASES: Record<string, [(desk: SimMachine) => Promise<void>, Record<string, string>]> = {
+      'follows a swap if no unedited file shows the copy’s age': [
+        (desk) => move(desk, 'one.md x.md', 'two.md one.md', 'x.md two.md'),
+        { 'one.md': 'two.md', 'two.md': 'one.md' },
+      ],
+      'follows a chain of renames': [
+        (desk) => move(desk, 'two.md three.md', 'one.md two.md'),
+        { 'one.md': 'two.md', 'two.md': 'three.md' },
+      ],
+      'keeps the edit of a deleted document apart from the one that has its name': [
+        async (desk) => {
+          await desk.ok('rm', 'old.md');
+          await move(desk, 'one.md old.md');
+        },
+        { 'old.md': 'old (restored).md' },
+      ],
+      'keeps an edit apart if its own document was rewritten': [
+        async (desk) => {
+          await swapAndReuse(desk);
+          desk.write('two.md', 'Cancelled, because everybody is travelling.');
+        },
+        { 'one.md': 'one (restored).md' },
+      ],
+      'keeps a binary file apart, whose content doesn’t tell its document': [
+        async (desk) => {
+          await move(desk, 'photo.bin first.bin');
+          desk.write('photo.bin', picture('second'));
+        },
+        { 'photo.bin': 'photo (restored).bin' },
+      ],
+    };
+    for (const [name, [change, homes]] of Object.entries(CASES)) {
+      it(name, () =>
+        inWorld(async (world) => {
+          const both = await saveBefore(world, change);
+          restore(both[1]);
+          await assertRemarksReach(both, homes);
+        }),
+      );
+    }
+
+    it('leaves edits where they are if the copy is whole', () =>
+      inWorld(async (world) => {
+        const [desk, lap] = await saveBefore(world, swapAndReuse);
+        shell(world, `rm -r saved; cp -Rp ${lap.folder} saved`);
+        restore(lap);
+        for (const path of ['one.md', 'two.md']) lap.write(path, lap.read(path) + REMARK);
+        lap.write('old.md', 'Written again from nothing.\n');
+        const wanted = filesOn(lap);
+        await lap.ok('sync', '-m', 'mine');
+        assert.deepEqual([filesOn(desk), filesOn(lap)], [wanted, wanted]);
+      }));
+  });
+
   it('commits what is on disk if the copy is whole, even the newest work taken back', () =>
     inWorld(async (world) => {
       const [desk, lap] = await devices(world);

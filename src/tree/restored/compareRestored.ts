@@ -11,8 +11,9 @@ import type { TreeState } from '../snapshot/state.js';
 import type { Findings } from '../scan/moves.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedCopyPath } from '../write/materialise.js';
-import { unlessPathFault } from '../write/onDisk.js';
-import { removeLeftOver } from './leftOvers.js';
+import { statOf, unlessPathFault } from '../write/onDisk.js';
+import type { DisplacedEdit } from './displacedEdits.js';
+import { removeEmptiedFolders, removeLeftOver } from './leftOvers.js';
 import { explainNewerFiles, noteUnexplainedFiles } from './newerFiles.js';
 import { findOlderFiles, type EditOfOlder, type OlderFiles } from './olderFiles.js';
 import { onRestoreSign, type RestoreSign, type RestoredFolder } from './placeNote.js';
@@ -36,13 +37,20 @@ async function compare(input: RestoredFolder, sign: RestoreSign): Promise<void> 
   if (findings === null) return;
   await replica.flush(null);
   const older = findOlderFiles(input, findings, sign);
-  const apart = older.edited.flatMap((edit) => unlessPathFault(() => keepEdit(input, edit)) ?? []);
-  const put = older.outdated.map(({ item, entry }): TreeEntry => ({
-    ...entry,
-    hash: item.hash,
-    stamp: null,
-  }));
-  const removed = [...older.missing, ...apart.flatMap(({ path }) => state.entries.get(path) ?? [])];
+  const clashing = older.edited.flatMap(
+    (edit) => unlessPathFault(() => keepEdit(input, edit)) ?? [],
+  );
+  const moved = moveDisplaced(input, older.displaced);
+  const homes = new Set(moved.flatMap(({ isHome, kept }) => (isHome ? kept : [])));
+  const put = older.outdated
+    .filter(({ item }) => !homes.has(item.path))
+    .map(({ item, entry }): TreeEntry => ({
+      ...entry,
+      hash: item.hash,
+      stamp: null,
+    }));
+  const vacated = [...clashing, ...moved].flatMap(({ path }) => state.entries.get(path) ?? []);
+  const removed = [...older.missing, ...vacated].filter(({ path }) => !homes.has(path));
   for (const { node } of [...put, ...removed]) replica.markOutdated(node);
   if (put.length + removed.length > 0) {
     await replica.flush(null);
@@ -54,8 +62,9 @@ async function compare(input: RestoredFolder, sign: RestoreSign): Promise<void> 
   }
   // Only now: without the left-over file, a repeated comparison would take a move for a delete.
   for (const item of older.leftOver) removeLeftOver(input, item);
+  for (const { path } of moved) unlessPathFault(() => removeEmptiedFolders(input, path));
   await noteUnexplainedFiles(replica.ports.storage, older.unexplained);
-  const lines = describe(older, apart);
+  const lines = describe(older, clashing, moved);
   if (lines.length > 0)
     replica.ports.onRepair?.(
       ['this folder was copied or restored, so wn has compared it with the history', ...lines].join(
@@ -82,18 +91,70 @@ function keepEdit(
   return null;
 }
 
-function describe(older: OlderFiles, apart: readonly RenamedLocalFile[]): readonly string[] {
+interface MovedEdit extends RenamedLocalFile {
+  /** True if the edit is in its document now, false if it is in a file of its own. */
+  readonly isHome: boolean;
+}
+
+/** All files step aside first, because after a swap each one is in the other's place. */
+function moveDisplaced(
+  input: RestoredFolder,
+  edits: readonly DisplacedEdit[],
+): readonly MovedEdit[] {
+  const aside = edits.flatMap(({ item, home }) => {
+    const file = unlessPathFault(() => keepApart(input, item.path, APART_SUFFIX, false));
+    return file === null ? [] : [{ ...file, home }];
+  });
+  const stuck = new Set(edits.map(({ item }) => item.path));
+  for (const { path } of aside) stuck.delete(path);
+  return aside.map(({ path, kept, home }) =>
+    home !== null &&
+    !stuck.has(home.entry.path) &&
+    unlessPathFault(() => mergeIntoHome(input, kept, home))
+      ? { path, kept: home.entry.path, isHome: true }
+      : { path, kept, isHome: false },
+  );
+}
+
+function mergeIntoHome(
+  { replica, dir, nowMs }: RestoredFolder,
+  from: string,
+  { entry, merged }: NonNullable<DisplacedEdit['home']>,
+): boolean {
+  const [mine, there] = [statOf(dir, from), statOf(dir, entry.path)];
+  if (mine === null || (there !== null && there.kind !== 'file')) return false;
+  dir.write(entry.path, merged, {
+    executable: entry.stamp?.executable ?? mine.executable,
+    isPrivate: entry.privacy?.isPrivate ?? false,
+    movedFrom: there === null ? from : undefined,
+    saveAs: savedCopyPath(replica.ports.storage, nowMs(), entry.node),
+  });
+  dir.remove(from, { over: mine });
+  return true;
+}
+
+function describe(
+  older: OlderFiles,
+  clashing: readonly RenamedLocalFile[],
+  moved: readonly MovedEdit[],
+): readonly string[] {
+  const homes = moved.filter(({ isHome }) => isHome);
+  const homePaths = new Set(homes.map(({ kept }) => kept));
+  const isListed = (path: string): boolean => !homePaths.has(path);
   const pathOf = ({ path }: { readonly path: string }): string => path;
   const merged = older.edited.filter((edit) => edit.merged !== null);
   const groups: readonly (readonly [string, readonly string[], string?])[] = [
     [
       'updated, because the copy had an older version',
-      older.outdated.map(({ item }) => item.path),
+      older.outdated.map(({ item }) => item.path).filter(isListed),
       'to go back to that version, see wn log PATH, and run: wn restore PATH --at COMMIT',
     ],
     [
       'written again, because the copy seems older than these',
-      older.missing.filter(({ type }) => type !== 'folder').map(pathOf),
+      older.missing
+        .filter(({ type }) => type !== 'folder')
+        .map(pathOf)
+        .filter(isListed),
       'if you had deleted one, delete it again',
     ],
     [
@@ -102,7 +163,19 @@ function describe(older: OlderFiles, apart: readonly RenamedLocalFile[]): readon
       'to get a deleted one back: wn restore PATH',
     ],
     ['merged, because you had edited an older version', merged.map(({ item }) => item.path)],
-    ['your edit of an older version doesn’t merge, and is now in', apart.map(({ kept }) => kept)],
+    [
+      'your edit of an older version doesn’t merge, and is now in',
+      clashing.map(({ kept }) => kept),
+    ],
+    [
+      'your edit went with its file, which was renamed after the copy was made',
+      homes.map(({ path, kept }) => `${path} → ${kept}`),
+    ],
+    [
+      'the name may belong to another file now, so your version is in',
+      moved.filter(({ isHome }) => !isHome).map(({ kept }) => kept),
+      'copy what you need from it, and delete it',
+    ],
     [
       'taken as your own edit or delete',
       older.doubtful,

@@ -26,7 +26,8 @@ export class CopyAge {
   readonly hasKeptTimes: boolean;
   /** By folder, when the newest of its unchanged files got onto the original disk. */
   private readonly newestMs = new Map<string, number>();
-  private readonly changed: ReadonlySet<string>;
+  /** The paths that are new, changed or missing on disk. */
+  readonly changed: ReadonlySet<string>;
 
   constructor(
     private readonly places: Pick<RestoredFolder, 'replica' | 'dir' | 'state'>,

@@ -5,6 +5,8 @@ import type { NodeId } from '../../core/model/ids.js';
 import { commitKey } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ScannedItem } from '../scan/scan.js';
+import { wordDistance } from '../text/nearestBase.js';
+import { plainTextOf } from '../text/plainText.js';
 import { renderNode, type RenderedFile } from '../text/renderFile.js';
 import { Versions, type AnyCommit } from '../versions/versions.js';
 
@@ -46,6 +48,26 @@ export class HeldVersions {
       return false;
     };
     return unlessDamaged(search) === true;
+  }
+
+  /** The first of the versions that differ least from a file's text; null if none is nearer than `limit`. */
+  nearest(
+    nodes: readonly NodeId[],
+    { path, stat }: Pick<ScannedItem, 'path' | 'stat'>,
+    text: string,
+    limit: number,
+  ): { readonly node: NodeId; readonly text: string } | null {
+    let nearest = null;
+    let least = limit;
+    for (const node of nodes) {
+      for (const version of this.of(node, path, stat.mtimeMs)) {
+        const earlier = plainTextOf(version.read());
+        if (earlier === null) continue;
+        const distance = wordDistance(earlier, text);
+        if (distance < least) [nearest, least] = [{ node, text: earlier }, distance];
+      }
+    }
+    return nearest;
   }
 
   /** When a worknode was last changed, and whether by another device. */

@@ -4,14 +4,18 @@ import type { ScannedItem } from '../scan/scan.js';
 import { unlessPathFault } from '../write/onDisk.js';
 import type { RestoredFolder } from './placeNote.js';
 
-/** Also removes the untracked folders that become empty, which a commit would take for new ones. */
 export function removeLeftOver(
-  { dir, state }: RestoredFolder,
+  input: RestoredFolder,
   { path, stat }: Pick<ScannedItem, 'path' | 'stat'>,
 ): void {
   unlessPathFault(() => {
-    dir.remove(path, { over: stat });
-    for (let above = parentPath(path); above !== ''; above = parentPath(above))
-      if (state.entries.has(above) || !dir.removeFolder(above)) return;
+    input.dir.remove(path, { over: stat });
+    removeEmptiedFolders(input, path);
   });
+}
+
+/** Removes the empty untracked folders above a path, which a commit would take for new ones. */
+export function removeEmptiedFolders({ dir, state }: RestoredFolder, path: string): void {
+  for (let above = parentPath(path); above !== ''; above = parentPath(above))
+    if (state.entries.has(above) || !dir.removeFolder(above)) return;
 }

@@ -15,9 +15,9 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { textOfEntry } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
 import { wordDistance } from '../text/nearestBase.js';
-import { plainTextOf } from '../text/plainText.js';
 import { statOf, unlessPathFault } from '../write/onDisk.js';
 import { CopyAge, isDatedBefore } from './copyAge.js';
+import { findDisplacedEdits, type DisplacedEdit } from './displacedEdits.js';
 import { HeldVersions } from './heldVersions.js';
 import type { RestoreSign, RestoredFolder } from './placeNote.js';
 
@@ -35,6 +35,8 @@ export interface OlderFiles {
   /** Files that hold an earlier version, unchanged. */
   readonly outdated: readonly ModifiedFile[];
   readonly edited: readonly EditOfOlder[];
+  /** Edited files whose document has left their path after the copy was made. */
+  readonly displaced: readonly DisplacedEdit[];
   /** Unchanged files that were deleted or moved after the copy was made. */
   readonly leftOver: readonly ScannedItem[];
   /** Entries that got their path after the copy was made. */
@@ -67,17 +69,38 @@ export function findOlderFiles(
   const outdated = outdatedFiles(all, suspects);
   const leftOver = leftOverFiles(all);
   const olderNodes = new Set([...outdated.values(), ...leftOver.values()]);
-  const missing = missingEntries(all, olderNodes);
-  const isOlder = olderNodes.size + missing.length > 0;
-  const edited = suspects
-    .filter((file) => !outdated.has(file) && !findings.moves.moved.has(file.item.path))
-    .flatMap((file) => tolerantly(() => editOfOlder(all, file, isOlder)) ?? []);
-  const explained = new Set([...outdated.keys(), ...edited].map(({ item }) => item));
+  const isOlder = olderNodes.size + missingEntries({ ...all, doubtful: [] }, olderNodes).length > 0;
+  const older = new Set([...[...outdated.keys()].map(({ item }) => item), ...leftOver.keys()]);
+  const mayLack = lackTest(all, suspects, older);
+  const displaced = findDisplacedEdits(
+    {
+      ...all,
+      changed: age.changed,
+      isOlder,
+      mayLack,
+      isProtected: (node) => isProtected(all, node),
+    },
+    [...modifiedFiles(all).map(({ item }) => item), ...untrackedFiles(all)].filter(
+      (item) => !older.has(item),
+    ),
+    new Set([...older].map(({ path }) => path)),
+  );
+  const missing = missingEntries(
+    all,
+    new Set([...olderNodes, ...displaced.flatMap(({ origins }) => origins)]),
+  );
+  const explained = new Set([...older, ...displaced.map(({ item }) => item)]);
+  const edited = modifiedFiles(all)
+    .filter(({ item }) => !explained.has(item) && !findings.moves.moved.has(item.path))
+    .filter(({ entry }) => mayLack(entry) && isProtected(all, entry.node))
+    .flatMap(
+      (file) => tolerantly(() => editOfOlder(all, file, isOlder || displaced.length > 0)) ?? [],
+    );
+  for (const { item } of edited) explained.add(item);
   const unexplained = [...findings.found.modified, ...findings.found.added].filter(
     (item) =>
       item.type === 'file' &&
       !explained.has(item) &&
-      !leftOver.has(item) &&
       sign === 'copied' &&
       age.cameWithCopy(item.stat),
   );
@@ -85,6 +108,7 @@ export function findOlderFiles(
   return {
     outdated: [...outdated.keys()],
     edited,
+    displaced,
     leftOver: [...leftOver.keys()],
     missing,
     doubtful,
@@ -106,15 +130,46 @@ function predatesEntry({ item, entry }: ModifiedFile): boolean {
   return isDatedBefore(item.stat, entry.stamp?.ctimeMs ?? 0);
 }
 
-/** The changed files whose recorded version may never have been in this copy. */
-function suspectEdits(all: Comparison): readonly ModifiedFile[] {
-  return all.found.modified.flatMap((item) => {
-    const entry = all.state.entries.get(item.path);
+function modifiedFiles({ found, state }: Comparison): readonly ModifiedFile[] {
+  return found.modified.flatMap((item) => {
+    const entry = state.entries.get(item.path);
     if (entry?.type !== 'file' || entry.stamp === null || entry.hash === item.hash) return [];
+    return [{ item, entry }];
+  });
+}
+
+/** Leaves out paths of the view, which may be ahead of the files, or in a folder that the copy omits. */
+function untrackedFiles({ replica, found }: Comparison): readonly ScannedItem[] {
+  return found.added.filter(
+    ({ type, path }) => type === 'file' && replica.view.entry(path) === null,
+  );
+}
+
+/**
+ * Returns a test of whether an entry's recorded version may never have been in this copy. If a copy
+ * is put over the old folder, newer files stay there, so an older file counts more than a newer one.
+ */
+function lackTest(
+  { sign, age }: Comparison,
+  suspects: readonly ModifiedFile[],
+  older: ReadonlySet<ScannedItem>,
+): (entry: TreeEntry) => boolean {
+  const paths = new Set(suspects.map(({ item }) => item.path));
+  const folders = new Set([...older].map(({ path }) => parentPath(path)));
+  return ({ path, stamp }) =>
+    sign === 'overwritten' ||
+    paths.has(path) ||
+    folders.has(parentPath(path)) ||
+    age.mayLack(path, stamp?.ctimeMs ?? 0);
+}
+
+/** The changed files that may be older, by their own time or that of their neighbours. */
+function suspectEdits(all: Comparison): readonly ModifiedFile[] {
+  return modifiedFiles(all).filter(({ item, entry }) => {
     const mayBeOlder =
       predatesEntry({ item, entry }) ||
-      (all.sign === 'copied' && all.age.mayLack(item.path, entry.stamp.ctimeMs));
-    return mayBeOlder && isProtected(all, entry.node) ? [{ item, entry }] : [];
+      (all.sign === 'copied' && all.age.mayLack(item.path, entry.stamp?.ctimeMs ?? 0));
+    return mayBeOlder && isProtected(all, entry.node);
   });
 }
 
@@ -137,13 +192,10 @@ function outdatedFiles(
 
 /** The new files that are a version of a worknode which once had their path. */
 function leftOverFiles(all: Comparison): ReadonlyMap<ScannedItem, NodeId> {
-  const { replica, found, age, sign, versions, former } = all;
-  const files = found.added.filter(({ type }) => type === 'file');
+  const { age, sign, versions, former } = all;
   return new Map(
-    files.flatMap((item) => {
+    untrackedFiles(all).flatMap((item) => {
       const { path, stat } = item;
-      // The view may be ahead of the files, or the copy may have left a folder out.
-      if (replica.view.entry(path) !== null) return [];
       const node = former.at(path).findLast((each) => {
         const lastMs = Math.max(versions.lastChangeOf(each).timeMs, recordedMs(all, each));
         const mayBeOlder = isDatedBefore(stat, lastMs) || (sign === 'copied' && !age.hasKeptTimes);
@@ -214,12 +266,6 @@ function nearerVersion(
   text: string,
   recorded: string,
 ): string | null {
-  let nearest: string | null = null;
-  let least = Math.min(wordDistance(recorded, text), wordDistance('', text));
-  for (const version of versions.of(entry.node, item.path, item.stat.mtimeMs)) {
-    const earlier = plainTextOf(version.read());
-    const distance = earlier === null ? Infinity : wordDistance(earlier, text);
-    if (distance < least) [nearest, least] = [earlier, distance];
-  }
-  return nearest;
+  const limit = Math.min(wordDistance(recorded, text), wordDistance('', text));
+  return versions.nearest([entry.node], item, text, limit)?.text ?? null;
 }
