@@ -159,7 +159,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       return { kept: show(value), mine: chosen('mine'), theirs: chosen('theirs'), lost };
     }
     case 'text': {
-      const { clash, kept, line, before, after } = conflict.place;
+      const { clash, shown: kept, line, before, after } = conflict.place;
       const { value: _, ...keptBy } = lostSide(
         replica,
         kept,

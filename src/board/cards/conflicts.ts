@@ -90,7 +90,8 @@ export function toCardConflict(replica: Replica, found: Conflict): CardConflict 
   }
   const more = waiting ? `, with ${countWithNoun(waiting.length, 'waiting change')}` : '';
   const keptBy = place?.keptBy ?? ('field' in found ? authorship(replica, found.field.at) : null);
-  const isMine = isDeepStrictEqual(kept, mine);
+  // A choice may add cells that wait to the row that shows.
+  const isMine = isDeepStrictEqual(found.kind === 'text' ? found.place.kept : kept, mine);
   const other = isMine ? theirs : mine;
   const otherBy = lost.find(({ value }) => isDeepStrictEqual(value, other)) ?? lost[0] ?? null;
   return {
