@@ -132,7 +132,9 @@ export async function resolveConflicts(
     }
     // Conflicts in one text are settled in one edit, since each moves the text after it.
     // A text that the group has decided has no such conflicts.
-    for (const op of textOpsOf(work, conflicts, options)) draft.add(op);
+    const textOps = textOpsOf(work, conflicts, options);
+    refuseIfStrong(draft, path, textOps);
+    for (const op of textOps) draft.add(op);
     for (const conflict of conflicts) {
       if (conflict.kind === 'edit')
         inOrdinaryCommit(draft, (sink) =>
@@ -146,6 +148,7 @@ export async function resolveConflicts(
       for (const copy of choice.take === 'both' ? losingVersions(work, conflict) : [])
         addFileBeside(replica, draft, copy.node, baseName(copy.path), copy.value);
       const ops = resolutionOps(work, conflict, choice, path);
+      refuseIfStrong(draft, path, ops);
       addOpsUnlessOwned(draft, replica, ops, strongResolutionHint(conflict, choice));
     }
   });
@@ -159,6 +162,18 @@ export async function resolveConflicts(
     return { ...(await resolveConflicts(work, options, by, ordinary, rounds - 1)), resolved };
   }
   return { ...committed, resolved, remaining: listConflicts(replica).length, notUndone };
+}
+
+/** The group decides fields, whole contents and deletes, but no places in a text, names or moves. */
+function refuseIfStrong(draft: OpSink, path: string, ops: readonly Op[]): void {
+  if (!draft.whole || ops.every(({ op }) => op === 'field' || op === 'delete')) return;
+  throw new WnError(
+    'invalid',
+    `${path || 'the workspace'} has a conflict that a strong commit can’t resolve`,
+    {
+      hint: 'nothing was changed; run the command again without --strong',
+    },
+  );
 }
 
 /** For conflicts of which the group knows nothing, so that only an ordinary commit can end them. */
