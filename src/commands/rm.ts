@@ -1,6 +1,7 @@
 /** Deletes a file or folder. Its history stays. */
 import { Args, Flags, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
+import { takeUnreportedOverrides } from '../app/results/overridden.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { removeWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
@@ -40,6 +41,8 @@ export default class Rm extends CommitCommand<typeof Rm> {
     const request = { path, force, message, onEditsCommitted: this.onEditsCommitted };
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = committerOf(this.context, repository, this.flags);
-    return commitCommandResult(await removeWorknode(work, request, by));
+    const removed = await removeWorknode(work, request, by);
+    const overridden = await takeUnreportedOverrides(this.context, repository);
+    return commitCommandResult(removed, { overridden });
   }
 }

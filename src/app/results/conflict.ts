@@ -182,7 +182,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
     case 'edit':
       return sidesWithoutValues(
         'deleted',
-        conflict.edits.map(({ at }) => lostSide(replica, 'edited', at)),
+        conflict.edits.map((at) => lostSide(replica, 'edited', at)),
       );
     case 'replace': {
       const lost = conflict.edits.map((ref) =>

@@ -23,7 +23,7 @@ export interface OverriddenChangeResult {
   /** The author of the work that prevailed. */
   readonly by: string;
   readonly byName: string | null;
-  /** The command that repeats the delete or rename, or that shows the waiting edits. */
+  /** The command that repeats the delete or rename, or that shows or restores the waiting edits. */
   readonly hint: string;
 }
 
@@ -82,6 +82,7 @@ function overriddenResult(
     name: `wn mv ${here(path)} NEW-NAME`,
     waiting: `wn conflicts ${here(path)}`,
     lacking: `wn conflicts ${here(path)}`,
+    deletedWaiting: `wn conflicts ${here(path)} --resolve theirs`,
   }[kind];
   const { by: device, byName } = authorship(replica, by, author);
   return { path, kind, wanted, by: device, byName, hint };

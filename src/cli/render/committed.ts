@@ -146,6 +146,8 @@ export function renderOverriddenChanges(
       out.line`${yellow('!')} ${path} has the version of ${who}; your changes wait until its conflicts are resolved: ${hint}`;
     } else if (kind === 'lacking') {
       out.line`${yellow('!')} ${path} still lacks changes by ${who}, which waited behind a conflict; to take or drop them: ${hint}`;
+    } else if (kind === 'deletedWaiting') {
+      out.line`${yellow('!')} ${path} was deleted while changes by ${who} waited; to bring it back with them: ${hint}`;
     } else if (kind === 'move') {
       out.line`${yellow('!')} ${path}: ${who} moved it there, you to ${wanted}; to use your path instead: ${hint}`;
     } else {

@@ -7,7 +7,8 @@
  * - They are `left` once an author has typed over a conflict. That author never had them in the file,
  *   so only a decision brings them in.
  * - They are `contested` once somebody else has changed their lines. That is a conflict like any
- *   other, except that further edits don't decide it.
+ *   other, except that further edits don't decide it. The conflicts that the same edit has typed over
+ *   are `contested`, too: it was a rewrite, and the waiting change may make no sense without them.
  *
  * A parked change may have the very range of a conflict. It then has the conflict's kept version.
  */
@@ -47,13 +48,13 @@ export function withParkedChanges(state: TextWithClashes): TextWithClashes {
   };
 }
 
-/** The text with each change that waits, also in the place of lines that contest it. */
+/** The text with each change that waits, and the other version of each conflict, which they may need. */
 export function withWaitingChanges({ text, clashes }: TextWithClashes): string {
-  const waiting = clashes.filter((clash) => clash.waiting !== undefined);
-  return applyTextReplacements(
-    text,
-    asReplacements(placesOf(waiting, []).map((place) => place.clashes[0]!)),
+  const hidden = clashes.filter(({ keptOnly }) => keptOnly === undefined);
+  const chosen = placesOf(hidden, []).map(
+    (place) => place.clashes.find((each) => !isWaitingChange(each)) ?? place.clashes[0]!,
   );
+  return applyTextReplacements(text, asReplacements(chosen));
 }
 
 /**
@@ -115,13 +116,35 @@ export function clashesAfterEdit(
   const isDecided = ({ range }: OpenClash): boolean =>
     isDecision && edits.some(({ aStart, aEnd }) => rangesOverlap([aStart, aEnd], range));
   const waiting = clashes.filter((clash) => clash.waiting !== undefined && !isDecided(clash));
-  const isTypedOver = !isDecision && open.size < conflicts.length;
-  const after = waitingAfter(isTypedOver ? waiting.map(asLeftIfParked) : waiting, {
-    ...change,
-    open,
-  });
+  const typedOver = isDecision ? [] : conflicts.filter((clash) => !open.has(clash));
+  const whole = { ...change, open };
+  const after = waitingAfter(
+    typedOver.length > 0 ? waitingAfterTypingOver(typedOver, waiting, whole) : waiting,
+    whole,
+  );
   const hasConflict = after.some((clash) => clash.waiting !== 'parked');
   return withDistinctNames(hasConflict ? after : after.map(asLeftIfParked));
+}
+
+/** What waits once an edit has typed over conflicts: these, too, if it also contests another place. */
+function waitingAfterTypingOver(
+  typedOver: readonly OpenClash[],
+  waiting: readonly OpenClash[],
+  change: ChangeUnderWaiting,
+): readonly OpenClash[] {
+  const left = waiting.map(asLeftIfParked);
+  const elsewhere = left.filter(({ range }) => !typedOver.some((c) => sameRange(c.range, range)));
+  const contestedIn = (text: string, clashes: readonly OpenClash[]): string[] =>
+    clashes
+      .filter((clash) => clash.waiting === 'contested')
+      .map(({ range, lost }) => `${text.slice(...range)}\0${lost}`);
+  const known = new Set(contestedIn(change.before, elsewhere));
+  const contested = contestedIn(change.after, waitingAfter(elsewhere, change));
+  if (contested.every((each) => known.has(each))) return left;
+  const undecided = typedOver
+    .filter(({ keptOnly }) => keptOnly === undefined)
+    .map((clash): OpenClash => ({ ...clash, keptBy: change.by, waiting: 'contested' }));
+  return [...undecided, ...left];
 }
 
 /**

@@ -5,12 +5,12 @@
  * under a claim. `resolve.ts` settles them.
  */
 import { groupBy } from '../../core/collections.js';
+import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { shownFields, type ShownField } from '../../crdt/registry.js';
 import type { Placement } from '../../crdt/tree.js';
 import type { CommitRef } from '../../repo/history/api.js';
-import type { NodeOp } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { groupClashesByField } from './coveredClashes.js';
@@ -22,7 +22,7 @@ import { joinPath, parentPath, matchesPathFilter } from '../paths/names.js';
 import type { TextClash } from './textClashes.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { editsLostToStrongDelete } from './deletedEdits.js';
+import { editsLostToDelete } from './deletedEdits.js';
 import { waitingChanges } from './waitingChanges.js';
 import { editsOfReplaced } from './replacedEdits.js';
 import { losingMoves, conflictingDeletes } from './treeConflicts.js';
@@ -41,8 +41,8 @@ export type Conflict = { readonly node: NodeId; readonly path: string } & (
    */
   | { readonly kind: 'text'; readonly place: TextClash; readonly waiting?: readonly TextClash[] }
   | { readonly kind: 'delete'; readonly deletes: readonly CommitRef[] }
-  /** Edits of a file that a strong delete has removed. `path` is the file's last path. */
-  | { readonly kind: 'edit'; readonly edits: readonly NodeOp[] }
+  /** Edits that a strong delete has removed, or that waited in a deleted file. `path` is the file's last path. */
+  | { readonly kind: 'edit'; readonly edits: readonly Stamp[] }
   /**
    * `node` keeps the name. `others` show with a suffix, in the order in which they got the name.
    */
@@ -103,7 +103,7 @@ function* inWorknodes(replica: Replica): Iterable<Conflict> {
   for (const node of replica.index.contestedNodes()) {
     const path = replica.view.pathOf(node);
     if (path !== null) yield* inWorknode(replica, node, path);
-    const edits = editsLostToStrongDelete(replica, node);
+    const edits = editsLostToDelete(replica, node);
     if (edits.length > 0)
       yield { node, path: lastKnownPath(replica.view, node), kind: 'edit', edits };
   }

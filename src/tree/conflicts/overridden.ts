@@ -10,6 +10,7 @@ import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { groupWriteUnseenBy } from '../commit/keepEdited.js';
 import { listConflicts, type Conflict } from './conflicts.js';
+import { waitingInDeletedFile } from './deletedEdits.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { joinPath } from '../paths/names.js';
 import { stampOfTextOp } from './textClashes.js';
@@ -17,8 +18,11 @@ import { childUnseenByDelete } from './treeConflicts.js';
 
 export interface OverriddenChange {
   readonly node: NodeId;
-  /** `waiting`: edits of this copy wait. `lacking`: those of others do, though the conflict is gone. */
-  readonly kind: 'delete' | 'move' | 'name' | 'waiting' | 'lacking';
+  /**
+   * `waiting`: edits of this copy wait. `lacking`: those of others do, though the conflict is gone.
+   * `deletedWaiting`: anybody's edits waited in a file that is now deleted.
+   */
+  readonly kind: 'delete' | 'move' | 'name' | 'waiting' | 'lacking' | 'deletedWaiting';
   /** The path at which it shows. */
   readonly path: string;
   /** The path that it had when this copy deleted it, or that this copy gave it. */
@@ -90,6 +94,15 @@ function overriddenIn(
         at,
         by: stampOfTextOp(replica, place.clash.keptBy),
       };
+    }
+    case 'edit': {
+      const waiting = waitingInDeletedFile(replica, node).toSorted();
+      const author = waiting.findLast(isOwn) ?? waiting.at(-1);
+      if (author === undefined) return null;
+      // The time of the delete makes this news for a copy that was told that the changes wait.
+      const [deleted] = view.record(node).deletes;
+      const at = deleted === undefined ? '' : replica.history.stampOf(deleted);
+      return { node, kind: 'deletedWaiting', path, wanted: path, at, by: author };
     }
     default:
       return null;

@@ -79,6 +79,22 @@ describe('a file for programs with a conflict', () => {
     assert.deepEqual(save('-f $DIR', '$WORK', 7), []);
   });
 
+  it('lists the conflict with what waits if somebody rewrites the file', () => {
+    const afterSaving = (...texts: string[]): readonly string[] => {
+      const [ann] = meeting('a.sh', [SCRIPT, RENAMED, MOVED]);
+      for (const [at, text] of texts.entries()) ann!.save(text, 3 + at);
+      return stateOf(ann!).slice(1);
+    };
+    const all = [`contested a: exec other > ${RENAMED.trim()}`];
+    assert.deepEqual(afterSaving('exec other\n'), all);
+    assert.deepEqual(afterSaving(MOVED.replace('rm', 'ls'), 'exec other\n'), all);
+    assert.deepEqual(afterSaving('cd\necho\ndate\nls\n'), [
+      'contested a: cd > WORK=/tmp',
+      'contested a: ls > rm $WORK',
+    ]);
+    assert.deepEqual(afterSaving(RENAMED.replace('tmp', 'var')), []);
+  });
+
   it('doesn’t get what waits by a merge with the edit that typed over the conflict', () => {
     const [ann, ben] = meeting('a.sh', [SCRIPT, RENAMED, MOVED]);
     ben!.take(ann!.ops);
