@@ -28,7 +28,7 @@ import { findChanges } from './findChanges.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'schema'>;
 
-/** An edit that keeps this share of the lines is no copy of another file, or an almost equal one. */
+/** An edit in place that keeps this share of the lines isn't worth a scan. */
 const SMALL_EDIT_SHARE = 0.9;
 
 export class ReplacementFinder {
@@ -52,24 +52,30 @@ export class ReplacementFinder {
     const { node } = from;
     const add = (value: boolean | undefined): void =>
       draft.add(registerOverwriteOp(replica, node, [ATTRIBUTE.replaced], value));
-    if (this.replaces(from, item, before, saved)) {
+    if (this.isRewrite(from, item, before, saved) || this.isCopy(from, item, saved)) {
       const isAlone = replica.view.record(node).touches.size < 2 && isUpToDate(replica, from);
       const hadSeen = isAlone || textWithFields(replica, node, item.path) === before;
       add(hadSeen ? REPLACEMENT.plain : REPLACEMENT.overChange);
     } else if (wasReplacedSince(replica, from, before)) add(REPLACEMENT.editOfReplaced);
   }
 
-  replaces(from: TreeEntry, item: ScannedItem, before: string, saved: string): boolean {
-    const { path, stat } = item;
-    // A log is never about one thing, and an emptied file has no other content yet.
-    if (this.places.schema.isLog(path) || saved.trim() === '') return false;
+  isRewrite(from: TreeEntry, { path, stat }: ScannedItem, before: string, saved: string): boolean {
+    if (!this.isDocument(path, saved)) return false;
     if (this.findings.moves.doubtful.has(path)) return true;
-    if (keepsLines(path, before, saved, SMALL_EDIT_SHARE)) return false;
     // People change a single line into another all the time.
     const isOneLine = !hasSeveralLines(before) && isWrittenInPlace(from, stat);
-    if (!isOneLine && isAnotherDocument(path, before, saved)) return true;
-    const originals = item.hash === from.hash ? [] : this.originalsOf(item);
-    return originals.some((original) => !isSideName(original.path, path));
+    return !isOneLine && isAnotherDocument(path, before, saved);
+  }
+
+  /** An edit can also make two files equal by chance, so this is no reason for a change to wait. */
+  private isCopy(from: TreeEntry, item: ScannedItem, saved: string): boolean {
+    if (item.hash === from.hash || !this.isDocument(item.path, saved)) return false;
+    return this.originalsOf(item).some(({ path }) => !isSideName(path, item.path));
+  }
+
+  /** A log is never about one thing, and an emptied file has no other content yet. */
+  private isDocument(path: string, saved: string): boolean {
+    return !this.places.schema.isLog(path) && /\S/.test(saved);
   }
 
   /** The recorded files with the bytes that this one has now. */
@@ -117,6 +123,6 @@ export function mixingTest(places: Places): MixingTest {
     if (findings.found.vanished.some((entry) => entry.path === path)) return true;
     const item = findings.found.modified.find((each) => each.path === path);
     const finder = new ReplacementFinder(places, findings);
-    return isText && item !== undefined && finder.replaces(known, item, before, saved.text);
+    return isText && item !== undefined && finder.isRewrite(known, item, before, saved.text);
   };
 }
