@@ -114,7 +114,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
 
   protected async execute(): Promise<ShowResult | undefined> {
     if ((this.args.what?.length ?? 0) > 1 && (this.flags.ticket ?? this.flags.at) !== undefined)
-      throw tooManyWords();
+      throw tooManyWords(this.args.what ?? []);
     if (this.flags.ticket !== undefined) return this.showWithoutCopy();
     this.#view = await this.changeView(true);
     const format = this.flags.format ?? (this.flags.oneline ? '%C(yellow)%h%Creset %s' : undefined);
@@ -272,7 +272,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     );
     if (commit !== null && revisions.length === 0 && !this.flags.raw)
       return this.showCommit(repository, commit, selectPaths(repository, paths, wasPath));
-    throw tooManyWords();
+    throw tooManyWords(this.args.what ?? []);
   }
 
   /** Finds a file or folder by its id, even if it is deleted, or else a task by its present name. */
@@ -397,10 +397,14 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
   }
 }
 
-function tooManyWords(): WnError {
-  return new WnError('usage', 'wn show takes one file, or one commit and paths', {
-    hint: 'run it once for each; for the changes of several commits: wn log -p',
-  });
+function tooManyWords(words: readonly string[]): WnError {
+  return new WnError(
+    'usage',
+    `wn show takes one file, or one commit and paths, not: ${words.join(' ')}`,
+    {
+      hint: 'run it once for each; for the changes of several commits: wn log -p',
+    },
+  );
 }
 
 /** The first commit that `wn log` lists at a terminal. */

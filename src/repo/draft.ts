@@ -14,7 +14,14 @@ import {
   OP_GROUP_OPS_TARGET,
 } from '../core/limits.js';
 import { changesContent, modifiedTimesOp } from '../core/model/modifiedTimes.js';
-import { isControlOp, targetOf, type FieldPath, type NodeType, type Op } from '../core/model/op.js';
+import {
+  isReplacementMark,
+  isControlOp,
+  targetOf,
+  type FieldPath,
+  type NodeType,
+  type Op,
+} from '../core/model/op.js';
 import type { Rng, Spool } from '../core/ports.js';
 import type { DraftRights } from './rights/draftRights.js';
 
@@ -165,7 +172,7 @@ export class Draft implements OpSink {
   }
 
   add(op: Op): void {
-    this.size += 1;
+    if (!isReplacementMark(op)) this.size += 1;
     if (isControlOp(op)) {
       this.control.at(-1)?.push(op);
       return;

@@ -78,10 +78,12 @@ describe('guards and their answers', () => {
   });
 
   it('brings back emptied files, and those of a folder that has moved', async () => {
-    fill('old', 14);
+    fill('old', 23);
+    fill('more', 20);
     await run();
+    lap.remove('more');
     renameSync(join(lap.folder, 'old'), join(lap.folder, 'moved'));
-    for (let n = 0; n < 12; n++) lap.remove(`moved/${n}.md`);
+    for (let n = 0; n < 11; n++) lap.remove(`moved/${n}.md`);
     lap.write('task.md', '');
     await run();
     await answer('Bring the files back');

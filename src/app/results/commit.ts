@@ -1,11 +1,10 @@
 /** A commit as `--json` shows it, in `log` and in `show`. */
 import { showHlc, showTime } from '../../core/model/hlc.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
-import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { authorOfLog, type DeviceAndMember } from './authorship.js';
-import { opResults, type OpResult } from './operations.js';
+import { isUnlisted, opResults, type OpResult } from './operations.js';
 
 interface Common extends DeviceAndMember {
   readonly commit: string;
@@ -34,8 +33,8 @@ export interface CommitDetails extends Common {
 export function commitSummary(replica: Replica, ref: CommitRef): CommitSummary {
   const { history, fold } = replica;
   const groups = fold.groups.of(history.commit(ref));
-  const timesOps = groups.filter((group) => isModifiedTimesOp(group?.ops.at(-1))).length;
-  return { ...common(replica, ref), ops: (history.record(ref)?.ops ?? 0) - timesOps };
+  const unlisted = groups.flatMap((group) => group?.ops.filter(isUnlisted) ?? []).length;
+  return { ...common(replica, ref), ops: (history.record(ref)?.ops ?? 0) - unlisted };
 }
 
 export function commitDetails(replica: Replica, ref: CommitRef): CommitDetails {

@@ -4,7 +4,7 @@ import { stampedOps, type Commit } from '../../core/model/commit.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type LogId, type NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
-import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
+import { isReplacementMark, ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
 import { counter } from '../../crdt/counter.js';
 import { register } from '../../crdt/register.js';
 import { fieldTypeByNumber } from '../../crdt/registry.js';
@@ -35,7 +35,7 @@ export interface OpResult {
 export function opResults(replica: Replica, commit: Commit): readonly OpResult[] {
   const groups = replica.fold.groups.of(commit);
   return stampedOps(commit, groups)
-    .filter(({ op }) => !isModifiedTimesOp(op))
+    .filter(({ op }) => !isUnlisted(op))
     .map((stamped) => opResult(replica, stamped.op, nodeAffectedByOp(commit, stamped), commit.log));
 }
 
@@ -171,4 +171,9 @@ function fieldText(shown: OpResult): string {
   const list = (key: string, sign: string): string[] =>
     ((shown[key] ?? []) as unknown[]).map((value) => `${sign}${JSON.stringify(value)}`);
   return [field, ...list('adds', '+'), ...list('removes', '-')].join(' ');
+}
+
+/** These ops only say something about the others of their commit. */
+export function isUnlisted(op: Op): boolean {
+  return isModifiedTimesOp(op) || isReplacementMark(op);
 }

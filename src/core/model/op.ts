@@ -368,6 +368,11 @@ export function isTagOp(op: Op | null): op is FieldOp {
   return op?.op === 'field' && op.path[0] === ATTRIBUTE.tag;
 }
 
+/** Such an op accompanies an edit, so results neither count nor list it. */
+export function isReplacementMark(op: Op): boolean {
+  return op.op === 'field' && op.path[0] === ATTRIBUTE.replaced;
+}
+
 /** The worknode that an op changes; null for creates, control ops and unknown ops. */
 export function targetOf(op: Op): NodeId | null {
   return 'node' in op ? op.node : null;

@@ -20,6 +20,7 @@ import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { textOfEntry } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
+import { bodyText } from '../text/readFile.js';
 import { textWithFields } from '../text/renderFile.js';
 import type { MixingTest } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
@@ -52,7 +53,7 @@ export class ReplacementFinder {
     const { node } = from;
     const add = (value: boolean | undefined): void =>
       draft.add(registerOverwriteOp(replica, node, [ATTRIBUTE.replaced], value));
-    if (this.isRewrite(from, item, before, saved) || this.isCopy(from, item, saved)) {
+    if (this.isRewrite(from, item, before, saved) || this.isCopy(item, before, saved)) {
       const isAlone = replica.view.record(node).touches.size < 2 && isUpToDate(replica, from);
       const hadSeen = isAlone || textWithFields(replica, node, item.path) === before;
       add(hadSeen ? REPLACEMENT.plain : REPLACEMENT.overChange);
@@ -68,9 +69,12 @@ export class ReplacementFinder {
   }
 
   /** An edit can also make two files equal by chance, so this is no reason for a change to wait. */
-  private isCopy(from: TreeEntry, item: ScannedItem, saved: string): boolean {
-    if (item.hash === from.hash || !this.isDocument(item.path, saved)) return false;
-    return this.originalsOf(item).some(({ path }) => !isSideName(path, item.path));
+  private isCopy(item: ScannedItem, before: string, saved: string): boolean {
+    if (!this.isDocument(item.path, saved)) return false;
+    if (this.originalsOf(item).every(({ path }) => isSideName(path, item.path))) return false;
+    // Two counters reach the same number all the time, and two short tasks the same fields.
+    const wordingOf = (text: string): string => bodyText(item.path, text).replace(/\d+/g, '0');
+    return wordingOf(before) !== wordingOf(saved);
   }
 
   /** A log is never about one thing, and an emptied file has no other content yet. */

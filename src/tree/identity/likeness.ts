@@ -35,6 +35,7 @@ export function keepsLines(
 
 /** Like `keepsLines`, for a change of most lines, such as a new name in each of them. */
 export function keepsWords(path: string, before: string, after: string): boolean {
+  if (!hasSeveralLines(before)) return false;
   const [was, is] = [wordsOf(before), wordsOf(after)];
   const isKept = lengthOf(sharedWords(was, is)) >= MOVE_SIMILARITY_MIN * lengthOf(was);
   return isKept && haveOneTitle(path, before, after);

@@ -44,7 +44,7 @@ export async function onRestoreSign(
   } else if (noted || ((await readCopyIdentity(storage))?.mark ?? placeMark) !== placeMark) {
     await compare('copied');
   }
-  await storage.replace(PLACE_NOTE, utf8(JSON.stringify(placeNow(places))), false);
+  await storage.replace(PLACE_NOTE, utf8(JSON.stringify(placeNow(places))));
 }
 
 /** True if the next writer will compare the files, or at least look for the signs. */

@@ -51,15 +51,11 @@ export function runPurgeKill(seed: number): Promise<void> {
           [],
         );
       await world.advance(3_000);
-      await ann.ok('sync', '--commit');
-      if ((await ann.ok('purge', '--status')).purges.length === 0) {
-        if (keep) {
-          // An ordinary commit can't remove a field that the group owns, so that is back.
-          assert.match(ann.read('private/login.md'), /SECRET-strong[^]*Nothing to hide/);
-          ann.write('private/login.md', 'Nothing to hide.\n');
-        }
-        await ann.ok(...line);
-      }
+      const { exit } = await ann.run('sync', '--commit');
+      const isLost = (await ann.ok('purge', '--status')).purges.length === 0;
+      // An ordinary commit can't remove a field that the group owns, so it leaves that file out.
+      assert.equal(exit, isLost && keep ? 3 : 0);
+      if (isLost) await ann.ok(...line);
       await world.advance(3_000);
       const ben = await invite(ann, 'ben');
       assert.deepEqual(secretsIn(world, pattern), []);
