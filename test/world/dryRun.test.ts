@@ -81,4 +81,51 @@ describe('a dry run', () => {
         for (const { output } of world.commands) assert.doesNotMatch(output, /fewer commits/);
       }));
   }
+
+  it('lists content that goes only in the history, and its hints erase that', () =>
+    inWorld(async (world) => {
+      await new Shell(new SimulatedHost(world)).run({
+        before: '',
+        line: '@use two-devices',
+        below: '',
+      });
+      const [ann, ben] = [world.machine('ann'), world.machine('ben')];
+      await ann.ok('remote', 'add', 'lap', ben.folder);
+      for (const name of ['back.md', 'grown.md', 'part.md', 'old.md']) ann.write(name, `${name}\n`);
+      await ann.ok('sync', '-m', 'start');
+      ann.write('priv.txt', 'salary\n');
+      ann.write('back.md', 'back.md\nsalary\n');
+      await ann.ok('commit', '-m', 'oops');
+      await ann.ok('undo');
+      const text = await ann.text('sync', '--dry-run', '-p');
+      assert.doesNotMatch(text, /No file would go/);
+      assert.equal(text.match(/^\+salary$/gm)?.length, 2);
+      assert.match(text, /wn purge priv.txt\n/);
+      assert.match(text, /wn purge back.md --keep\n/);
+
+      ann.write('dir/scan.bin', Buffer.of(0, 255));
+      ann.write('part.md', 'part.md\nsalary\nfine\n');
+      ann.write('grown.md', 'grown.md\none\n');
+      await ann.ok('commit', '-m', 'more');
+      ann.write('part.md', 'part.md\nfine\n');
+      ann.write('grown.md', 'grown.md\none\ntwo\n');
+      await ann.ok('commit', '-m', 'less');
+      await ann.ok('rm', 'dir');
+      await ann.ok('rm', 'old.md');
+      const { historyOnly } = await ann.ok('push', '--dry-run');
+      assert.deepEqual(historyOnly, [
+        { path: 'back.md', deleted: false },
+        { path: 'dir/scan.bin', deleted: true },
+        { path: 'part.md', deleted: false },
+        { path: 'priv.txt', deleted: true },
+      ]);
+      assert.deepEqual((await ann.ok('pull', '--dry-run')).historyOnly, []);
+
+      for (const { path, deleted } of historyOnly as Json[])
+        await ann.ok('purge', path, '--yes', ...(deleted ? [] : ['--keep']));
+      assert.deepEqual((await ann.ok('sync', '--dry-run')).historyOnly, []);
+      await ann.ok('sync');
+      assert.equal(ben.read('part.md'), 'part.md\nfine\n');
+      assert.doesNotMatch(await ben.text('log', '-p'), /salary/);
+    }));
 });

@@ -17,6 +17,7 @@ import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versio
 import { Versions } from '../../tree/versions/versions.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
 import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
+import { findTakenBack } from './takenBack.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
 import { ExchangeContext, type RemoteOutcome } from '../remotes/exchangeContext.js';
 import { markCovered } from '../remotes/exchangeAll.js';
@@ -24,6 +25,7 @@ import { exchangeOne } from '../remotes/exchangeOne.js';
 import { exchangeWithLan, nameLanOutcomes } from '../remotes/lan.js';
 import { deviceAndMember, type DeviceAndMember } from '../results/authorship.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
+import { resolveRevision } from '../results/revision.js';
 import type { CommitRanges } from '../results/timeline.js';
 import type { Context } from '../workspace/context.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
@@ -44,12 +46,20 @@ const LOCK_PATH = 'dry-run.lock';
 
 type DiffForm = 'json' | 'text';
 
-export interface ChangesOfAuthor extends DeviceAndMember {
-  readonly files: readonly ChangedLineCounts[];
+interface RequestedDiffs {
   /** Present if the caller asked for diffs. Each is as its author saw it. */
   readonly diffs?: readonly FileDiffResult[];
   /** The same with both versions of each file, for a patch. */
   readonly changes?: readonly DiffWithVersions[];
+}
+
+export interface ChangesOfAuthor extends DeviceAndMember, RequestedDiffs {
+  readonly files: readonly ChangedLineCounts[];
+}
+
+export interface HistoryOnlyFile extends RequestedDiffs {
+  readonly path: string;
+  readonly deleted: boolean;
 }
 
 export interface DryRunResult {
@@ -58,6 +68,8 @@ export interface DryRunResult {
   readonly incoming: readonly ChangesOfAuthor[];
   /** What at least one of the remotes lacks. */
   readonly outgoing: readonly ChangesOfAuthor[];
+  /** Files with content that would go although a later commit has removed it. */
+  readonly historyOnly: readonly HistoryOnlyFile[];
   /** Paths with uncommitted changes. They go, too, if `commits` is true. */
   readonly uncommitted: readonly string[];
   readonly commits: boolean;
@@ -81,6 +93,8 @@ export async function dryRun(
     const { replica } = copy;
     const { mode } = options;
     const held = currentReplicaPosition(replica);
+    const head = await resolveRevision(replica, '@', context.clock.wallMs());
+    const present = { ...head, strong: { index: held.strong } };
     const known = new Set(conflictNotesOf(replica).map(({ key }) => key));
     const ends = await pullInto(context, copy, chosen, options);
     const failed = ends.filter(({ error, coveredBy }) => error && coveredBy === undefined);
@@ -88,11 +102,19 @@ export async function dryRun(
     const incoming = commitsSince(replica, held);
     const outgoing = lackedByRemotes(replica, held, ends);
     const merges = mode !== 'push';
+    const takenBack =
+      mode === 'pull'
+        ? []
+        : findTakenBack(new Versions(replica), outgoing, present, diffForm !== undefined);
     const result: DryRunResult = {
       dryRun: true,
       remotes: ends.map(remoteOf),
       incoming: merges ? changesByAuthor(replica, incoming, diffForm) : [],
       outgoing: mode === 'pull' ? [] : changesByAuthor(replica, outgoing, diffForm),
+      historyOnly: takenBack.map(({ changes: added, ...file }) => ({
+        ...file,
+        ...inForm(added, diffForm),
+      })),
       uncommitted: changes.map(({ path }) => path),
       commits: options.commit !== null,
       combined: merges ? combinedPaths(replica, changedNodes(replica, incoming).nodes) : [],
@@ -183,6 +205,11 @@ function lackedByRemotes(
   return { logs, strong: indexes.filter((index) => index <= held.strong) };
 }
 
+function inForm(changes: readonly DiffWithVersions[], form: DiffForm | undefined): RequestedDiffs {
+  if (form === undefined) return {};
+  return form === 'text' ? { changes } : { diffs: changes.map(({ diff }) => fileDiffResult(diff)) };
+}
+
 function changesByAuthor(
   replica: Replica,
   { logs, strong }: CommitRanges,
@@ -217,10 +244,7 @@ function changesByAuthor(
     return {
       ...deviceAndMember(replica, device),
       files,
-      ...(changes &&
-        (diffForm === 'text'
-          ? { changes }
-          : { diffs: changes.map(({ diff }) => fileDiffResult(diff)) })),
+      ...inForm(changes ?? [], diffForm),
     };
   });
   return authors

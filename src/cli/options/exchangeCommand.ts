@@ -96,7 +96,7 @@ export const EXCHANGE_SHAPE =
   'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}]';
 
 export const DRY_RUN_SHAPE =
-  'with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in wn diff}], uncommitted, commits, combined, conflicted}';
+  'with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in wn diff}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted}';
 
 export type ExchangeReport = SyncResult | DryRunResult;
 

@@ -1,7 +1,8 @@
 /** Shows what a sync, pull or push would do. */
 import { authorText } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
-import type { ChangesOfAuthor, DryRunResult } from '../../app/history/dryRun.js';
+import type { ChangesOfAuthor, DryRunResult, HistoryOnlyFile } from '../../app/history/dryRun.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { TextOutput } from '../output.js';
 import { renderFileChange } from './changes.js';
 import { renderFileRows, type FileRow } from './fileRows.js';
@@ -9,7 +10,7 @@ import { remoteText } from './sync.js';
 
 /** `command` is the one that would do it, such as `wn pull usb`. */
 export function renderDryRun(result: DryRunResult, command: string, out: TextOutput): void {
-  const { incoming, outgoing, uncommitted, commits, conflicted, note } = result;
+  const { incoming, outgoing, historyOnly, uncommitted, commits, conflicted, note } = result;
   if (note !== undefined) return out.prose(note);
   const conflicts = new Map(conflicted.map((file) => [file.path, file]));
   const [combined, edited] = [new Set(result.combined), new Set(uncommitted)];
@@ -29,13 +30,14 @@ export function renderDryRun(result: DryRunResult, command: string, out: TextOut
     out.prose`Would send, by ${authorText(author)}:`;
     renderChanges(author, () => ({}), out);
   }
+  if (historyOnly.length > 0) renderHistoryOnly(historyOnly, out);
   if (commits && uncommitted.length > 0) {
     out.line('Would commit first:');
     for (const path of uncommitted) out.line`  ${out.style.path(path)}`;
   }
   for (const remote of result.remotes.filter(({ ok }) => !ok))
     out.prose`${out.style.yellow(remote.name)}: ${remoteText(remote)}`;
-  const all = [...incoming, ...outgoing];
+  const all = [...incoming, ...outgoing, ...historyOnly];
   const isIdle = all.length === 0 && !(commits && uncommitted.length > 0);
   if (isIdle) out.line('No file would go or come.');
   if (!commits && uncommitted.length > 0)
@@ -48,6 +50,32 @@ export function renderDryRun(result: DryRunResult, command: string, out: TextOut
     out.nextStep('To read the changes', `${command} --dry-run -p`);
   if (commits && uncommitted.length > 0)
     out.nextStep('To read your uncommitted changes', 'wn diff');
+  renderPurgeSteps(historyOnly, out);
+}
+
+function renderPurgeSteps(historyOnly: readonly HistoryOnlyFile[], out: TextOutput): void {
+  for (const deleted of new Set(historyOnly.map((file) => file.deleted))) {
+    const files = historyOnly.filter((file) => file.deleted === deleted);
+    const path = files.length > 1 ? 'PATH' : pathAsShellArgument(out.style.path(files[0]!.path));
+    if (deleted) out.nextStep('To erase a deleted file first', `wn purge ${path}`);
+    else out.nextStep('To erase all earlier versions of a file first', `wn purge ${path} --keep`);
+  }
+  if (historyOnly.length > 1)
+    out.prose('A purge ends with a sync, which sends the files that you haven’t erased yet.');
+}
+
+function renderHistoryOnly(files: readonly HistoryOnlyFile[], out: TextOutput): void {
+  out.line('Would send in the history, where others can read it:');
+  out.fittedTable(
+    files.map(({ path, deleted }) => [
+      `  ${out.style.path(path)}`,
+      deleted ? 'a file that a later commit deleted' : 'content that a later commit removed',
+    ]),
+  );
+  renderPatch(
+    files.flatMap(({ changes = [] }) => changes),
+    out,
+  );
 }
 
 function renderChanges(
@@ -59,6 +87,10 @@ function renderChanges(
     files.map((counts) => ({ path: counts.path, counts, ...detailsOf(counts.path) })),
     out,
   );
+  renderPatch(changes, out);
+}
+
+function renderPatch(changes: NonNullable<ChangesOfAuthor['changes']>, out: TextOutput): void {
   if (changes.length > 0) out.line();
   for (const change of changes)
     renderFileChange(change, { isTty: out.style.isTerminal, exact: false }, out);
