@@ -70,7 +70,12 @@ function instructions(changes: readonly UncommittedChange[]): string {
   return lines.map((line) => `# ${line.replace(/[\r\n\u2028\u2029]/g, ' ')}\n`).join('');
 }
 
-function runEditor({ cwd, env }: Context, editor: string, file: string): Promise<number | null> {
+function runEditor(
+  { cwd, env, progress }: Context,
+  editor: string,
+  file: string,
+): Promise<number | null> {
+  progress?.clear?.();
   const child = spawnShell(`${editor} "${file}"`, {}, { cwd, env, stdio: 'inherit' });
   return new Promise((done) => child.once('error', () => done(NOT_FOUND)).once('close', done));
 }

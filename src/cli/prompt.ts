@@ -18,6 +18,7 @@ export async function ask(context: Context, question: ConfirmationQuestion): Pro
       hint: `nobody can be asked here; give ${question.flag}`,
     });
   }
+  context.progress?.clear?.();
   const terminal = openTerminal({ output: process.stderr });
   const { signal } = context.interruption;
   const line = terminal.question(`${escapeTerminal(question.text)} `, { signal });

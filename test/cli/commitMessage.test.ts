@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { editMessage } from '../../src/cli/commitMessage.js';
+import { NO_PROGRESS } from '../../src/core/progress.js';
 import { needs } from '../support/needs.js';
 import { memoryContext } from './memory.js';
 
@@ -18,6 +19,16 @@ describe('cli: the editor for a commit message', () => {
   it('starts with the given message, and prefers VISUAL', async function () {
     needs(this, 'a POSIX shell');
     assert.equal(await edit({ VISUAL: 'true', EDITOR: 'false' }, 'draft'), 'draft');
+  });
+
+  it('starts after the progress text is removed', async function () {
+    needs(this, 'a POSIX shell');
+    let isCleared = false;
+    const progress = { ...NO_PROGRESS, clear: () => void (isCleared = true) };
+    const context = { ...memoryContext({ env: { EDITOR: 'true' } }), progress };
+    const editing = editMessage(context, CHANGES, 'draft');
+    assert.ok(isCleared);
+    await editing;
   });
 
   it('is left out where none is set and vi can’t work', async () => {
