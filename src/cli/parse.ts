@@ -158,7 +158,8 @@ async function parseFlags(
     });
   } catch (error) {
     const words = [...spec.byWord.keys()].map((word) => `--${word}`);
-    throw toUsageError(error, command.id, words);
+    const required = Object.keys(spec.args).filter((name) => spec.args[name]!.required);
+    throw toUsageError(error, command.id, words, required);
   }
   const flags: Record<string, unknown> = parsed.flags;
   for (const [name, value] of spec.defaults) {

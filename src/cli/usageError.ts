@@ -14,7 +14,12 @@ interface ParseError extends Error {
  * Converts errors that the parser threw: its own, and those of a flag's `parse`, whose message it
  * has changed. A TypeError or RangeError is a bug and stays as it is.
  */
-export function toUsageError(error: unknown, command: string, flags: readonly string[]): unknown {
+export function toUsageError(
+  error: unknown,
+  command: string,
+  flags: readonly string[],
+  requiredArgs: readonly string[],
+): unknown {
   if (!(error instanceof Error)) return error;
   if (error instanceof TypeError || error instanceof RangeError) return error;
   const hint = `see wn ${command} --help`;
@@ -32,8 +37,12 @@ export function toUsageError(error: unknown, command: string, flags: readonly st
     });
   }
   if (args !== undefined) {
-    const names = args.map((arg) => (typeof arg === 'string' ? arg : arg.name.toUpperCase()));
     const what = typeof args[0] === 'string' ? 'unexpected' : 'missing';
+    // People type from the left, but the parser fills the arguments after a list first.
+    const names =
+      what === 'missing'
+        ? requiredArgs.slice(-args.length).map((name) => name.toUpperCase())
+        : args.filter((arg) => typeof arg === 'string');
     const noun = args.length === 1 ? 'argument' : 'arguments';
     return new WnError('usage', `${what} ${noun}: ${names.join(', ')}`, { hint });
   }
