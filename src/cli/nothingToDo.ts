@@ -17,7 +17,7 @@ export function nothingToDoCommand(message: string): CommandClass {
     protected async execute(): Promise<void> {}
 
     protected render(result: NothingToDoResult, out: TextOutput): void {
-      out.line(result.message);
+      out.prose(result.message);
     }
   };
 }

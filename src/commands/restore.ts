@@ -16,6 +16,7 @@ import {
   writePastTo,
 } from '../tree/history/restore.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+import { expandPatterns, filesMatching, isPattern } from '../cli/options/pathPatterns.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
@@ -63,7 +64,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     path: Args.string({
       required: true,
       multiple: true,
-      description: 'The file or folder. Several, if nothing is committed.',
+      description:
+        'The file or folder. If nothing is committed, also several, or patterns such as "*.txt".',
     }),
   };
   static override readonly flags = {
@@ -114,7 +116,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const paths = this.args.path.map((each) => (each === TOP ? '' : repository.path(each)));
     this.#isDiscard = this.isDiscard(repository, paths);
     if (this.#isDiscard) return commitCommandResult(await this.discard(repository, paths));
-    if (paths.length > 1) {
+    if (paths.length > 1 || (await this.isPatternAt(repository, paths[0]!))) {
       throw new WnError('usage', 'this restore takes one file or folder', {
         hint: 'nothing was changed; to write several without a commit: wn restore --source REV PATH…',
       });
@@ -122,20 +124,31 @@ export default class Restore extends CommitCommand<typeof Restore> {
     return commitCommandResult(await this.restore(repository, paths[0]!));
   }
 
+  /** A file may have had such a name at the revision, and another name since. */
+  private async isPatternAt(repository: Repository, path: string): Promise<boolean> {
+    if (!isPattern(repository, path)) return false;
+    const moment = await this.revision(repository, this.flags.at ?? '@');
+    return (await stateAtMoment(repository.replica, moment)).view.entry(path) === null;
+  }
+
   /** Without flags, Git's meaning holds. But one missing file may be one that a commit has deleted. */
-  private isDiscard({ work }: Repository, paths: readonly string[]): boolean {
+  private isDiscard(repository: Repository, paths: readonly string[]): boolean {
     const { at, source, saved, discard, to, strong, message } = this.flags;
     if (discard || source !== undefined) return true;
     if (saved || strong || (at ?? to ?? message) !== undefined) return false;
-    return paths.length > 1 || statOf(work.dir, paths[0]!) !== null;
+    const path = paths[0]!;
+    return (
+      paths.length > 1 || statOf(repository.work.dir, path) !== null || isPattern(repository, path)
+    );
   }
 
-  private async discard(repository: Repository, paths: readonly string[]): Promise<CommitOutcome> {
+  private async discard(repository: Repository, given: readonly string[]): Promise<CommitOutcome> {
     const { replica, own } = repository;
     const { at, source, exact } = this.flags;
     const rev = source ?? at;
     const old = rev === undefined ? null : await this.revision(repository, rev);
     const isExact = exact || source !== undefined;
+    const { paths, later } = await this.matching(repository, given, old);
     // All paths are checked first, so that a misspelled one changes nothing.
     for (const path of paths) {
       if (old === null) nodeAt(own.shown, path);
@@ -143,12 +156,14 @@ export default class Restore extends CommitCommand<typeof Restore> {
     }
     if (old !== null) own.followed.refuseOtherVersions();
     if (old !== null && isExact) await this.confirmExact(repository, paths, old, 'here');
-    const { changes } = this.context.stdout.isTty
-      ? await own.status(paths.includes('') ? undefined : paths)
-      : { changes: [] };
+    const { changes } =
+      this.context.stdout.isTty && paths.length > 0
+        ? await own.status(paths.includes('') ? undefined : paths)
+        : { changes: [] };
     this.#dropped = changes.filter(({ change }) => change === 'modified').map(({ path }) => path);
     const here = orNull(() => repository.path('.')) ?? '';
-    const left: SkippedPath[] = [];
+    const why = 'it was made later; to delete it: wn rm PATH';
+    const left: SkippedPath[] = isExact ? later.map((path) => ({ path, why })) : [];
     for (const path of paths) {
       const losers = losersBeyondDiscard(replica, path, here);
       if (path === '' || own.shown.view.entry(path) !== null)
@@ -156,6 +171,30 @@ export default class Restore extends CommitCommand<typeof Restore> {
       if (old !== null) left.push(...(await writeUncommitted(own, { path, exact: isExact }, old)));
     }
     return withoutCommit(left);
+  }
+
+  /** Expands patterns. `later` are the files that match one, but didn't exist at `old`. */
+  private async matching(
+    repository: Repository,
+    given: readonly string[],
+    old: Moment | null,
+  ): Promise<{ readonly paths: readonly string[]; readonly later: readonly string[] }> {
+    const { replica, own } = repository;
+    const patterns = given.filter((path) => isPattern(repository, path));
+    if (patterns.length === 0) return { paths: given, later: [] };
+    const { view } = old === null ? own.shown : await stateAtMoment(replica, old);
+    const paths = [...new Set(expandPatterns(repository, view, given))];
+    if (old !== null) {
+      const present = new Set(patterns.flatMap((each) => filesMatching(replica.view, each)));
+      return { paths, later: [...present].filter((path) => view.entry(path) === null) };
+    }
+    // Each path costs a transaction, and a pattern may match thousands of unchanged files.
+    const { changes } = await own.status();
+    const wanted = new Set([...given, ...changes.map(({ path }) => path)]);
+    return {
+      paths: paths.filter((path) => wanted.has(path) || statOf(own.dir, path) === null),
+      later: [],
+    };
   }
 
   private async fetchOldVersions(repository: Repository, blobs: readonly BlobRef[]): Promise<void> {
@@ -256,7 +295,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (to === undefined && !this.#isDiscard) return super.render(result, out);
     if (to === undefined) this.renderDiscard(out);
     else out.line`restored ${this.args.path[0]!} into ${to}`;
-    for (const { path, why } of result.refused) out.line`left out ${path}: ${why}`;
+    for (const { path, why } of result.refused) out.prose`left out ${path}: ${why}`;
   }
 
   private renderDiscard(out: TextOutput): void {

@@ -8,6 +8,12 @@ import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
 import { yesFlag } from '../cli/options/deletionFlags.js';
 import { isAtOrBelow, isBelowAnyFolder } from '../tree/paths/names.js';
+import { firstFew } from '../app/results/counted.js';
+import type { Repository } from '../app/workspace/repository.js';
+import { expandPatterns } from '../cli/options/pathPatterns.js';
+import { statOf } from '../tree/write/onDisk.js';
+
+const NEW_FILES_NAMED = 3;
 
 export default class Rm extends CommitCommand<typeof Rm> {
   static override readonly summary = 'Delete a file or folder';
@@ -15,9 +21,15 @@ export default class Rm extends CommitCommand<typeof Rm> {
   static override readonly description =
     'Deletes it on the disk and commits that. wn refuses to delete uncommitted changes unless you ' +
     'add --force, which commits them first. If a strong commit wrote the file, add --strong.\n\n' +
+    'At a terminal, files that were never committed stay on disk and out of the history, as in ' +
+    'Git. In a script, they count as uncommitted changes.\n\n' +
     'If somebody else edits the file at the same time, it comes back, and wn conflicts lists it.';
   static override readonly args = {
-    path: Args.string({ required: true, multiple: true, description: 'The files or folders.' }),
+    path: Args.string({
+      required: true,
+      multiple: true,
+      description: "The files or folders, or patterns such as '*.txt'.",
+    }),
   };
   static override readonly flags = {
     force: Flags.boolean({ char: 'f', description: 'Delete it even with uncommitted changes.' }),
@@ -30,7 +42,8 @@ export default class Rm extends CommitCommand<typeof Rm> {
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
     const { replica } = repository;
-    const named = new Set(this.args.path.map((each) => repository.path(each)));
+    const given = this.args.path.map((each) => repository.path(each));
+    const named = new Set(expandPatterns(repository, replica.view, given));
     const { force, yes, message = null } = this.flags;
     if (this.context.interactive && !yes && !named.has('')) {
       const all = [...replica.view.walk('')].map(({ path }) => path);
@@ -38,11 +51,32 @@ export default class Rm extends CommitCommand<typeof Rm> {
       await confirmDeletion(this.context, replica, { action: 'This', paths, wayBack: 'wn undo' });
     }
     const path = [...named].filter((each) => !isBelowAnyFolder(each, named));
-    const request = { path, force, message, onEditsCommitted: this.onEditsCommitted };
+    const leavesNewFiles = this.context.interactive;
+    const request = {
+      path,
+      force,
+      message,
+      leavesNewFiles,
+      onEditsCommitted: this.onEditsCommitted,
+    };
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = committerOf(this.context, repository, this.flags);
     const removed = await removeWorknode(work, request, by);
+    if (leavesNewFiles) await this.nameNewFiles(repository, path);
     const overridden = await takeUnreportedOverrides(this.context, repository);
     return commitCommandResult(removed, { overridden });
+  }
+
+  private async nameNewFiles({ own }: Repository, paths: readonly string[]): Promise<void> {
+    const left = paths.filter((path) => statOf(own.dir, path) !== null);
+    if (left.length === 0) return;
+    const { changes } = await own.status(left);
+    const files = changes.flatMap(({ path, change }) =>
+      change === 'added' && statOf(own.dir, path)?.kind !== 'folder' ? path : [],
+    );
+    if (files.length === 0) return;
+    await this.notice(
+      `never committed, so still on disk: ${firstFew(files, NEW_FILES_NAMED, ', ')}; the next commit takes new files, so first delete or move what others shouldn’t get`,
+    );
   }
 }

@@ -25,6 +25,10 @@ import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
 import { undoConfirmation } from '../app/history/confirmUndo.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
 import { yesFlag } from '../cli/options/deletionFlags.js';
+import { ownChangeAtHead } from '../app/history/ownChangeAtHead.js';
+
+const STAYS_IN_HISTORY =
+  'the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: wn purge --help';
 
 type UndoResult = UndoCommandResult | UndoAuthorResult;
 
@@ -55,6 +59,10 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     keep: Flags.boolean({
       exclusive: ['author'],
       description: 'Leave the files on disk as they are, with the changes uncommitted.',
+    }),
+    'if-head': Flags.boolean({
+      exclusive: ['author', 'run'],
+      description: 'Change nothing, and exit with 14, unless this device’s last change is HEAD.',
     }),
     author: Flags.string({
       helpValue: 'NAME',
@@ -91,17 +99,24 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     if ((author ?? since ?? until) !== undefined || dryRun) return this.undoPeriod();
     const repository = await this.repository();
     const { commit } = this.args;
-    const chosen = commit === undefined ? null : await this.named(repository, commit);
-    if (chosen === null && repository.replica.strong.index > 0) {
+    const ifHead = this.flags['if-head'];
+    if (ifHead && commit !== undefined)
+      throw new WnError('usage', '--if-head takes no commit', { hint: 'leave one of the two out' });
+    const named = commit === undefined ? null : await this.named(repository, commit);
+    if (named === null && repository.replica.strong.index > 0) {
       await refuseUndoIfNewestIsStrong(repository);
     }
+    const chosen = ifHead
+      ? await ownChangeAtHead(repository.replica, this.context.clock.wallMs())
+      : named;
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const undone = await (this.flags.run ? undoRun : undo)(work, chosen, {
       keepsFiles: this.flags.keep,
       ...undoConfirmation(this.context, repository.replica, this.flags, 'wn redo'),
     });
     await this.notices(await fetchRevivedBlobs(this.context, repository));
-    return undoCommandResult(undone);
+    if (this.flags.keep && undone.commit !== null) await this.notice(STAYS_IN_HISTORY);
+    return undoCommandResult(undone, named !== null);
   }
 
   private async undoPeriod(): Promise<Outcome<UndoAuthorResult>> {

@@ -151,7 +151,10 @@ export interface UndoCommandResult extends CommitCommandResult {
 export type NotUndonePartResult = Omit<NotUndonePart, 'field'> & { readonly field?: string };
 
 /** Exit code 3 if some changes couldn't be undone. */
-export function undoCommandResult(undone: UndoOutcome): Outcome<UndoCommandResult> {
+export function undoCommandResult(
+  undone: UndoOutcome,
+  wasNamed = false,
+): Outcome<UndoCommandResult> {
   const result: UndoCommandResult = {
     ...commitResult(undone),
     undone: showId(undone.undone),
@@ -159,7 +162,9 @@ export function undoCommandResult(undone: UndoOutcome): Outcome<UndoCommandResul
   };
   if (result.notUndone.length === 0) return result;
   const message = 'some of it has changed since that commit, and stays as it is';
-  const next = 'to take back an older commit, name it: wn undo COMMIT; see wn log';
+  const next = wasNamed
+    ? `change it back by hand; to see what the commit did: wn show ${result.undone.slice(0, 10)}`
+    : 'to take back an older commit, name it: wn undo COMMIT; see wn log';
   return partlyIf(result, result.commit === null ? `${message}; ${next}` : message);
 }
 

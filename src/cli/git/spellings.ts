@@ -71,7 +71,10 @@ const CHANGES: readonly GitSpelling[] = [
     native: 'the same, for all changes or the named paths',
   },
   { git: ['commit -a', 'commit -am TEXT'], native: 'also takes new files, and says so' },
-  { git: ['rm -r PATH…', 'mv PATH… DIR'], native: 'the same, and commits at once' },
+  {
+    git: ['rm -r PATH…', 'mv PATH… DIR'],
+    native: 'the same, and commits at once; in a script, rm -f first commits new files, too',
+  },
   {
     git: ['clean …'],
     why: 'wn deletes no file that it has never committed',
@@ -100,12 +103,12 @@ const GOING_BACK: readonly GitSpelling[] = [
   {
     git: ['reset --hard REV'],
     runs: 'restore --source REV :/',
-    differs: `${NO_REWRITING}, so only your files go back`,
+    differs: `${NO_REWRITING}, so only your files go back; a push or sync still sends the later commits, and others get their changes unless you first run: wn commit`,
   },
   {
     git: [`reset [--soft|--mixed] ${ONE_PARENT}`],
-    runs: 'undo --keep',
-    differs: `${NO_REWRITING}, so a new commit takes back this device’s last one`,
+    runs: 'undo --keep --if-head',
+    differs: `${NO_REWRITING}, so a reset is a new commit that takes back HEAD, if that is your last change`,
   },
   {
     git: [
@@ -146,9 +149,13 @@ const BRANCHES: readonly GitSpelling[] = [
     hint: 'to see both versions and choose: wn conflicts',
   },
   {
+    git: ['checkout main|master', 'switch main|master'],
+    says: `nothing to switch: ${NO_BRANCHES}, so you are always on the main one`,
+  },
+  {
     git: ['checkout NAME'],
     why: `${NO_BRANCHES}, and no file is at NAME`,
-    hint: 'to bring back a deleted file: wn restore NAME; to see a revision: wn restore . --at NAME --to ../old',
+    hint: 'if that is a deleted file: wn restore NAME; if it is a revision: wn restore . --at NAME --to ../old',
   },
   {
     git: ['branch …', 'switch …', 'checkout …', 'worktree …'],
@@ -221,6 +228,11 @@ const HISTORY: readonly GitSpelling[] = [
     hint: 'to print one: wn diff; to apply one, use git apply or patch -p1, then: wn commit',
   },
   { git: ['tag -a NAME -m TEXT', 'tag -d NAME', 'tag -l'], native: 'the same; tags sync' },
+  {
+    git: ['push -d|--delete REMOTE NAME', 'push -d|--delete …', 'push REMOTE :*'],
+    why: `${NO_BRANCHES}, and a push deletes a tag only if it is deleted here`,
+    hint: 'to delete a tag on all devices: wn tag -d NAME, then: wn push',
+  },
   {
     git: ['describe …', 'show-ref …', 'for-each-ref …', 'symbolic-ref …'],
     why: NO_BRANCHES,

@@ -25,7 +25,7 @@ export abstract class CommitCommand<Class extends DeclaredArgsAndFlags> extends 
   /** A draft that the user wanted to be rid of is now in the history, which others will get. */
   protected readonly onEditsCommitted = (commit: CommitId): Promise<void> =>
     this.notice(
-      `wn first committed your uncommitted edits as ${shortCommitId(commit)}, so others can read them in the history after a sync; next time, drop them first: wn restore --discard PATH`,
+      `wn first committed your uncommitted edits as ${shortCommitId(commit)}, so others can read them in the history after a sync; next time, first move new files away, and drop edits: wn restore --discard PATH`,
     );
 
   protected render(result: CommitCommandResult, out: TextOutput): void {

@@ -35,7 +35,7 @@ export function renderCommitted(
     out.line`${name}: ${JSON.stringify(value)}`;
   }
   if (result.remade !== undefined) {
-    out.line`${countWithNoun(result.remade, 'commit')} made again with the right time, because the clock had been ahead`;
+    out.prose`${countWithNoun(result.remade, 'commit')} made again with the right time, because the clock had been ahead`;
   }
   renderStaleSaves(result.late, out);
   renderSkippedPaths(result.refused, out);
@@ -43,13 +43,13 @@ export function renderCommitted(
   renderKeptBack(result.keptBack, out);
   renderPrivacyChanges(result.privacyChanges, out);
   for (const { path, looksLike } of result.secrets ?? []) {
-    out.line`${style.yellow('!')} committed ${path}, which looks like ${looksLike}; every member can read it after a sync; to erase it, see: wn purge --help`;
+    out.prose`${style.yellow('!')} committed ${path}, which looks like ${looksLike}; every member can read it after a sync; to erase it, see: wn purge --help`;
   }
   renderUnwrittenPaths(result.unwritten, out);
   renderUnsyncedPaths(result.unsynced, out);
   renderInvalidFiles(result.invalid, out);
   for (const path of result.clashing ?? []) {
-    out.line`${style.yellow('!')} somebody else changed the same place of ${path}; see both versions: wn conflicts ${pathAsShellArgument(path)}`;
+    out.prose`${style.yellow('!')} somebody else changed the same place of ${path}; see both versions: wn conflicts ${pathAsShellArgument(path)}`;
   }
   renderOverriddenChanges(result.overridden, out);
   renderClaimedFiles(result.claimed, out);
@@ -58,7 +58,7 @@ export function renderCommitted(
 function renderBoundFiles({ bound = [] }: CommitCommandResult, out: TextOutput): void {
   for (const { path, fields } of bound.slice(0, SHOWN_MAX)) {
     const what = fields.map((name) => (name === 'body' ? 'its content' : name)).join(' and ');
-    out.line`${path}: from now on, only strong commits can change ${what}; ${releaseHint(path, fields)}`;
+    out.prose`${path}: from now on, only strong commits can change ${what}; ${releaseHint(path, fields)}`;
   }
   const more = bound.length - SHOWN_MAX;
   if (more > 0) out.line`… and the same for ${countWithNoun(more, 'more file')}`;
@@ -69,13 +69,13 @@ function renderUndecidedFiles({ undecided = [] }: CommitCommandResult, out: Text
   if (first === undefined) return;
   const more = undecided.length - 1;
   const what = more === 0 ? first : `${first} and ${countWithNoun(more, 'more file')}`;
-  out.line`the group didn’t decide the autosaves of ${what}, which stay ordinary commits`;
+  out.prose`the group didn’t decide the autosaves of ${what}, which stay ordinary commits`;
 }
 
 export function renderClaimedFiles(all: readonly ClaimedFile[] | undefined, out: TextOutput): void {
   for (const { path, owner, ownerName } of (all ?? []).slice(0, SHOWN_MAX)) {
     const who = deviceNameOrShortKey(owner, ownerName);
-    out.line`${out.style.yellow('!')} you changed ${path}, which ${who} has claimed; your change counts, so tell ${who}`;
+    out.prose`${out.style.yellow('!')} you changed ${path}, which ${who} has claimed; your change counts, so tell ${who}`;
   }
   const more = (all?.length ?? 0) - SHOWN_MAX;
   if (more > 0) out.line`… and ${countWithNoun(more, 'more claimed file')}`;
@@ -86,12 +86,12 @@ export function renderUnwrittenPaths(
   out: TextOutput,
 ): void {
   for (const path of paths ?? [])
-    out.line`${out.style.yellow('!')} ${unwrittenText(path)}; each commit or pull tries again`;
+    out.prose`${out.style.yellow('!')} ${unwrittenText(path)}; each commit or pull tries again`;
 }
 
 export function renderUnsyncedPaths(paths: readonly string[] | undefined, out: TextOutput): void {
   for (const path of paths?.slice(0, SHOWN_MAX) ?? []) {
-    out.line`${path} no longer syncs, because .wnignore names it; each device keeps its own version`;
+    out.prose`${path} no longer syncs, because .wnignore names it; each device keeps its own version`;
   }
   const more = (paths?.length ?? 0) - SHOWN_MAX;
   if (more > 0) out.line`… and ${more} more that .wnignore names`;
@@ -102,19 +102,19 @@ export function renderInvalidFiles(
   out: TextOutput,
 ): void {
   for (const { path, code, why } of files ?? []) {
-    out.line`${out.style.yellow('!')} ${path}: ${code}: ${why}`;
+    out.prose`${out.style.yellow('!')} ${path}: ${code}: ${why}`;
   }
 }
 
 export function renderSkippedPaths(refused: readonly SkippedPath[], out: TextOutput): void {
   for (const { path, why } of refused) {
-    out.line`${out.style.yellow('left out')} ${path}: ${why}`;
+    out.prose`${out.style.yellow('left out')} ${path}: ${why}`;
   }
 }
 
 export function renderKeptBack(all: readonly SkippedPath[] | undefined, out: TextOutput): void {
   for (const { path, why } of (all ?? []).slice(0, SHOWN_MAX))
-    out.line`${out.style.yellow('kept back')} ${path}: ${why}`;
+    out.prose`${out.style.yellow('kept back')} ${path}: ${why}`;
   const more = (all?.length ?? 0) - SHOWN_MAX;
   if (more > 0) out.line`… and ${more} more; to list all: wn status --json`;
 }
@@ -124,7 +124,7 @@ export function renderPrivacyChanges(
   out: TextOutput,
 ): void {
   for (const path of paths?.slice(0, SHOWN_MAX) ?? [])
-    out.line`${out.style.yellow('!')} ${privacyChangeText(path)}`;
+    out.prose`${out.style.yellow('!')} ${privacyChangeText(path)}`;
   const more = (paths?.length ?? 0) - SHOWN_MAX;
   if (more > 0) out.line`… and the same for ${countWithNoun(more, 'more path')}`;
 }
@@ -141,17 +141,17 @@ export function renderOverriddenChanges(
       const isMoved = wanted !== path;
       const what = isMoved ? `${wanted} stays, as ${path}` : `${path} stays`;
       const did = isMoved ? 'moved' : 'changed';
-      out.line`${yellow('!')} ${what}: ${who} ${did} it while you deleted it; to delete it anyway: ${hint}`;
+      out.prose`${yellow('!')} ${what}: ${who} ${did} it while you deleted it; to delete it anyway: ${hint}`;
     } else if (kind === 'waiting') {
-      out.line`${yellow('!')} ${path} has the version of ${who}; your changes wait until its conflicts are resolved: ${hint}`;
+      out.prose`${yellow('!')} ${path} has the version of ${who}; your changes wait until its conflicts are resolved: ${hint}`;
     } else if (kind === 'lacking') {
-      out.line`${yellow('!')} ${path} still lacks changes by ${who}, which waited behind a conflict; to take or drop them: ${hint}`;
+      out.prose`${yellow('!')} ${path} still lacks changes by ${who}, which waited behind a conflict; to take or drop them: ${hint}`;
     } else if (kind === 'deletedWaiting') {
-      out.line`${yellow('!')} ${path} was deleted while changes by ${who} waited; to bring it back with them: ${hint}`;
+      out.prose`${yellow('!')} ${path} was deleted while changes by ${who} waited; to bring it back with them: ${hint}`;
     } else if (kind === 'move') {
-      out.line`${yellow('!')} ${path}: ${who} moved it there, you to ${wanted}; to use your path instead: ${hint}`;
+      out.prose`${yellow('!')} ${path}: ${who} moved it there, you to ${wanted}; to use your path instead: ${hint}`;
     } else {
-      out.line`${yellow('!')} ${wanted}: ${who} made a file of that name, too; yours is ${path}; to rename it: ${hint}`;
+      out.prose`${yellow('!')} ${wanted}: ${who} made a file of that name, too; yours is ${path}; to rename it: ${hint}`;
     }
   }
   const more = (all?.length ?? 0) - SHOWN_MAX;
@@ -175,6 +175,6 @@ export function renderUndoResult(
 export function renderNotUndone(all: readonly NotUndonePartResult[], out: TextOutput): void {
   const { style } = out;
   for (const { path, field, why } of all) {
-    out.line`${style.yellow('!')} ${path}${field === undefined ? '' : ` ${field}`}: ${why}`;
+    out.prose`${style.yellow('!')} ${path}${field === undefined ? '' : ` ${field}`}: ${why}`;
   }
 }

@@ -284,6 +284,8 @@ export interface RemoveWorknodeRequest {
   readonly path: string | readonly string[];
   readonly force: boolean;
   readonly message: string | null;
+  /** Leaves files that were never committed on disk and out of the history, as Git does. */
+  readonly leavesNewFiles?: boolean;
   /** Called with the commit that `force` makes of uncommitted changes. */
   readonly onEditsCommitted?: (commit: CommitId) => Promise<void>;
 }
@@ -294,7 +296,7 @@ export interface RemoveWorknodeRequest {
  */
 export async function removeWorknode(
   work: WorkCopy,
-  { path: given, force, message, onEditsCommitted }: RemoveWorknodeRequest,
+  { path: given, force, message, leavesNewFiles = false, onEditsCommitted }: RemoveWorknodeRequest,
   by: ChangeCommitter<CommitOutcome>,
 ): Promise<CommitOutcome> {
   const paths = [given].flat();
@@ -305,9 +307,11 @@ export async function removeWorknode(
         hint: 'nothing was changed',
       });
     if (!force) refuseOmittedBelow(work.replica, path);
-    if (!force && !(work instanceof FilelessCopy)) await refuseUncommitted(work, path);
   }
-  const saved = force ? await work.commit({ message, under: paths }) : null;
+  if (!force && !(work instanceof FilelessCopy))
+    await refuseUncommitted(work, paths, leavesNewFiles);
+  const under = force && leavesNewFiles ? await editedFiles(work, paths) : paths;
+  const saved = force && under.length > 0 ? await work.commit({ message, under }) : null;
   const removed = await by.change(message, (draft) => {
     const ops = paths.flatMap((path) => deleteOps(work.replica, path));
     addOpsUnlessOwned(draft, work.replica, ops, REMOVE_STRONGLY);
@@ -333,9 +337,26 @@ function refuseOmittedBelow(replica: Replica, path: string): void {
   });
 }
 
-async function refuseUncommitted(work: WorkCopyWithoutCommit, path: string): Promise<void> {
-  const { changes } = await work.status([path]);
-  const [first] = changes.filter((change) => change.change !== 'deleted');
+/** The committed files at or below `paths` that have uncommitted edits. */
+async function editedFiles(
+  work: WorkCopyWithoutCommit,
+  paths: readonly string[],
+): Promise<readonly string[]> {
+  const { changes } = await work.status(paths);
+  return changes.flatMap(({ path, change }) =>
+    change === 'modified' && statOf(work.dir, path)?.kind !== 'folder' ? path : [],
+  );
+}
+
+async function refuseUncommitted(
+  work: WorkCopyWithoutCommit,
+  paths: readonly string[],
+  leavesNewFiles: boolean,
+): Promise<void> {
+  const { changes } = await work.status(paths);
+  const first = changes.find(
+    ({ change }) => change !== 'deleted' && !(leavesNewFiles && change === 'added'),
+  );
   if (first === undefined) return;
   throw new WnError('exists', `${first.path} has changes that are not committed`, {
     hint: 'nothing was deleted; commit first, or run: wn rm --force PATH',
