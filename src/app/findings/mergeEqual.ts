@@ -18,20 +18,29 @@ interface Mergeable {
 
 /** Findings are equal if they differ only in their subject and its repair. Keeps the order. */
 export function mergeEqual<T extends Mergeable>(findings: readonly T[]): readonly T[] {
-  const groups = groupBy(findings, (each) => `${each.check} ${each.level} ${patternOf(each)}`);
-  return [...groups.values()].map((group) => {
-    const first = group[0]!;
-    const subjects = [...new Set(group.map(({ subject = '' }) => subject))];
-    if (subjects.length === 1) return first;
-    const message = patternOf(first).replace(SLOT, () => firstFew(subjects, NAMES_SHOWN));
-    if (group.every(({ repair }) => repair === first.repair)) return { ...first, message };
-    const repair = `for ${first.subject}: ${first.repair}; likewise for the others`;
-    return { ...first, message, repair };
-  });
+  return equalGroups(findings).map(merge);
+}
+
+function equalGroups<T extends Mergeable>(findings: readonly T[]): readonly (readonly T[])[] {
+  return [
+    ...groupBy(findings, (each) => `${each.check} ${each.level} ${patternOf(each)}`).values(),
+  ];
+}
+
+function merge<T extends Mergeable>(group: readonly T[]): T {
+  const first = group[0]!;
+  const subjects = [...new Set(group.map(({ subject = '' }) => subject))];
+  if (subjects.length === 1) return first;
+  const message = patternOf(first).replace(SLOT, () => firstFew(subjects, NAMES_SHOWN));
+  if (group.every(({ repair }) => repair === first.repair)) return { ...first, message };
+  const repair = `for ${first.subject}: ${first.repair}; likewise for the others`;
+  return { ...first, message, repair };
 }
 
 export interface FindingGroup<T> {
   readonly shown: T;
+  /** The number of equal findings that are merged into `shown`. Devices may share a name. */
+  readonly count: number;
   /** Says which similar findings `shown` stands for. Null if it stands for no others. */
   readonly rest: string | null;
 }
@@ -53,7 +62,11 @@ export function groupSimilar<T extends Mergeable>(findings: readonly T[]): Findi
     return `${others.length} more of this kind${names.length > 0 ? `: ${firstFew(names, NAMES_SHOWN)}` : ''}`;
   };
   const kept = findings.filter((each) => (many.get(shapeOf(each))?.[0] ?? each) === each);
-  return mergeEqual(kept).map((shown) => ({ shown, rest: restOf(shown) }));
+  return equalGroups(kept).map((group) => ({
+    shown: merge(group),
+    count: group.length,
+    rest: restOf(group[0]!),
+  }));
 }
 
 function patternOf(finding: Mergeable): string {

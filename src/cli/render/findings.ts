@@ -113,24 +113,27 @@ export function renderFindingTable(
   showsAll: boolean,
 ): void {
   const groups = showsAll
-    ? findings.map((shown) => ({ shown, rest: null }))
+    ? findings.map((shown) => ({ shown, count: 1, rest: null }))
     : groupSimilar(findings);
   let isCut = groups.some(({ rest }) => rest !== null);
   for (const [check, rows] of groupBy(groups, ({ shown }) => shown.check)) {
     const bad = rows.filter(({ shown }) => shown.level !== 'ok');
     const worstFirst = bad.toSorted((a, b) => a.shown.level.localeCompare(b.shown.level));
     const hidden = new Set(showsAll ? [] : worstFirst.slice(ROWS_PER_CHECK_MAX));
-    for (const { shown, rest } of rows.filter((row) => !hidden.has(row))) {
+    for (const { shown, count, rest } of rows.filter((row) => !hidden.has(row))) {
       const { level, message, repair } = shown;
+      // With this, the rows add up to the number that the summary gives.
+      const tally = count > 1 && level !== 'ok' ? ` (${countWithNoun(count, level)})` : '';
       const text = out.style.isPlain
-        ? message.replace(END_TIME, (time) => out.style.when(time))
+        ? message.replace(END_TIME, (time) => out.style.when(time)) + tally
         : message;
       out.fittedTable([[out.style[COLOURS[level]](level.padEnd(7)), check.padEnd(8), text]]);
       if (repair !== undefined && out.style.isPlain) out.prose`  repair: ${repair}`;
       else if (repair !== undefined) out.line`         repair:   ${repair}`;
       if (rest !== null) out.line`         … and ${rest}`;
     }
-    if (hidden.size > 0) out.line`         … and ${hidden.size} more`;
+    const more = [...hidden].reduce((sum, { count }) => sum + count, 0);
+    if (more > 0) out.line`         … and ${more} more`;
     isCut ||= hidden.size > 0;
   }
   // Only then can a shared row lack some of its names.
