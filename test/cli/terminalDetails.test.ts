@@ -56,6 +56,18 @@ describe('a terminal', () => {
       assert.equal((await linesOf(desk, ...line.split(' ')))[1], `  ${row}`, line);
   });
 
+  it('gets the lines about an invitation within its width', async () => {
+    await desk.ok('member', 'init', '--yes');
+    for (const words of [['carla'], ['builds', '--ci']]) {
+      const lines = await linesOf(desk, 'member', 'add', ...words, '--out', `../${words[0]}.txt`);
+      assert.match(lines.join(' '), /works/);
+      assert.deepEqual(
+        lines.filter((line) => line.length > 80),
+        [],
+      );
+    }
+  });
+
   it('gets only the first files of a large commit, and the way to all', async () => {
     for (let n = 10; n < 40; n++) desk.write(`many/${n}.md`, `${n}\n`);
     const lines = await linesOf(desk, 'commit');

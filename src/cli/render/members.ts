@@ -8,12 +8,31 @@ import { shortTime } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
 import { endingLines } from '../../app/rights/endingText.js';
 import { holderText } from '../../app/rights/holders.js';
-import type { OutputCell, Style, TextOutput } from '../output.js';
+import { visibleWidth } from '../../core/text/wrapMessage.js';
+import { TextOutput, type Style } from '../output.js';
 
 const DEVICES_NAMED_MAX = 3;
 
-export function memberCells(member: MemberResult, style: Style): readonly OutputCell[] {
-  const { name, kind, devices, invitations } = member;
+/** If the columns don't fit the window, the facts about a member follow the name as running text. */
+export function renderMemberTable(
+  members: readonly MemberResult[],
+  out: TextOutput,
+  marksSelf = false,
+): void {
+  const parts = members.map((member) => ({
+    head: [...(marksSelf ? [member.self ? '*' : ' '] : []), out.style.bold(member.name)],
+    facts: memberFacts(member, out.style),
+  }));
+  const rows = parts.map(({ head, facts }) => [...head, ...facts]);
+  const whole = new TextOutput(out.style);
+  whole.table(rows);
+  const lines = String(whole.content()).split('\n');
+  if (lines.every((line) => visibleWidth(line) <= out.style.columns)) return out.table(rows);
+  out.fittedTable(parts.map(({ head, facts }) => [...head, facts.join('; ')]));
+}
+
+function memberFacts(member: MemberResult, style: Style): readonly string[] {
+  const { kind, devices, invitations } = member;
   const names = devices.map((one) => one.name ?? '(no name yet)');
   const open = countWithNoun(invitations.length, kind === 'ci' ? 'secret' : 'open invitation');
   const keys = [
@@ -21,7 +40,7 @@ export function memberCells(member: MemberResult, style: Style): readonly Output
     ...(invitations.length > 0 ? [open] : []),
   ];
   const none = kind === 'ci' ? 'no secret' : 'no device';
-  return [style.bold(name), roleText(member), endText(member, style.time), keys.join('; ') || none];
+  return [roleText(member), endText(member, style.time), keys.join('; ') || none];
 }
 
 /** `writer, until 2026-12-24 10:00Z` */
@@ -32,44 +51,44 @@ export function termsText(member: MemberResult, time = shortTime): string {
 export function renderOpenVote(vote: OpenVote, out: TextOutput): void {
   const { command, votes, needed, voted, waitingFor, expires } = vote;
   const until = expires === null ? '' : `, until ${out.style.time(expires)}`;
-  out.line`open vote ${vote.vote}: ${votes} of ${needed} (${firstFew(voted)}); ${firstFew(waitingFor)} can agree${until}: ${command}`;
+  out.prose`open vote ${vote.vote}: ${votes} of ${needed} (${firstFew(voted)}); ${firstFew(waitingFor)} can agree${until}: ${command}`;
 }
 
 /** Ends the text of a change that hasn't happened. Returns false if it has. */
 export function renderNotDone({ vote, dryRun }: WithVote, out: TextOutput): boolean {
   if (dryRun !== true && vote !== undefined) renderOpenVote(vote, out);
   if (dryRun === true && vote !== undefined)
-    out.line`${countWithNoun(vote.needed - vote.votes, 'more owner')} would have to agree, of ${firstFew(vote.waitingFor)}`;
-  if (dryRun === true) out.line('nothing was changed; to go on, leave out --dry-run');
+    out.prose`${countWithNoun(vote.needed - vote.votes, 'more owner')} would have to agree, of ${firstFew(vote.waitingFor)}`;
+  if (dryRun === true) out.prose('nothing was changed; to go on, leave out --dry-run');
   return dryRun === true || vote !== undefined;
 }
 
 /** What ends with a change, or would end. */
 export function renderEnded(result: RosterEndingResult, out: TextOutput): void {
   const shown = result.vote === undefined ? result : { ...result, dryRun: true as const };
-  for (const line of endingLines(shown, { time: out.style.time })) out.line`${line}`;
+  for (const line of endingLines(shown, { time: out.style.time })) out.prose`${line}`;
   if (result.endsRecoveryKey === true)
-    out.line`the recovery key ${shown.dryRun ? 'would end' : 'has ended'}, because its maker may have kept a copy; an owner makes a new one: wn member recovery-key --out FILE`;
+    out.prose`the recovery key ${shown.dryRun ? 'would end' : 'has ended'}, because its maker may have kept a copy; an owner makes a new one: wn member recovery-key --out FILE`;
 }
 
 export function renderDelivery(result: RosterEndingResult, out: TextOutput): void {
   if (renderNotDone(result, out) || result.unsent === undefined) return;
-  out.line`not yet sent to ${firstFew(result.unsent)}; next: wn sync`;
+  out.prose`not yet sent to ${firstFew(result.unsent)}; next: wn sync`;
 }
 
 export function renderRemoval(result: RemovalResult, out: TextOutput): void {
   const { member, knownSecrets = [], otherDevices, addedTo } = result;
   renderEnded(result, out);
   if (otherDevices?.length === 0)
-    out.line`${member} stays a member, without a device; to add one: wn member invite ${member}`;
+    out.prose`${member} stays a member, without a device; to add one: wn member invite ${member}`;
   else if (otherDevices !== undefined)
-    out.line`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}; to end that: wn member remove ${member}`;
+    out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}; to end that: wn member remove ${member}`;
   if (addedTo !== undefined)
-    out.line`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: wn device list`;
+    out.prose`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: wn device list`;
   for (const name of knownSecrets.slice(0, DEVICES_NAMED_MAX))
-    out.line`${member} has made the secret of ${name}, and may still have it; to replace it: wn member invite ${name} --out FILE`;
+    out.prose`${member} has made the secret of ${name}, and may still have it; to replace it: wn member invite ${name} --out FILE`;
   if (knownSecrets.length > DEVICES_NAMED_MAX)
-    out.line`the same holds for ${firstFew(knownSecrets.slice(DEVICES_NAMED_MAX))}`;
+    out.prose`the same holds for ${firstFew(knownSecrets.slice(DEVICES_NAMED_MAX))}`;
   renderDelivery(result, out);
 }
 

@@ -5,8 +5,8 @@ import { countWithNoun, firstFew } from '../../app/results/counted.js';
 import { holderText } from '../../app/rights/holders.js';
 import { Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import { decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
-import { TextOutput as Text } from '../../cli/output.js';
-import { memberCells } from '../../cli/render/members.js';
+import { styleFor, TextOutput as Text } from '../../cli/output.js';
+import { renderMemberTable } from '../../cli/render/members.js';
 
 const OTHERS_LISTED_MAX = 5;
 
@@ -64,7 +64,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
         result: preview,
       });
     }
-    const out = new Text();
+    const out = new Text(styleFor(context));
     renderPlan(preview, out);
     await context.stderr.write(out.content());
     this.#wasShown = true;
@@ -72,11 +72,11 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
   }
 
   protected render(result: MoveOverResult, out: TextOutput): void {
-    if (result.members.length === 0) return out.line('no device is left to make a member of');
+    if (result.members.length === 0) return out.prose('no device is left to make a member of');
     if (!this.#wasShown) renderPlan(result, out);
-    if (result.dryRun === true) out.line('nothing was changed; to go on, leave out --dry-run');
+    if (result.dryRun === true) out.prose('nothing was changed; to go on, leave out --dry-run');
     else if (this.#wasShown || this.flags.yes)
-      out.line`moved ${countWithNoun(result.members.length, 'member')} over; for the next steps: wn help members`;
+      out.prose`moved ${countWithNoun(result.members.length, 'member')} over; for the next steps: wn help members`;
   }
 }
 
@@ -84,14 +84,14 @@ function renderPlan(
   { members, others, upgrades, unreached }: MoveOverResult,
   out: TextOutput,
 ): void {
-  out.table(members.map((member) => memberCells(member, out.style)));
+  renderMemberTable(members, out);
   for (const right of others.slice(0, OTHERS_LISTED_MAX))
-    out.line`no member, and ends with its maker’s right: ${right.kind === 'ticket' ? `ticket ${right.cap.slice(0, 10)}` : holderText(right)}, ${rightText(right, out.style.time)}`;
+    out.prose`no member, and ends with its maker’s right: ${right.kind === 'ticket' ? `ticket ${right.cap.slice(0, 10)}` : holderText(right)}, ${rightText(right, out.style.time)}`;
   if (others.length > OTHERS_LISTED_MAX)
-    out.line`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
+    out.prose`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
   if (unreached !== undefined)
-    out.line`nothing was fetched from ${firstFew(unreached.map(({ name }) => name))}, so devices may be missing`;
+    out.prose`nothing was fetched from ${firstFew(unreached.map(({ name }) => name))}, so devices may be missing`;
   if (members.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1)
-    out.line('if several devices belong to one person, say so with --person NAME=DEVICE,DEVICE');
-  if (upgrades) out.line('with members, every device and anchor needs this version of wn');
+    out.prose('if several devices belong to one person, say so with --person NAME=DEVICE,DEVICE');
+  if (upgrades) out.prose('with members, every device and anchor needs this version of wn');
 }

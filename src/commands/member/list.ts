@@ -3,7 +3,7 @@ import { listMembers, type MemberList as Members } from '../../app/members/list.
 import { countWithNoun } from '../../app/results/counted.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { MEMBER_SHAPE, VOTE_SHAPE } from '../../cli/options/memberFlags.js';
-import { memberCells, renderOpenVote } from '../../cli/render/members.js';
+import { renderMemberTable, renderOpenVote } from '../../cli/render/members.js';
 import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
 
 export default class MemberList extends WnCommand<typeof MemberList, Members> {
@@ -37,12 +37,12 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
   }
 
   protected render({ items, total, next, votes, otherDevices }: Members, out: TextOutput): void {
-    out.table(items.map((member) => [member.self ? '*' : ' ', ...memberCells(member, out.style)]));
-    if (total === 0) out.line('no member matches');
+    renderMemberTable(items, out, true);
+    if (total === 0) out.prose('no member matches');
     if (next !== null)
-      out.line`${items.length} of ${total}; to search: wn member list TEXT; for all, add --limit 0`;
+      out.prose`${items.length} of ${total}; to search: wn member list TEXT; for all, add --limit 0`;
     if (otherDevices > 0)
-      out.line`${countWithNoun(otherDevices, 'device has a right, but belongs', 'devices have a right, but belong')} to no member: wn device list`;
+      out.prose`${countWithNoun(otherDevices, 'device has a right, but belongs', 'devices have a right, but belong')} to no member: wn device list`;
     for (const vote of votes) renderOpenVote(vote, out);
   }
 }

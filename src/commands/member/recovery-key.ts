@@ -59,9 +59,10 @@ export default class MemberRecoveryKey extends WnCommand<
     const { file, rivals = [], vote } = result;
     const when = vote === undefined ? '' : ', and works once the owners agree';
     if (file !== null)
-      out.line`the new recovery key is in ${file}${when}; move it off this machine`;
-    if (!renderNotDone(result, out)) out.line('the recovery key is replaced; no earlier one works');
+      out.prose`the new recovery key is in ${file}${when}; move it off this machine`;
+    if (!renderNotDone(result, out))
+      out.prose('the recovery key is replaced; no earlier one works');
     for (const { voted, command } of rivals)
-      out.line`${voted.join(', ')} voted for another key; to agree to that one instead: ${command}`;
+      out.prose`${voted.join(', ')} voted for another key; to agree to that one instead: ${command}`;
   }
 }

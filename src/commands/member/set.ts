@@ -64,11 +64,11 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     const { before, member, changed, vote, dryRun } = result;
     const { bold, time } = out.style;
     const terms = termsText(member, time);
-    if (!changed) return out.line`${bold(member.name)}: ${terms}; nothing had to change`;
+    if (!changed) return out.prose`${bold(member.name)}: ${terms}; nothing had to change`;
     const is = vote === undefined && dryRun !== true ? 'is now' : 'would be';
-    if (member.name !== before.name) out.line`${before.name} ${is} called ${bold(member.name)}`;
+    if (member.name !== before.name) out.prose`${before.name} ${is} called ${bold(member.name)}`;
     if (terms !== termsText(before, time))
-      out.line`${bold(member.name)} ${is}: ${terms} (before: ${termsText(before, time)})`;
+      out.prose`${bold(member.name)} ${is}: ${terms} (before: ${termsText(before, time)})`;
     renderEnded(result, out);
     if (member.kind === 'ci') renderSecrets(result, out);
     renderDelivery(result, out);
@@ -80,8 +80,8 @@ function renderSecrets({ before, member }: MemberChangeResult, out: TextOutput):
   const { name, invitations } = member;
   const renew = `wn member invite ${name} --out FILE`;
   if (invitations.length === 0)
-    out.line`with that, ${name} has no secret, so its jobs fail; make one: ${renew}`;
+    out.prose`with that, ${name} has no secret, so its jobs fail; make one: ${renew}`;
   else if (termsText(member) !== termsText(before))
-    out.line`jobs get this only with a new secret: ${renew}`;
-  else out.line`${name} has ${countWithNoun(invitations.length, 'secret')} left`;
+    out.prose`jobs get this only with a new secret: ${renew}`;
+  else out.prose`${name} has ${countWithNoun(invitations.length, 'secret')} left`;
 }

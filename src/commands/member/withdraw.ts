@@ -23,6 +23,6 @@ export default class MemberWithdraw extends WnCommand<typeof MemberWithdraw, Wit
   }
 
   protected render({ command }: WithdrawnVote, out: TextOutput): void {
-    out.line`you no longer vote for: ${command}`;
+    out.prose`you no longer vote for: ${command}`;
   }
 }
