@@ -15,7 +15,6 @@ import {
 } from '../cli/command.js';
 import { changeFlags, HistoryCommand } from '../cli/options/historyCommand.js';
 import {
-  explainRemoteAsNewerSide,
   isPresent,
   isSelected,
   selectPaths,
@@ -138,7 +137,6 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
         text === undefined ? undefined : revisionArgument(context, repository.replica, text);
       // A path of another revision may not exist now, so nothing checks it.
       const [from, to] = [await resolve(flags.from), await resolve(flags.to)];
-      await explainRemoteAsNewerSide(context, to);
       return { from, to, paths: words, guessedPaths: [] };
     }
     const { revisions, paths, guessedPaths } = await sortHistoryWords(context, repository, {
@@ -151,7 +149,6 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
         hint: 'if one of the words is a path, put it after --',
       });
     }
-    await explainRemoteAsNewerSide(context, to);
     return { from, to, paths, guessedPaths: from === undefined ? paths : guessedPaths };
   }
 

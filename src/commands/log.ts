@@ -21,11 +21,7 @@ import {
   HistoryCommand,
   idleFlag,
 } from '../cli/options/historyCommand.js';
-import {
-  explainRemoteAsNewerSide,
-  selectPaths,
-  sortHistoryWords,
-} from '../cli/options/historyWords.js';
+import { selectPaths, sortHistoryWords } from '../cli/options/historyWords.js';
 import { renderChanges, renderFileChange } from '../cli/render/changes.js';
 import { applyView, LIST_FORMS, type ChangeView } from '../cli/render/changeView.js';
 import { commitPrinter, type CommitPrinter } from '../cli/render/commitFormat.js';
@@ -243,10 +239,6 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const isAfterTime = isTimeRevision(after, nowMs) || parseGitTime(after, nowMs) !== null;
     const older = revisions.flatMap(({ from }) => from ?? []);
     const newer = revisions.flatMap(({ to, otherSide }) => [to ?? [], otherSide ?? []].flat());
-    await explainRemoteAsNewerSide(
-      context,
-      newer.find(({ remote }) => remote !== undefined),
-    );
     const since = [...(await resolved(flags.since)), ...(isAfterTime ? await resolved(after) : [])];
     const [until] = await resolved(flags.until);
     return {

@@ -1,7 +1,7 @@
 /** Waits for changes and prints them. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
-import { resolveRevision } from '../app/results/revision.js';
+import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { watchWorkspace, type WatchEvent } from '../app/live/watch.js';
 import { spawnShell } from '../node/system/childProcess.js';
 
@@ -47,9 +47,10 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
   protected async execute(): Promise<void> {
     const repository = await this.repository();
     const { since, once, free, timeout, exec } = this.flags;
-    const nowMs = this.context.clock.wallMs();
     const from =
-      since === undefined ? undefined : await resolveRevision(repository.replica, since, nowMs);
+      since === undefined
+        ? undefined
+        : await revisionArgument(this.context, repository.replica, since);
     const options = {
       words: this.args.what ?? [],
       free,

@@ -62,6 +62,11 @@ export interface SavedRemoteState {
   readonly have: readonly AdvertisedLogHead[];
   /** True if `have` is that of a followed anchor, which may not have passed the newest commits on. */
   readonly isAssumed?: boolean;
+  /** What a dry run has seen there since. `strong` has the indexes of strong commits that were new. */
+  readonly seen?: {
+    readonly have: readonly AdvertisedLogHead[];
+    readonly strong: readonly number[];
+  };
 }
 
 export function loadRemoteState(storage: Storage, name: string): Promise<SavedRemoteState | null> {

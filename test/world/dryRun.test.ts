@@ -1,4 +1,4 @@
-/** A dry run lists what the sync then does, and leaves no trace here or at the remote. */
+/** A dry run lists what the sync then does, and changes no file and no history. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,9 @@ function contentsOf(folder: string): Record<string, string> {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && !entry.name.endsWith('lock'))
     .map((entry) => join(entry.parentPath, entry.name))
-    .filter((path) => !/\.wn.(index|tree)/.test(path));
+    .filter((path) => !/\.wn.(index|tree)/.test(path))
+    // This is where a dry run leaves what it has seen, for `wn status`.
+    .filter((path) => !/\.wn.remotes.[^/]+\.json$/.test(path));
   return Object.fromEntries(files.map((path) => [path, readFileSync(path, 'base64')]));
 }
 
@@ -37,6 +39,8 @@ describe('a dry run', () => {
           below: '',
         });
         const [ann, ben] = [world.machine('ann'), world.machine('ben')];
+        const isBehind = async (): Promise<boolean> =>
+          (await ben.ok('status')).remotes.some(({ behind }: Json) => behind > 0);
         ann.write('both.md', 'One.\n\nTwo.\n');
         ann.write('clash.md', 'Red.\n');
         await ann.ok('sync', '-m', 'start');
@@ -63,6 +67,7 @@ describe('a dry run', () => {
         assert.deepEqual((await ben.ok('push', '--dry-run')).incoming, []);
         assert.deepEqual((await ben.ok('pull', '--dry-run')).outgoing, []);
         assert.deepEqual(contentsOf(ben.folder), before);
+        assert.equal(await isBehind(), true);
         await ann.ok('sync');
         assert.equal(ann.read('clash.md'), 'Green.\n');
         await ben.ok('commit', '-m', 'draft');
@@ -77,6 +82,14 @@ describe('a dry run', () => {
         assert.deepEqual([again.combined, again.conflicted], [undefined, undefined]);
         const idle = await ben.ok('sync', '--dry-run');
         assert.deepEqual([idle.incoming, idle.outgoing], [[], []]);
+        await ann.ok('sync');
+        ann.write('decided.md', 'Yes.\n');
+        await ann.ok('commit', '--strong', 'decided.md');
+        await ann.ok('sync');
+        await ben.ok('fetch');
+        assert.equal(await isBehind(), true);
+        await ben.ok('sync');
+        assert.equal(await isBehind(), false);
         // A remote that had noted the dry run would take this device for a restored one.
         for (const { output } of world.commands) assert.doesNotMatch(output, /fewer commits/);
       }));

@@ -3,7 +3,7 @@
  * files at the next command, so this pulls into a copy of the repository, and then deletes the copy.
  */
 import { getOrInsert } from '../../core/collections.js';
-import { EXIT } from '../../core/errors.js';
+import { EXIT, rethrowIfBug } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { mapConcurrent } from '../../core/pool.js';
@@ -20,9 +20,11 @@ import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.
 import { findTakenBack } from './takenBack.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
 import { ExchangeContext, type RemoteOutcome } from '../remotes/exchangeContext.js';
+import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { markCovered } from '../remotes/exchangeAll.js';
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { exchangeWithLan, nameLanOutcomes } from '../remotes/lan.js';
+import { saveSeenByDryRun } from '../remotes/remotes.js';
 import { deviceAndMember, type DeviceAndMember } from '../results/authorship.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
 import { resolveRevision } from '../results/revision.js';
@@ -101,6 +103,7 @@ export async function dryRun(
     if (failed[0]?.error && failed.length === ends.length) throw failed[0].error;
     const incoming = commitsSince(replica, held);
     const outgoing = lackedByRemotes(replica, held, ends);
+    await rememberForStatus(repository, ends, incoming);
     const merges = mode !== 'push';
     const takenBack =
       mode === 'pull'
@@ -179,6 +182,22 @@ async function pullInto(
   const ends = lan === null ? all : await nameLanOutcomes(exchange, lan, named.length, all);
   await exchange.shared.settle();
   return names === null ? markCovered(copy, remotes, ends) : ends;
+}
+
+async function rememberForStatus(
+  repository: Repository,
+  ends: readonly RemoteOutcome[],
+  incoming: CommitRanges,
+): Promise<void> {
+  const { ports } = repository.replica;
+  // A deciding storage reports no index, and is the only source of strong commits.
+  const deciding = decidingRemoteOf(repository)?.name;
+  for (const { name, error, holds, strongIndex = 0 } of ends) {
+    if (error !== null || holds === null) continue;
+    const strong = incoming.strong.filter((index) => name === deciding || index <= strongIndex);
+    // A failed write must not hide the list.
+    await saveSeenByDryRun(ports.storage, name, { have: holds, strong }).catch(rethrowIfBug);
+  }
 }
 
 function remoteOf({ name, error, coveredBy }: RemoteOutcome): DryRunResult['remotes'][number] {

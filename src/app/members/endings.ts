@@ -66,8 +66,7 @@ export async function endInRoster(
 ): Promise<{ readonly result: RosterEndingResult; readonly plan: RosterPreview }> {
   const { replica, own } = repository;
   const { since: rev, dryRun = false, force = false, offline = false } = options;
-  const cutoffOf =
-    rev === undefined ? null : await prepareCutoff(replica, rev, context.clock.wallMs());
+  const cutoffOf = rev === undefined ? null : await prepareCutoff(context, replica, rev);
   const fetch = await fetchBeforeEnding(context, repository, { offline });
   // A stolen device must lose its rights even while the group can't decide.
   const silence = offline

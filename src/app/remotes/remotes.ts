@@ -32,7 +32,7 @@ export interface RemoteStatus {
   readonly url: string;
   /** Present for an anchor or a ticket's address that wn has added. */
   readonly learned?: true;
-  /** Commits here that the remote lacked at the last exchange. */
+  /** Commits here that the remote lacked at the last exchange or dry run. */
   readonly ahead: number;
   /** Commits that the remote had then and that this copy lacks. */
   readonly behind: number;
@@ -101,6 +101,17 @@ export async function saveRemoteState(
   await storage.remove(remoteStatePath(name, 'logins'));
 }
 
+/** Lets `wn status` count what a dry run has found, until the next exchange replaces the state. */
+export async function saveSeenByDryRun(
+  storage: Storage,
+  name: string,
+  seen: NonNullable<SavedRemoteState['seen']>,
+): Promise<void> {
+  const state = await loadRemoteState(storage, name);
+  if (state !== null)
+    await writeJsonCache(storage, remoteStatePath(name, 'json'), { ...state, seen });
+}
+
 /** `wn purge --status` takes a saved order as proof of erasure, so none may be assumed. */
 async function withKnownOrders(
   storage: Storage,
@@ -160,7 +171,8 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
   const statuses: RemoteStatus[] = [];
   for (const { name, url, learned } of replica.config.remotes) {
     const memory = await loadRemoteState(replica.ports.storage, name);
-    const theirs = memory?.have ?? [];
+    const theirs = (memory?.seen ?? memory)?.have ?? [];
+    const strong = memory?.seen?.strong.filter((index) => index > replica.strong.index) ?? [];
     const refusedAt = await readFirstTime(replica.ports.storage, remoteStatePath(name, 'refused'));
     const lockedAt = await loadMissingKeySince(replica.ports.storage, name);
     const failure = await loadSyncFailure(replica.ports.storage, name);
@@ -169,7 +181,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
       url,
       ...(learned && { learned }),
       ahead: countMissingCommits(replica, ours, theirs),
-      behind: countMissingCommits(replica, theirs, ours),
+      behind: countMissingCommits(replica, theirs, ours) + strong.length,
       lastOkAt: memory?.lastOkAt ?? null,
       ...(refusedAt !== null && { refusedAt }),
       ...(lockedAt !== null && { lockedAt }),

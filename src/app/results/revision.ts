@@ -49,7 +49,7 @@ export interface Revision extends Moment {
   readonly strong: StrongCommit | null;
   /** The move whose state is meant, if the text names a tag or a tagged state. */
   readonly tag?: TagPlace;
-  /** The name of the remote, if the text names one. */
+  /** The name of the remote, if the text names one or counts back from one. */
   readonly remote?: string;
 }
 
@@ -96,9 +96,9 @@ export async function resolveRevision(
   const [, base, steps] = ANCESTOR.exec(text) ?? [];
   if (base === '@') return ownRevision(replica, '1');
   if (base !== undefined) {
-    const { frontier, strong } = await resolveRevision(replica, base, nowMs);
+    const { frontier, strong, remote } = await resolveRevision(replica, base, nowMs);
     const ancestor = strong === null ? commitBack(replica, frontier, Number(steps || 1)) : null;
-    if (ancestor !== null) return atCommit(history, ancestor);
+    if (ancestor !== null) return { ...atCommit(history, ancestor), ...(remote && { remote }) };
     throw new WnError('not_found', `no commit here is ${text}`, { hint: 'take an id from wn log' });
   }
   const time = timeOf(text, nowMs);

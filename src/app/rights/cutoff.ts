@@ -8,6 +8,8 @@ import { frontierAtTime, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { capsEverGranted } from '../results/capabilities.js';
 import { resolveRevision, type Revision } from '../results/revision.js';
+import type { Context } from '../workspace/context.js';
+import { explainRemoteRevision } from '../workspace/remoteNotice.js';
 import { CapHolderLookup } from './holders.js';
 import type { RevocationCutoff } from './revoke.js';
 
@@ -16,11 +18,13 @@ import type { RevocationCutoff } from './revoke.js';
  * user has seen, whatever a thief has sent since. Throws `usage` or `not_found`.
  */
 export async function prepareCutoff(
+  context: Context,
   replica: Replica,
   rev: string,
-  nowMs: number,
 ): Promise<(rights: readonly SignedCap[]) => Promise<RevocationCutoff>> {
+  const nowMs = context.clock.wallMs();
   const known = await resolveRevision(replica, rev, nowMs).catch(nullOn('not_found'));
+  if (known !== null) await explainRemoteRevision(context, known);
   const arrivedMs = Math.min(nowMs, hlcMs(known?.time ?? 0n));
   const arrived = await frontierArrivedBy(replica, arrivedMs);
   return async (rights) => {

@@ -7,7 +7,6 @@ import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { isPathPattern, pathMatcher } from '../../core/text/pathPattern.js';
-import type { Moment } from '../../repo/past/api.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { CommandContext } from '../context.js';
 import { revisionArgument } from './revisionArgument.js';
@@ -124,16 +123,4 @@ export function selectPaths(
 
 export function isSelected(selection: PathSelection | undefined, path: string): boolean {
   return typeof selection === 'function' ? selection(path) : matchesPathFilter(path, selection);
-}
-
-/** In Git, `HEAD..origin/main` shows what a fetch has brought. Here it would always be empty. */
-export async function explainRemoteAsNewerSide(
-  context: CommandContext,
-  side: Moment | Revision | undefined,
-): Promise<void> {
-  if (side === undefined || !('remote' in side)) return;
-  await notice(
-    context,
-    `this is ${side.remote} as of the last exchange; to see what is new there: wn pull ${side.remote} --dry-run`,
-  );
 }

@@ -5,8 +5,9 @@ import type { Replica } from '../../repo/replica.js';
 import { lacksZone, parseDate } from '../../tree/fields/dates.js';
 import type { CommandContext } from '../context.js';
 import { notice } from '../../app/workspace/context.js';
+import { explainRemoteRevision } from '../../app/workspace/remoteNotice.js';
 
-/** Resolves a REV. Warns if it is a date that counts as UTC, and the user is in another zone. */
+/** Resolves a REV. Warns if it is a remote, or a date that counts as UTC for a user in another zone. */
 export async function revisionArgument(
   context: CommandContext,
   replica: Replica,
@@ -20,5 +21,7 @@ export async function revisionArgument(
       `a date without a zone is UTC, so wn took ${localTimeText(ms)}; for your own clock, write "${meant}"`,
     );
   }
-  return resolveRevision(replica, text, context.clock.wallMs());
+  const revision = await resolveRevision(replica, text, context.clock.wallMs());
+  await explainRemoteRevision(context, revision);
+  return revision;
 }

@@ -43,8 +43,7 @@ export async function runRevokeCommand(
   target: Pick<Ending, 'what' | 'withTickets' | 'fill'>,
 ): Promise<RevokeResult> {
   const { since: rev, 'with-invited': withInvited, force, 'dry-run': dryRun, offline } = flags;
-  const cutoffOf =
-    rev === undefined ? null : await prepareCutoff(repository.replica, rev, context.clock.wallMs());
+  const cutoffOf = rev === undefined ? null : await prepareCutoff(context, repository.replica, rev);
   const select = async (): Promise<Ending> => {
     const caps = findRights();
     return { ...target, caps, since: (await cutoffOf?.(caps)) ?? null, withInvited, force };

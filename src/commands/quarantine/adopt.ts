@@ -16,7 +16,7 @@ import {
 import { withSshKeyAsId } from '../../app/workspace/deviceArgument.js';
 import { findDeviceByNameOrId } from '../../app/rights/revoke.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { resolveRevision } from '../../app/results/revision.js';
+import { revisionArgument } from '../../cli/options/revisionArgument.js';
 import { tokenFlag } from '../../cli/options/groupFlags.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import type { CommitRef } from '../../repo/history/api.js';
@@ -73,7 +73,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
     if (all) return { device: null };
     const commits: CommitRef[] = [];
     for (const word of words) {
-      const { commit } = await resolveRevision(replica, word, this.context.clock.wallMs());
+      const { commit } = await revisionArgument(this.context, replica, word);
       if (commit === null) {
         throw new WnError('usage', `${word} names no commit`, { hint: 'see wn quarantine list' });
       }

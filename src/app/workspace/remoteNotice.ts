@@ -1,0 +1,20 @@
+/** In Git, `origin/main` is what a fetch has brought. Here only a sync moves it, so `wn` says so. */
+import { getOrInsert } from '../../core/collections.js';
+import { notice, type Context } from './context.js';
+
+const explained = new WeakMap<Context, Set<string>>();
+
+/** Call this with each revision that the user has typed. A command names each remote only once. */
+export async function explainRemoteRevision(
+  context: Context,
+  { remote }: { readonly remote?: string },
+): Promise<void> {
+  if (remote === undefined) return;
+  const names = getOrInsert(explained, context, () => new Set<string>());
+  if (names.has(remote)) return;
+  names.add(remote);
+  await notice(
+    context,
+    `this is ${remote} as of the last sync; to see what is new there: wn pull ${remote} --dry-run -p`,
+  );
+}
