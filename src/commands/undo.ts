@@ -10,7 +10,6 @@ import {
 } from '../cli/command.js';
 import { withSshKeyAsId } from '../app/workspace/deviceArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { resolveRevision } from '../app/results/revision.js';
 import { undoCommandResult, type UndoCommandResult } from '../app/results/committed.js';
 import { tokenFlag } from '../cli/options/groupFlags.js';
 import { workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
@@ -148,8 +147,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   }
 
   private async named(repository: Repository, word: string): Promise<CommitRef> {
-    const nowMs = this.context.clock.wallMs();
-    const { commit, strong } = await resolveRevision(repository.replica, word, nowMs);
+    const { commit, strong } = await revisionArgument(this.context, repository.replica, word);
     if (commit !== null) return commit;
     if (strong !== null) return refuseUndoOfStrongCommit(repository, strong);
     throw new WnError('usage', `${word} names no commit`, {
