@@ -528,7 +528,7 @@ function showsAsSaved(
   { path }: ScannedItem,
 ): boolean {
   const { touches, strong, shown, fields } = replica.view.record(from.node);
-  const isOwn = touches.size === 1 && touches.has(replica.author.writingLog()) && strong === null;
+  const isOwn = touches.size === 1 && touches.has(replica.author.log ?? '') && strong === null;
   const isPlain =
     !supportsFields(path) && !affectsOtherFiles(path) && !affectsOtherFiles(from.path);
   return isOwn && shown && isPlain && fields.size === 0 && late.at(-1) !== path;
