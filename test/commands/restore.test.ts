@@ -281,7 +281,7 @@ describe('wn restore', function () {
     desk.write('later.md', 'later\n');
     const nothing = await desk.run('restore', 'later.md', '--at', then);
     assert.deepEqual([nothing.exit, nothing.failure?.code], [1, 'not_found']);
-    assert.equal((await desk.run('restore', 'note.md')).exit, 2);
+    assert.equal((await desk.run('restore', 'note.md')).exit, 0);
     assert.equal((await desk.run('restore', 'note.md', '--saved')).failure?.code, 'not_found');
     assert.deepEqual(await desk.ok('log'), before);
   });

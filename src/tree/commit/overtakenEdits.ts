@@ -18,6 +18,7 @@ import { changeSamePlace } from '../text/samePlace.js';
 import { bytesBefore } from '../write/mergeWholeContent.js';
 import { compareWithDisk } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
+import { isUpToDate } from '../write/upToDate.js';
 import { noteOvertakenEdits, type OvertakenEdit } from './saveRecord.js';
 
 /** Call it under the lock, before changes are written to disk. */
@@ -36,7 +37,7 @@ export async function findOvertakenEdits(input: WritePlanInput): Promise<void> {
 function overtakenEditOf(input: WritePlanInput, node: NodeId): OvertakenEdit | null {
   const { replica, dir, state, schema } = input;
   const known = state.entryOf(node);
-  if (known?.type !== 'file') return null;
+  if (known?.type !== 'file' || isUpToDate(replica, known)) return null;
   const seen = compareWithDisk(dir, known);
   if (seen.is !== 'edited') return null;
   const { path } = known;

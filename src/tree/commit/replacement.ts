@@ -48,8 +48,9 @@ export class ReplacementFinder {
     before: string,
     saved: string,
   ): void {
-    if (from?.base == null) return;
     const { replica } = this.places;
+    // A right for certain fields allows the mark no more than the op with the files' times.
+    if (from?.base == null || !replica.author.mayNameTimes) return;
     const { node } = from;
     const add = (value: boolean | undefined): void =>
       draft.add(registerOverwriteOp(replica, node, [ATTRIBUTE.replaced], value));

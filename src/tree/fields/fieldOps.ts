@@ -29,6 +29,28 @@ export function fieldOps(
   ];
 }
 
+/** The fields that `fieldOps` writes. Unlike the ops, this needs no log, which a new copy lacks. */
+export function changedFields(
+  seen: ReadonlyMap<string, FieldOrUnset>,
+  { set, unset }: FieldEdits,
+): readonly FieldPath[] {
+  const keysOf = (items: readonly Value[]): string =>
+    [...new Set(items.map(valueKey))].sort().join();
+  const isSame = (field: Field, had: FieldOrUnset = 'unset'): boolean => {
+    if (had === 'unset' || field.crdt === 'register') return false;
+    if (field.crdt === 'counter') return had.crdt === 'counter' && had.value === field.value;
+    return had.crdt === 'set' && keysOf(had.value) === keysOf(field.value);
+  };
+  const isNoValue = (name: string, { crdt, value }: Field): boolean =>
+    crdt === 'set' && value.length === 0 && !seen.has(name);
+  return [
+    ...[...set].flatMap(([name, field]) =>
+      isSame(field, seen.get(name)) || isNoValue(name, field) ? [] : name,
+    ),
+    ...[...unset].filter((name) => (seen.get(name) ?? 'unset') !== 'unset'),
+  ].map((name) => [name]);
+}
+
 /** What `fieldOps` gives for a worknode that the same commit creates. Needs no replica. */
 export function firstFieldOps(node: NodeId, fields: FieldEdits['set'], log: LogId): readonly Op[] {
   return [...fields].flatMap(([name, { crdt, value }]) => {

@@ -6,7 +6,7 @@ import { pathKey } from '../../crdt/registry.js';
 import { sameHeads } from '../../crdt/text/op.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { fieldOps } from '../fields/fieldOps.js';
+import { changedFields } from '../fields/fieldOps.js';
 import type { Schema } from '../fields/schema.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import { recordedOrCurrentBase } from './editedBase.js';
@@ -40,8 +40,7 @@ export function editedFields(
   const text = textAt(replica, node, heads);
   const types = withCurrentFieldTypes(replica, node, schema);
   const read = parseSavedFile(path, renderDocumentAtPath(text, path, fields), saved.text, types);
-  const ops = fieldOps(replica, node, fields, read.fields);
-  const paths = ops.flatMap((op) => (op.op === 'field' ? [op.path] : []));
+  const paths = changedFields(fields, read.fields);
   return read.docText === text ? paths : [BODY_FIELD_PATH, ...paths];
 }
 
