@@ -39,6 +39,12 @@ const OLD_BUFFERS: readonly Case[] = [
   ['a word is changed', QUEUE, QUEUED, QUEUE.replace('grocer', 'butcher')],
   ['a line is added', QUEUE, QUEUED, `call Ann|${QUEUE}`],
   ['a setting is changed', CONFIG, '+log = /var/log/site.log|', CONFIG.replace('80', '8080')],
+  [
+    'both sides have added words to a line',
+    '# Rotate the keys of all hosts|One|Two|',
+    '# Rotate the keys of all hosts|One, by Ann on her laptop|Two|',
+    '# Rotate the keys of all hosts|One|Two, by Ben|',
+  ],
   ['a deleted line is still there', QUEUE, QUEUE.slice(17), `${QUEUE}call Ann|`],
 ];
 

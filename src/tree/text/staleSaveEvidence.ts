@@ -4,6 +4,7 @@
  * edit of that very version. "A commit holds the bytes on disk" in docs/design/decisions.md gives
  * the reasons.
  */
+import { lowerBound } from '../../core/collections.js';
 import { Counts } from '../../core/counts.js';
 import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
@@ -127,17 +128,28 @@ function holdsArrivedText({ opened, current, saved }: ThreeTexts): boolean {
 
 /** Whether at least half of the opened sentences are in all three texts. */
 function isSameDocument({ whole, isRecent }: StaleSaveCandidate): boolean {
-  const [current, saved] = [sentencesIn(whole.current), sentencesIn(whole.saved)];
+  const [inCurrent, inSaved] = [keptCounter(whole.current), keptCounter(whole.saved)];
   // A note may be a single sentence. A line of a state file doesn't end like one.
   let mayBeReworded = isRecent;
   let shared = 0;
   for (const [each, count] of sentencesIn(whole.opened)) {
     if (!WORD.test(each)) continue;
-    const isReworded: boolean = mayBeReworded && saved.of(each) === 0 && FULL_STOP.test(each);
+    const isReworded: boolean = mayBeReworded && inSaved(each) === 0 && FULL_STOP.test(each);
     if (isReworded) mayBeReworded = false;
-    shared += Math.min(count, current.of(each), isReworded ? 1 : saved.of(each));
+    shared += Math.min(count, inCurrent(each), isReworded ? 1 : inSaved(each));
   }
   return shared > 0 && 2 * shared >= countSentences(whole.opened);
+}
+
+/** Counts a sentence in a text. One to which somebody has added words is still there. */
+function keptCounter(text: string): (sentence: string) => number {
+  const counts = sentencesIn(text);
+  const sorted = [...counts.keys()].sort();
+  return (sentence) => {
+    if (counts.has(sentence)) return counts.of(sentence);
+    const next = sorted[lowerBound(sorted.length, (at) => sorted[at]! < sentence)];
+    return next?.startsWith(sentence) === true && /^,? /.test(next.slice(sentence.length)) ? 1 : 0;
+  };
 }
 
 function removesLittle({ opened, saved }: ThreeTexts): boolean {
