@@ -2,13 +2,14 @@
  * Edits of a document that another device has replaced meanwhile. The file shows them, inside the
  * new document. Somebody decides whether they stay or are undone.
  */
-import type { NodeId } from '../../core/model/ids.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { OpSink } from '../../repo/draft.js';
 import { changesOfReplaced, liveOpsOnNode, type NodeOp } from '../../repo/fold/api.js';
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { inverseOf, type NotUndonePart } from '../history/inverse.js';
+import { textAt } from '../text/renderFile.js';
 import type { SideName } from './chooseSide.js';
 
 /** The commits that changed text or fields, oldest first. A move fits the new document, too. */
@@ -33,7 +34,17 @@ export function editsOfReplaced(replica: Replica, node: NodeId): readonly Commit
       !replacing.has(ref.log) &&
       (op.op === 'text' || (op.op === 'field' && typeof op.path[0] === 'string')),
   );
+  const logs = new Set(edits.map(({ ref }) => ref.log));
+  if (edits.every(({ op }) => op.op === 'text') && showsVersionOfOthers(replica, node, logs))
+    return [];
   return [...new Map(edits.map(({ ref }) => [commitKey(ref), ref])).values()];
+}
+
+/** True if the edits of these logs have changed nothing, because the new document had them, too. */
+function showsVersionOfOthers(replica: Replica, node: NodeId, logs: ReadonlySet<LogId>): boolean {
+  const { document } = replica.view.record(node);
+  const heads = document?.heads.filter(({ log }) => !logs.has(log)) ?? [];
+  return heads.length > 0 && textAt(replica, node, heads) === replica.view.text(node);
 }
 
 interface ReplacedEdits {
