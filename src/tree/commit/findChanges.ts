@@ -88,7 +88,7 @@ function movesIn(
     stat: (path) => orNull(() => dir.stat(path)),
     before: (entry) => unlessDamaged(() => textOfEntry(replica, entry)),
     now: (item) => {
-      const bytes = orNull(() => readForDecoding(dir, item.path));
+      const bytes = item.bytes ?? orNull(() => readForDecoding(dir, item.path));
       const decoded = bytes === null ? null : decodeText(bytes);
       return decoded?.ok === true ? decoded.text : null;
     },

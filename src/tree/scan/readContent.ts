@@ -85,8 +85,8 @@ export function readNewFile(
 function readUnchanged(reading: Reading, item: ScannedItem): Uint8Array | null {
   const { dir } = reading;
   try {
-    const bytes = dir.read(item.path);
     // A transaction can keep the size, and come within the same tick of the disk's clock.
+    const bytes = item.bytes && !hasSqliteHeader(item.bytes) ? item.bytes : dir.read(item.path);
     if (bytes === null || (hasSqliteHeader(bytes) && fileHash(bytes) !== item.hash))
       return refuse(reading, item, CHANGED);
     return hasChanged(dir, item) ? refuse(reading, item, CHANGED) : bytes;

@@ -34,6 +34,7 @@ import { isOnlyInICloud, nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeho
 import { isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
+import { newBytesBudget, UnreadFile } from './unreadFile.js';
 import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
 
 /** Something on disk that is new, or differs from its entry. */
@@ -47,6 +48,8 @@ export interface ScannedItem {
   readonly outline?: BlobOutline | undefined;
   /** True for a small file that the commit is to read and check (`readNewFile`). */
   readonly isLeftToCommit?: boolean;
+  /** The bytes with that hash, if the search for moves has read them and had room for them. */
+  readonly bytes?: Uint8Array | undefined;
   /** For an added item: true if another file or folder had its path (`findMoves.ts`). */
   readonly isAtKnownPath?: boolean;
   /** For a modified item: whether its private bit changes. */
@@ -121,6 +124,7 @@ function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
     /** Names of untracked files that are only in iCloud. They may be tracked ones that moved. */
     inICloud: new Set<string>(),
     files: 0,
+    budget: newBytesBudget(),
   };
 }
 
@@ -506,7 +510,7 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   if (known?.type === type) markSeen(walk, at);
   if (mayBeDatabaseSize(stat.size) && refusesInconsistent(walk, path)) return;
   if (known === undefined && mayStayUnread(walk, path, stat)) {
-    walk.added.push(new UnreadFile(walk.dir, path, stat));
+    walk.added.push(new UnreadFile(walk.dir, path, stat, walk.budget));
     return;
   }
   const isLarge = known?.type === 'file' && stat.size > TEXT_BYTES_MAX;
@@ -551,26 +555,6 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
 function mayStayUnread({ dir, options }: Walk, path: string, { kind, size }: FileStat): boolean {
   if (size <= TEXT_BYTES_MAX) return kind === 'file' && options.leavesNewUnread === true;
   return size <= WORKDIR_FILE_BYTES_MAX && orNull(() => dir.read(path, 1)) !== null;
-}
-
-/** Reads the file only when asked for its hash. */
-class UnreadFile implements ScannedItem {
-  readonly type = 'file';
-  private known: string | undefined;
-
-  constructor(
-    private readonly dir: WorkDir,
-    readonly path: string,
-    readonly stat: FileStat,
-  ) {}
-
-  get isLeftToCommit(): boolean {
-    return this.stat.size <= TEXT_BYTES_MAX;
-  }
-
-  get hash(): string {
-    return (this.known ??= contentHash(this.dir, this.path, 'file') ?? '');
-  }
 }
 
 function markSeen({ seen }: Walk, known: number): void {
