@@ -27,8 +27,11 @@ export function prepareCommand(
   return loading.then((commandClass) => instantiate(id, commandClass, rest, context));
 }
 
+/** Imported once, like the commands of the table, so that the lines of a batch don't wait for it. */
+let nothingToDo: Promise<typeof import('./nothingToDo.js')> | undefined;
+
 async function loadNothingToDo(message: string): Promise<CommandClass> {
-  const { nothingToDoCommand } = await import('./nothingToDo.js');
+  const { nothingToDoCommand } = await (nothingToDo ??= import('./nothingToDo.js'));
   return nothingToDoCommand(message);
 }
 

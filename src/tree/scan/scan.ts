@@ -34,7 +34,7 @@ import { isOnlyInICloud, nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeho
 import { isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
-import { newBytesBudget, UnreadFile } from './unreadFile.js';
+import { newBytesBudget, LazilyHashedFile } from './lazilyHashedFile.js';
 import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
 
 /** Something on disk that is new, or differs from its entry. */
@@ -510,7 +510,7 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   if (known?.type === type) markSeen(walk, at);
   if (mayBeDatabaseSize(stat.size) && refusesInconsistent(walk, path)) return;
   if (known === undefined && mayStayUnread(walk, path, stat)) {
-    walk.added.push(new UnreadFile(walk.dir, path, stat, walk.budget));
+    walk.added.push(new LazilyHashedFile(walk.dir, path, stat, walk.budget));
     return;
   }
   const isLarge = known?.type === 'file' && stat.size > TEXT_BYTES_MAX;

@@ -15,7 +15,7 @@ export function newBytesBudget(): BytesBudget {
   return { left: KEPT_BYTES_MAX };
 }
 
-export class UnreadFile {
+export class LazilyHashedFile {
   readonly type = 'file';
   bytes: Uint8Array | undefined;
   private known: string | undefined;
