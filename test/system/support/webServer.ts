@@ -115,7 +115,13 @@ export class WebServer {
     this.watcher = fs.watch(join(this.host.own('srv'), 'live.states'), (_, name) => {
       if (name?.endsWith('.new') !== true || drafts.has(name)) return;
       drafts.add(name);
-      const kills = !spares && (this.kills === 0 || this.random() < 1 / 3);
+      // A run of cron may end before a delayed kill, so the first one comes at once.
+      if (this.kills === 0) {
+        this.kills = this.killWn();
+        spares = this.kills > 0;
+        return;
+      }
+      const kills = !spares && this.random() < 1 / 3;
       spares = kills;
       if (kills)
         setTimeout(() => this.watcher && (this.kills += this.killWn()), this.random() ** 2 * 150);
