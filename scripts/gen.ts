@@ -1,7 +1,7 @@
 /**
  * Generates files from the command classes: the command table, the manual pages, their list in
- * package.json, and the reference pages of commands and settings. With `--check` it writes nothing and fails if a file is out of
- * date.
+ * package.json, the reference pages of commands and settings, and the table of the files in `.wn`.
+ * With `--check` it writes nothing and fails if a file is out of date.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,6 +22,7 @@ async function generate(): Promise<Files> {
   const { reference } = await import('./reference.js');
   const { settingsPage } = await import('./settingsPage.js');
   const { gitPage } = await import('./gitPage.js');
+  const { withDataFiles } = await import('./dataFilesPage.js');
   const commands = (await describeAll()).filter((command) => !command.hidden);
   const files = new Map<string, string>();
   files.set('man/wn.1', mainPage(commands, VERSION));
@@ -32,6 +33,8 @@ async function generate(): Promise<Files> {
   const references = { cli: reference(commands), settings: settingsPage(), git: gitPage() };
   for (const [name, text] of Object.entries(references))
     files.set(`docs/reference/${name}.md`, await format(text, { ...options, parser: 'markdown' }));
+  const formatPage = withDataFiles(current('docs/design/format.md') ?? '');
+  files.set('docs/design/format.md', await format(formatPage, { ...options, parser: 'markdown' }));
   files.set('package.json', listPages([...files.keys()].filter((path) => path.startsWith('man/'))));
   return files;
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join, sep } from 'node:path';
+import { assertDataFilesHaveRows } from '../../support/dataFiles.js';
 import { parseScript, readScript, SCENARIOS } from './script.js';
 import { NoShellError, Shell, type ScenarioHost } from './shell.js';
 
@@ -38,4 +39,5 @@ export async function runScenario(path: string, host: ScenarioHost, update = fal
   if (update) fs.writeFileSync(join(SCENARIOS, path), actual);
   else if (host.knowsErrorCodes) assert.equal(actual, expected);
   else assert.equal(actual, expected.replace(/(?<=^\[exit \d+) \w+/gm, ''));
+  assertDataFilesHaveRows(host.root);
 }

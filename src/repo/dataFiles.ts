@@ -1,0 +1,228 @@
+/**
+ * The table of all files in a repository's folder, `.wn`. A purge, `wn gc`, `wn fsck` and `wn stats`
+ * follow it, and `npm run gen` copies it into `docs/design/format.md`. A scenario fails if it leaves a
+ * file that has no row, so that no new file can hide a secret from a purge.
+ *
+ * To add a file, add a line to the group that describes it. A key has one or more patterns, with
+ * spaces between them. `*` stands for any part of a name, and a final `/` for all that is below.
+ */
+import type { Path } from '../core/ports.js';
+
+/** What a purge does to a file. */
+export type PurgeRule =
+  /** Nothing, because the file can't have anything of a purged file. */
+  | 'keep'
+  /** The file's own code writes it again without the purged parts. */
+  | 'rewrite'
+  | 'remove'
+  /** Removes it if its name or its bytes have the id or a name of a purged worknode. */
+  | 'remove if affected'
+  /** It may be the only copy of somebody's work. So it stays, and the purge says where it is. */
+  | 'report';
+
+/** What happens if a file is damaged or lost. */
+export type DamageRule =
+  /** A sync brings it back from another copy. */
+  | 'fetched'
+  /** `wn` makes it again from other files, at the latest in `wn fsck --repair`. */
+  | 'rebuilt'
+  /** `wn` does without it. At worst, it repeats some work or a message. */
+  | 'harmless'
+  /** No other place has it. */
+  | 'lost';
+
+/** The parts whose sizes `wn stats` shows. */
+export const DATA_PARTS = ['logs', 'blobs', 'index', 'tree', 'strong', 'aside', 'other'] as const;
+export type DataPart = (typeof DATA_PARTS)[number];
+
+interface DataFileRules {
+  /** `names` are those of users' files and folders. `content` includes names. */
+  readonly holds: 'nothing' | 'names' | 'content';
+  readonly purge: PurgeRule;
+  readonly damage: DamageRule;
+  /** Only a kill or an earlier version leaves the file, so the sweep removes it. */
+  readonly isLeftover?: true;
+}
+
+export interface DataFileRow extends DataFileRules {
+  readonly patterns: readonly string[];
+  /** Markdown, with links relative to `docs/design`. */
+  readonly description: string;
+}
+
+function rows(rules: DataFileRules, files: Readonly<Record<string, string>>): DataFileRow[] {
+  return Object.entries(files).map(([patterns, description]) => ({
+    ...rules,
+    patterns: patterns.split(' '),
+    description,
+  }));
+}
+
+/** The first row that matches a path counts. */
+export const DATA_FILES: readonly DataFileRow[] = [
+  ...rows(
+    { holds: 'content', purge: 'remove', damage: 'harmless', isLeftover: true },
+    {
+      'dry-run/': 'the copy into which a dry run pulls',
+      'mending/': 'the copy in which earlier versions made a repair',
+    },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'rewrite', damage: 'fetched' },
+    {
+      'logs/': '[the logs](#logs-on-disk)',
+      'new-segments': 'segments that are about to replace others',
+      'blobs/': '[the chunks](#blobs)',
+      'strong/log strong/raft': '[the ledger](consensus.md#the-ledger), and a voter’s log',
+    },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'rewrite', damage: 'rebuilt' },
+    {
+      'index/': 'the index, its synced copy, and a starting point for runners',
+      'strong/state strong/outcomes strong/places strong/hashes strong/next/':
+        'look-ups in the ledger, and a recovered ledger while it is checked',
+      'tree/state tree/journal tree/invalid': 'the tree state',
+    },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'rewrite', damage: 'lost' },
+    {
+      'strong/pending/': 'requests whose outcome is unknown',
+      'strong/lost/': 'entries that a recovery has dropped',
+    },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'rewrite', damage: 'harmless' },
+    {
+      'strong/set-aside/ strong/forks/': 'records of a damaged or forked ledger',
+      'tree/replaced tree/stale-saves.json': 'versions that an editor may still show',
+      'tree/sent': 'files as a strong commit has sent them',
+    },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'report', damage: 'lost' },
+    {
+      'aside/':
+        'local edits that were [put aside](../guide/settings.md#servers), by time and under their paths',
+      'purges/edits/': 'local edits of purged files',
+    },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'remove if affected', damage: 'harmless' },
+    {
+      'tree/saved/': 'files that a pull replaced while they had uncommitted edits',
+      'former-texts/':
+        'texts from before [a commit was completed](sync-protocol.md#refused-and-incomplete-commits)',
+      'conflict-notes.json': 'what the conflicts file shows',
+    },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'remove', damage: 'harmless' },
+    {
+      'damage/files/': 'damaged files, until their content is back',
+      'hooks/*.log hooks/failed hooks/refused hooks/preview/':
+        'the output of [hooks](../reference/hooks.md), and the files that a check sees',
+      'remotes/*.segments remotes/*.downloads/':
+        'this copy’s newest segments in a storage, and unfinished downloads',
+      'remotes/trouble/': 'what other copies couldn’t write',
+    },
+  ),
+  ...rows(
+    { holds: 'names', purge: 'remove if affected', damage: 'harmless' },
+    {
+      'held-back holds.json commit-failed': 'what automatic commits have left out, and why',
+      'up.json problems-*.json remotes/*.failed':
+        'the state of `wn up`, and the problems of the last runs',
+      'reported-conflicts tree/taken-in tree/taken-out tree/private-told tree/unwritten':
+        'what the user was told, or is yet to be told',
+      'unanswered-releases': 'releases whose outcome is unknown',
+      'tree/saves.json':
+        'commits that were made for the user, and that [a strong commit can still decide](../guide/up.md#strong-commits)',
+      'published.json':
+        'for `publish.link`: the last state that was tried, why it failed, and the age of old folders',
+    },
+  ),
+  ...rows(
+    { holds: 'names', purge: 'rewrite', damage: 'harmless' },
+    {
+      'hooks/noted hooks/due':
+        'the paths for which `hooks.arrived` hasn’t succeeded yet, ended by NUL',
+      'tree/unexplained.json': 'files that may be newer than the history',
+      'tree/version-copies.json': 'the other versions that `wn` has written beside files',
+    },
+  ),
+  // These name only what is on this disk, or what the user has typed.
+  ...rows(
+    { holds: 'names', purge: 'keep', damage: 'rebuilt' },
+    {
+      config:
+        'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `oldVersionsUpToMs`: [old versions](decisions.md#old-versions-may-stay-at-a-remote) up to this time may be missing',
+      'config-spare config-invalid':
+        'JSON: the `text` and `modifiedMs` of the last valid `config`, [against damage](healing.md#small-files); and a `config` that a repair has replaced',
+      'tree/private': 'the paths that stay on this device',
+    },
+  ),
+  ...rows(
+    { holds: 'nothing', purge: 'keep', damage: 'fetched' },
+    { 'purges/ strong/erased': '[the orders of purges](purge.md#format), and their progress' },
+  ),
+  ...rows(
+    { holds: 'nothing', purge: 'keep', damage: 'rebuilt' },
+    {
+      format:
+        '`wn repository 1` and a line feed. With `receive.tag`, a second line says `follows a tag`',
+      place:
+        'JSON: the `epoch` that this copy writes, the place `mark`, and `seated` once it has taken the founder’s seat; `left` and `clone` once it has [noticed a clone](forks.md)',
+    },
+  ),
+  ...rows(
+    { holds: 'nothing', purge: 'keep', damage: 'lost' },
+    {
+      'root .gitignore': 'the tracked folder, and the rule that hides a sandbox’s data from Git',
+      'home device/': 'the path of the device’s home, or that home itself',
+      joining: 'JSON: the device’s name and the capabilities that its first commit will carry',
+      'guests/': 'key, `config`, `place` and `joining` of each phone or browser at the board',
+      'strong/seat strong/reached/': 'which voter this copy is, and how far its ledger has come',
+      'strong/evidence/': 'two signatures of a voter that contradict each other',
+      'tree/moves tree/moved-ids': 'commits that have [moved to another log](forks.md)',
+    },
+  ),
+  ...rows(
+    { holds: 'nothing', purge: 'keep', damage: 'harmless' },
+    {
+      'lock *.lock hooks/lock strong/lock tree/*.lock workers/':
+        'always empty; the writer holds a lock on `lock`',
+      'remotes/':
+        'what each remote held at the last sync, and at a dry run since; in `peers/`, the same for devices that called, and in `bases/` the vectors that those share; `NAME.storage` has the known files and keys of a storage',
+      'damage/ strong/unreadable':
+        'what is [damaged and not healed yet](healing.md): `suspects` has one path on each line, `known` and `scrub` are JSON, `ledger-read` has a time, and `ledger-sound` a digest',
+      'index-writes': 'the number of writes to the index',
+      'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',
+      'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',
+      'strong/deadlines worktree-claims/ skipped-tasks skipped-jobs':
+        'notes on claims, tasks and jobs',
+      'unfinished-join recovery-key-path schedule.begun': 'notes of single commands',
+      'tree/place.json':
+        'the ctime that `lock` had when the files were last [compared with the history](../guide/backup.md#a-folder-that-was-copied-or-restored)',
+      'tree/held.json tree/privacy-changes.json tree/revocations tree/told':
+        'worknodes and revocations that are held back or were reported',
+    },
+  ),
+];
+
+let matchers: readonly (readonly [RegExp, DataFileRow])[] | undefined;
+
+/** Null for a file that this version doesn't know. */
+export function rowOfDataFile(path: Path): DataFileRow | null {
+  matchers ??= DATA_FILES.map((row) => [
+    new RegExp(`^(?:${row.patterns.map(expressionOf).join('|')})`),
+    row,
+  ]);
+  return matchers.find(([matcher]) => matcher.test(path))?.[1] ?? null;
+}
+
+function expressionOf(pattern: string): string {
+  const names = pattern.replaceAll('.', '\\.').replaceAll('*', '[^/]*');
+  return pattern.endsWith('/') ? names : `${names}$`;
+}
