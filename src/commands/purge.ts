@@ -1,6 +1,7 @@
 /** Erases files or a message from the history of all copies. */
 import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
+import { tagsText } from '../app/purge/tags.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { ResultWithExitCode } from '../app/workspace/outcome.js';
 import { Args, Flags, partlyIf, WnCommand, type TextOutput } from '../cli/command.js';
@@ -20,7 +21,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     'devices erase it at their next sync. This can’t be undone. If it holds a password or a key, ' +
     'change that first: somebody may have a copy.\n\n' +
     'To get rid of one line, remove it from the file, and add --keep. The present content then ' +
-    'goes on as a new file without a history.\n\n' +
+    'goes on as a new file without a history, also in the tags that had the file. Without --keep, ' +
+    'those tags lose the file, and so do the servers that follow them.\n\n' +
     'A job’s file takes the job’s steps, output, module and inputs with it. A job that is running ' +
     'is cancelled first.\n\n' +
     'You need the right purge, and a majority of the consensus group. After the first purge, ' +
@@ -47,7 +49,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, tags, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<PurgeResult | PurgeStatus | ResultWithExitCode<PurgeResult>> {
     const { path } = this.args;
@@ -83,6 +85,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       `This erases ${what}, on all devices and for good.`,
       ...firstOf(preview.paths).map((path) => `  ${path}`),
       ...(this.flags.keep ? ['The present content goes on as new files.'] : []),
+      ...tagLines(preview.tags, this.flags.keep),
     ];
     await this.context.stderr.write(lines.map((line) => `${escapeTerminal(line)}\n`).join(''));
     return confirm(this.context, { text: `erase ${what}`, flag: '--yes' });
@@ -106,6 +109,14 @@ function describe({ paths, commits }: PurgePreview): string {
   return `${countWithNoun(paths.length, 'path')} from ${countWithNoun(commits, 'commit')}`;
 }
 
+function tagLines(tags: readonly string[], keeps: boolean): readonly string[] {
+  if (tags.length === 0) return [];
+  const change = keeps
+    ? 'the present content replaces the tagged one'
+    : 'the purged paths are gone';
+  return [`In ${tagsText(tags)}, ${change}, also on the servers that follow a tag.`];
+}
+
 function firstOf(items: readonly string[]): readonly string[] {
   const more = items.length - LISTED_MAX;
   return more > 0 ? [...items.slice(0, LISTED_MAX), `and ${more} more`] : items;
@@ -116,6 +127,7 @@ function renderPurged(result: PurgeResult, out: TextOutput): void {
   out.line`erased ${describe(result)}; if that was a password or a key, change it`;
   if (kept.length > 0) out.line`kept as new: ${firstOf(kept).join(', ')}`;
   const mark = out.style.yellow('!');
+  for (const line of tagLines(result.tags, kept.length > 0)) out.prose`${mark} ${line}`;
   if (copies.files.length > 0)
     out.line`${mark} some of the content is also in ${firstOf(copies.files).join(', ')}; remove it there, then: wn purge PATH --keep`;
   if (copies.messages.length > 0)

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { PublishedLink } from '../../src/node/disk/publishedLink.js';
+import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { Machine, workspaceOfTwo, type Json } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
 
@@ -220,12 +221,93 @@ describe('delivery to a server', function () {
     assert.doesNotMatch(snapshot(`${link}.states`).join(), /leak/);
   });
 
+  it('keeps a file of purge --keep in each tag that had it, and releases nothing else', async () => {
+    await release({ 'd/auth.conf': 'deny all;\n# hunter2\n', 'a.conf': 'v2\n' });
+    await desk.ok('tag', 'v2');
+    await release({ 'a.conf': 'v3\n' });
+    await web.ok('sync');
+    desk.write('a.conf', 'not released\n');
+    desk.write('d/draft.conf', 'not released\n');
+    await desk.ok('commit');
+    desk.write('d/auth.conf', 'deny all;\n');
+    assert.deepEqual((await desk.ok('purge', 'd', '--keep', '--yes')).tags, ['live', 'v2']);
+    desk.write('d/auth.conf', 'allow all;\n');
+    await desk.ok('commit');
+    const expect = async (version: string, more: readonly string[]): Promise<void> => {
+      await web.ok('sync');
+      const files = [`a.conf : ${version}\n`, 'd/ x', ...more, 'd/b.conf : b\n'];
+      assert.deepEqual([snapshot(link), snapshot(web.folder)], [files, files]);
+    };
+    await expect('v3', ['d/auth.conf : deny all;\n']);
+    assert.doesNotMatch(snapshot(`${link}.states`).join(), /hunter2/);
+    await desk.ok('tag', '--force', 'live', 'live@{1}');
+    await expect('v2', ['d/auth.conf : deny all;\n']);
+
+    desk.write('d/auth.conf', 'deny most;\n');
+    await desk.ok('purge', 'd/auth.conf', '--keep', '--yes');
+    await web.ok('reindex');
+    await expect('v2', ['d/auth.conf : deny most;\n']);
+    await desk.ok('tag', '--force', 'live', 'live@{3}');
+    await expect('port 80', []);
+  });
+
+  it('keeps large and moved files in a tag, and brings back none that it lacked', async () => {
+    await release({ 'd/big.bin': new Uint8Array(300_000).fill(1), 'd/t.md': '---\nn: 1\n---\n' });
+    desk.remove('d/b.conf');
+    await release({});
+    desk.write('d/b.conf', 'made again\n');
+    await desk.ok('commit');
+    await desk.ok('set', 'd/t.md', 'n=2', '--strong');
+    fs.mkdirSync(at('new'));
+    await desk.ok('commit');
+    await desk.ok('mv', 'd', 'new/e');
+    await desk.ok('purge', 'new/e', '--keep', '--yes');
+    await desk.ok('set', 'new/e/t.md', 'n=3', '--strong');
+    await web.ok('sync');
+    assert.deepEqual(fs.readdirSync(link).sort(), ['a.conf', 'new']);
+    assert.deepEqual(fs.readdirSync(join(link, 'new/e')).sort(), ['big.bin', 't.md']);
+    assert.equal(published('new/e/t.md'), '---\nn: 2\n---\n');
+    assert.equal(published('new/e/big.bin').length, 300_000);
+  });
+
+  for (const follows of ['a tag', 'the newest files']) {
+    it(`has a kept file at each moment of a purge, if it follows ${follows}`, async () => {
+      if (follows !== 'a tag') await web.ok('config', 'receive.tag', '--unset');
+      desk.write('a.conf', 'port 443\n');
+      const commit = Reflect.get(WorkCopy.prototype, 'commit');
+      let between: Json;
+      WorkCopy.prototype.commit = async function (options) {
+        if (options.message === 'keep after a purge') {
+          const { exit } = await web.run('sync');
+          between = [exit, published('a.conf'), web.read('a.conf')];
+        }
+        return commit.call(this, options);
+      };
+      await desk.ok('purge', 'a.conf', '--keep', '--yes').finally(() => {
+        WorkCopy.prototype.commit = commit;
+      });
+      assert.deepEqual(between, [3, 'port 80\n', 'port 80\n']);
+      await web.ok('sync');
+      assert.deepEqual([published('a.conf'), web.read('a.conf')], ['port 443\n', 'port 443\n']);
+    });
+  }
+
+  it('stops purge --keep if a tag would lose a file that is deleted by now', async () => {
+    await desk.ok('rm', 'd/b.conf');
+    const { exit, failure } = await desk.run('purge', 'd', '--keep', '--yes');
+    assert.deepEqual([exit, /the tag live has d\/b.conf/.test(failure!.message)], [14, true]);
+    await desk.ok('restore', 'd/b.conf');
+    await desk.ok('purge', 'd', '--keep', '--yes');
+    await web.ok('sync');
+    assert.equal(published('d/b.conf'), 'b\n');
+  });
+
   it('takes a purged file out of all folders', async () => {
     await release({ 'leak.conf': 'hunter2\n' });
     await web.ok('sync');
     await release({ 'a.conf': 'port 443\n' });
     await web.ok('sync');
-    await desk.ok('purge', 'leak.conf', '--yes');
+    assert.deepEqual((await desk.ok('purge', 'leak.conf', '--yes')).tags, ['live']);
     await web.ok('sync');
     assert.deepEqual(snapshot(link), snapshot(desk.folder));
     assert.doesNotMatch([...snapshot(`${link}.states`), ...snapshot(web.folder)].join(), /leak/);

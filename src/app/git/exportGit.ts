@@ -15,7 +15,7 @@ import {
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { listTags, moveInCommit, type Tag } from '../../repo/tags/api.js';
+import { listTags, isTagCommit, type Tag } from '../../repo/tags/api.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { openTag } from '../../tree/text/taggedFiles.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
@@ -234,7 +234,7 @@ function listSteps(replica: Replica): readonly ExportStep[] {
     }
     const record = replica.history.record(listed);
     // The next commit of the log continues the same change.
-    if (record === null || record.part || moveInCommit(replica, listed) !== null) return [];
+    if (record === null || record.part || isTagCommit(replica, listed)) return [];
     const author = deviceLabel(replica, replica.history.log(listed.log)?.dev ?? '');
     return [{ time: record.hlc, strong: null, author, message: messageOf(replica, listed) ?? '' }];
   });

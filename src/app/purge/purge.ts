@@ -25,6 +25,7 @@ import {
   type TextCopies,
 } from './select.js';
 import { purgeStatus, type PurgeStatus } from './status.js';
+import { changedTags, pathsByNode, recordKeptFiles } from './tags.js';
 
 export type PurgeRequest =
   { readonly path: string; readonly keep: boolean } | { readonly message: string };
@@ -33,6 +34,8 @@ export interface PurgePreview {
   /** The present or last paths of what is erased. Empty for a message. */
   readonly paths: readonly string[];
   readonly commits: number;
+  /** The tags that lose these paths, or with `keep` get their present content. */
+  readonly tags: readonly string[];
 }
 
 export interface PurgeResult extends PurgePreview, PurgeStatus {
@@ -64,6 +67,7 @@ export async function purge(
 ): Promise<PurgeResult> {
   const { replica, own } = repository;
   checkMayPurge(replica);
+  if ('path' in request && request.keep) own.followed.refuseOtherVersions();
   const group = new ConsensusClient(context, repository);
   await group.refresh(timeoutMs);
   // What the remotes have and this copy lacks would need a second round.
@@ -76,30 +80,34 @@ export async function purge(
   };
   const shown =
     'path' in request ? selectFiles(request.keep) : await selectMessage(replica, request.message);
-  if (!(await confirm(shown))) throw new WnError('interrupted', 'nothing was erased');
+  const tags = changedTags(replica, pathsByNode(replica, shown.nodes), shown.keeps);
+  if (!(await confirm({ ...shown, tags }))) throw new WnError('interrupted', 'nothing was erased');
   const notes = await stopWriters(group, named);
   // A job may have written its first output since the question.
   const selected = 'path' in request ? selectFiles(request.keep) : shown;
   const copies = findCopies(replica, selected);
+  const lastPaths = pathsByNode(replica, selected.nodes);
   const ledger = await group.ledger();
   const kept = selected.keeps ? selected.paths.filter((path) => replica.view.entry(path)) : [];
   const { orders, last } = await own.transact(async () => ({
     orders: planOrders(replica, ledger, selected),
     last: lastOrderIndex(replica, ledger),
   }));
+  const { salt } = orders[0]!.order.targets;
   // Stays after a failure, because the group may have accepted the order anyway.
-  await replica.ports.storage.replace(ownOrderPath(orders[0]!.order.targets.salt), utf8('\n'));
+  await replica.ports.storage.replace(ownOrderPath(salt), utf8('\n'));
   await sendOrders(group, orders, last, timeoutMs).catch(explainLostRace);
   await own.updateFiles();
   if (kept.length > 0)
     await own.commit({ message: 'keep after a purge', under: kept, force: true, skipsCheck: true });
+  if (selected.keeps) await recordKeptFiles(own, salt, lastPaths);
   await purgeLateContent(group, timeoutMs).catch(rethrowIfBug);
   const failures = await exchange(context, repository, 'sync');
   await refreshConflictsFile(repository);
   const status = await purgeStatus(repository, failures);
   const note = [...notes, status.note ?? []].flat().join('; ');
   const { paths, commits } = selected;
-  return { paths, commits, copies, kept, ...status, ...(note && { note }) };
+  return { paths, commits, tags, copies, kept, ...status, ...(note && { note }) };
 }
 
 function checkMayPurge(replica: Replica): void {

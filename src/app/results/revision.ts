@@ -24,7 +24,7 @@ import { isTagName } from '../../core/text/tagName.js';
 import {
   isTagPlace,
   momentOfState,
-  moveInCommit,
+  isTagCommit,
   placesOfTag,
   storedMoves,
   type TagPlace,
@@ -268,7 +268,7 @@ function commitBack(
 ): CommitRef | null {
   let left = steps;
   for (const { log, seq, record } of commitsNewestFirst(replica.history, frontier)) {
-    if (record.part || moveInCommit(replica, { log, seq }) !== null) continue;
+    if (record.part || isTagCommit(replica, { log, seq })) continue;
     if (left === 0) return { log, seq };
     left -= 1;
   }

@@ -88,8 +88,8 @@ export class LinkPublisher implements Publisher {
     const { context, link } = this;
     const record = this.readRecord();
     const key = await exclusive(() => Promise.resolve(this.stateKey()));
-    // The update of the files reports a tag that isn't set.
-    if (key === null) return null;
+    // The update of the files reports a tag that isn't set, and files that it waits for.
+    if (key === null || this.work.awaitedKeptFiles !== null) return null;
     const isKnown = record?.key === key && record.folder === link.current();
     if (isKnown && record.problem !== null && !retries)
       return new WnError('failed', record.problem.message, { hint: record.problem.hint });

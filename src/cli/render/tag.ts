@@ -29,7 +29,7 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   if (missing > 0) out.line`this copy lacks the content of ${countWithNoun(missing, 'large file')}`;
   if (revoked > 0)
     out.line`it keeps ${countWithNoun(revoked, 'commit')} that a revocation has voided since: wn quarantine list`;
-  if (tag.purged) out.line('a purge has removed files from it');
+  if (tag.purged) out.line('a purge has removed or replaced files in it');
   const rivals = rivalsText(tag);
   if (rivals !== null) out.line`${rivals}`;
   const labelOf = (back: number): string => (back === 0 ? name : `${name}@{${back}}`);

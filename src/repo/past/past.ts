@@ -4,7 +4,7 @@
  * since. So the past of a file costs as much as that file's ops, whatever else has happened.
  */
 import type { Hlc } from '../../core/model/hlc.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
 import { isTagOp, type Op } from '../../core/model/op.js';
 import { hasOpsBeyond, OverlayFold, PastFold, PastHistory } from './pastFold.js';
 import { strongIndexSeenAt } from '../fold/seen.js';
@@ -38,13 +38,22 @@ export interface Moment {
   readonly strongIndex?: number;
   /** Only for a tag: commits that counted then and are void now, and the reverse. */
   readonly verdicts?: { readonly live: readonly CommitRef[]; readonly dead: readonly CommitRef[] };
+  /** Only for a tag: the files that replace purged ones. Oldest first. */
+  readonly later?: readonly LaterNodes[];
+}
+
+/** Worknodes that a moment includes as they were at a later one. */
+export interface LaterNodes {
+  readonly nodes: readonly NodeId[];
+  readonly frontier: Frontier;
+  readonly strongIndex: number;
 }
 
 export interface StateAtMoment extends FoldedState {
   readonly frontier: Frontier;
   /** The last entry of the strong log that is included. */
   readonly strongIndex: number;
-  /** The worknodes of the commits in `Moment.verdicts`. */
+  /** The worknodes of the commits in `Moment.verdicts`, and those of `Moment.later`. */
   readonly rejudged?: ReadonlySet<NodeId>;
 }
 
@@ -62,7 +71,7 @@ export function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<St
 
 /** Like `stateAtMoment`, but Ctrl-C has to wait for it. */
 export function stateAtMomentSync(replica: ReplicaState, moment: Moment): StateAtMoment {
-  return stateAtFrontier(replica, moment.frontier, strongIndexAt(replica, moment), moment.verdicts);
+  return stateAtFrontier(replica, moment.frontier, strongIndexAt(replica, moment), moment);
 }
 
 /** Returns the worknodes that must be folded again. */
@@ -158,13 +167,46 @@ export function stateAtFrontier(
   replica: ReplicaState,
   frontier: Frontier,
   strongIndex = replica.strong.index,
-  verdicts?: Moment['verdicts'],
+  { verdicts, later }: Pick<Moment, 'verdicts' | 'later'> = {},
 ): StateAtMoment {
   const history = historyAt(replica, frontier);
-  const rejudged = verdicts && setVerdicts(replica, history, verdicts);
-  const fold = new PastFold(replica, history, strongIndex, rejudged);
+  const pinned = later ? foldLaterNodes(replica, history, strongIndex, later) : [];
+  const changed = verdicts && setVerdicts(replica, history, verdicts);
+  const fold = new PastFold(replica, history, strongIndex, changed, pinned);
   const state = stateOf(replica, fold, (folder, name) => fold.rewindChildren(folder, name));
+  const rejudged = later ? new Set([...(changed ?? []), ...pinned]) : changed;
   return { ...state, frontier, strongIndex, ...(rejudged && { rejudged }) };
+}
+
+/**
+ * Writes the later worknodes into the tables of `past`, with those folders above them that it lacks.
+ * Returns them all. A fold can only go back in time, so the newest come first.
+ */
+function foldLaterNodes(
+  replica: ReplicaState,
+  past: PastHistory,
+  strongIndex: number,
+  later: readonly LaterNodes[],
+): readonly NodeId[] {
+  const { view } = stateAtFrontier(replica, past.frontier, strongIndex);
+  const pinned = new Set<NodeId>();
+  for (const [at, { nodes }] of [...later.entries()].reverse()) {
+    const included = [{ frontier: past.frontier, strongIndex }, ...later.slice(0, at + 1)];
+    const frontier = new Map<LogId, number>();
+    for (const [log, seq] of included.flatMap((each) => [...each.frontier]))
+      frontier.set(log, Math.max(seq, frontier.get(log) ?? -1));
+    const history = new PastHistory(past.tables, replica.history, frontier);
+    const index = Math.max(...included.map((each) => each.strongIndex));
+    const fold = new PastFold(replica, history, index, undefined, [...pinned]);
+    const open = new Set(nodes);
+    for (const node of open) {
+      const parent = fold.node(node).placed?.parent ?? replica.root;
+      if (parent !== replica.root && view.pathOf(parent) === null) open.add(parent);
+      pinned.add(node);
+    }
+    fold.save();
+  }
+  return [...pinned];
 }
 
 /**

@@ -92,16 +92,25 @@ export class PastFold extends OverlayFold {
   /** For each worknode that was read: whether the strong log has changed it since. */
   private readonly hasLaterEntries = new Map<NodeId, boolean>();
 
-  /** `rejudged`: the worknodes of commits whose verdict in `past` differs from today's. */
+  /**
+   * `rejudged`: the worknodes of commits whose verdict in `past` differs from today's. `pinned`: those
+   * that stay as the tables of `past` have them.
+   */
   constructor(
     replica: ReplicaState,
     past: PastHistory,
     private readonly strongIndex: number,
     rejudged: ReadonlySet<NodeId> = new Set(),
+    pinned: readonly NodeId[] = [],
   ) {
     super(replica, past);
     for (const node of rejudged) this.documents.forgetCheckpoints(node);
     const nodes = new Set([...forgetLaterMoves(past), ...rejudged]);
+    for (const node of pinned) {
+      nodes.delete(node);
+      this.rewound.add(node);
+      this.hasLaterEntries.set(node, false);
+    }
     this.renew(nodes);
     this.foldedAtStart = nodes;
   }

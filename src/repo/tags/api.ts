@@ -1,6 +1,8 @@
 /** What other layers may use of tags. */
 export {
   DECISION_PATH,
+  keptFilesInOp,
+  keptFilesOp,
   moveInOp,
   placeholderNameOfTag,
   tagOp,
@@ -11,6 +13,7 @@ export {
   capAllowsTags,
   contestedTags,
   findTag,
+  isTagCommit,
   isTagPlace,
   listTags,
   moveInCommit,
@@ -22,4 +25,5 @@ export {
   type TagMove,
   type TagPlace,
 } from './moves.js';
+export { keepingOrders } from './keptFiles.js';
 export { describeMoment, momentOfState } from './taggedMoment.js';

@@ -71,6 +71,26 @@ export function moveInOp(op: Op | null): StoredMove | null {
   return move !== null && isTagName(move.name) ? move : null;
 }
 
+const KEPT_FILES = record('kept files', {
+  /** The salt of the purge's first order. */
+  order: hex('salt', 16),
+  /** The author's capability with `execute`. Without one, no tag changes. */
+  cap: nullable(id('capability')),
+  files: list('files', record('file', { purged: id('worknode', 16), kept: id('worknode', 16) })),
+});
+/** Which worknodes replace those that `wn purge --keep` has erased. */
+export type KeptFiles = Decoded<typeof KEPT_FILES>;
+
+export function keptFilesOp(root: NodeId, kept: KeptFiles): Op {
+  const arg = KEPT_FILES.encode(kept);
+  return { op: 'field', node: root, path: [ATTRIBUTE.tag], type: register.number, arg };
+}
+
+/** Null for any other op, such as a move. */
+export function keptFilesInOp(op: Op | null): KeptFiles | null {
+  return isTagOp(op) ? orNull(() => KEPT_FILES.decode(op.arg)) : null;
+}
+
 /** The group decides a tag by writing a proposal's nonce to this path of the tag's placeholder. */
 export const DECISION_PATH: FieldPath = [ATTRIBUTE.name];
 

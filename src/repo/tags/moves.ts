@@ -10,13 +10,20 @@ import { toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
 import { hlcMs, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
+import type { Op } from '../../core/model/op.js';
 import { namePlaceholderId } from '../../core/model/strong.js';
 import { readOp } from '../fold/ops.js';
 import type { CommitRef } from '../history/history.js';
 import { oldestOpRefOfNode } from '../index/touches.js';
 import { liveOpLocationsOnNode } from '../fold/nodeOps.js';
 import type { ReplicaState } from '../replicaState.js';
-import { moveInOp, placeholderNameOfTag, type StoredMove, type TagState } from './format.js';
+import {
+  keptFilesInOp,
+  moveInOp,
+  placeholderNameOfTag,
+  type StoredMove,
+  type TagState,
+} from './format.js';
 
 export interface TagMove extends StoredMove {
   /** The commit with the move and its message. */
@@ -119,12 +126,15 @@ export function* storedMoves(
     if (stored === null || (name ?? stored.name) !== stored.name) continue;
     const author = history.log(ref.log)?.dev ?? '';
     const move = { ...stored, ref, hlc: stampTime(at), author, entry: null };
-    if (hadRight(replica, move)) yield move;
+    if (hadRightToTag(replica, move)) yield move;
   }
 }
 
 /** The verdict on the commit asks only for `write`, because earlier versions know no tags. */
-function hadRight({ authority }: ReplicaState, { cap, author, hlc, ref }: TagMove): boolean {
+export function hadRightToTag(
+  { authority }: ReplicaState,
+  { cap, author, hlc, ref }: Pick<TagMove, 'cap' | 'author' | 'hlc' | 'ref'>,
+): boolean {
   const chain = authority.chainOf(cap);
   if (chain === null || !capAllowsTags(leafOf(chain).cap)) return false;
   const isValid = whyHolderMayNotUse(leafOf(chain), author, hlcMs(hlc)) === null;
@@ -197,8 +207,18 @@ function rivalsAmong(
 
 /** The move in a commit, whether it counts or not. Null for any other commit. */
 export function moveInCommit(replica: ReplicaState, ref: CommitRef): StoredMove | null {
+  return moveInOp(tagOpInCommit(replica, ref));
+}
+
+/** True for a commit that changes tags, and no file. */
+export function isTagCommit(replica: ReplicaState, ref: CommitRef): boolean {
+  const op = tagOpInCommit(replica, ref);
+  return (moveInOp(op) ?? keptFilesInOp(op)) !== null;
+}
+
+function tagOpInCommit(replica: ReplicaState, ref: CommitRef): Op | null {
   const { history, fold, tables, root } = replica;
   if (oldestOpRefOfNode(tables, root) === undefined) return null;
   const group = fold.groups.of(history.commit(ref)).find((each) => each?.ops[0]?.op === 'field');
-  return group?.ops.length === 1 ? moveInOp(group.ops[0]!) : null;
+  return group?.ops.length === 1 ? group.ops[0]! : null;
 }

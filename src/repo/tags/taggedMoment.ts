@@ -15,7 +15,8 @@ import { movedLogs } from '../history/movedLogs.js';
 import { strongIndexAt, type Moment } from '../past/past.js';
 import type { ReplicaState } from '../replicaState.js';
 import type { TaggedHead, TagState, VoidRange } from './format.js';
-import { moveInCommit } from './moves.js';
+import { replacementsIn } from './keptFiles.js';
+import { isTagCommit } from './moves.js';
 
 /** The moment must be one of today's verdicts. Throws `invalid` if this copy can't read all of it. */
 export function describeMoment(replica: ReplicaState, moment: Moment): Omit<TagState, 'id'> {
@@ -50,7 +51,15 @@ export function momentOfState(replica: ReplicaState, state: TagState, what: stri
     });
   }
   const verdicts = verdictsThatChanged(replica, frontier, state.voided);
-  return { frontier, time, strong: null, strongIndex: index, ...(verdicts && { verdicts }) };
+  const later = replacementsIn(replica, state, frontier);
+  return {
+    frontier,
+    time,
+    strong: null,
+    strongIndex: index,
+    ...(verdicts && { verdicts }),
+    ...(later.length > 0 && { later }),
+  };
 }
 
 function notAllHere(message: string): WnError {
@@ -130,7 +139,7 @@ function verdictsThatChanged(
     last: Math.min(range.last, frontier.get(range.log) ?? -1),
   }));
   const changesFiles = (ref: CommitRef): boolean =>
-    changesWorknodes(history.commit(ref)) && moveInCommit(replica, ref) === null;
+    changesWorknodes(history.commit(ref)) && !isTagCommit(replica, ref);
   const live = commitsOnlyIn(now, clipped).filter(changesFiles);
   const dead = commitsOnlyIn(clipped, now).filter(changesFiles);
   return live.length + dead.length > 0 ? { live, dead } : null;

@@ -16,7 +16,7 @@ import { capCitedAt } from '../index/citations.js';
 import type { LogRecord } from '../index/records.js';
 import type { Replica } from '../replica.js';
 import type { ReplicaState } from '../replicaState.js';
-import { moveInCommit } from '../tags/moves.js';
+import { isTagCommit } from '../tags/moves.js';
 
 /** One change, which is usually a single commit. */
 export interface RevokedChange {
@@ -37,7 +37,7 @@ export function revokedChanges(replica: ReplicaState): readonly RevokedChange[] 
   return changes
     .filter((change) =>
       commitsInRange(change).some(
-        (ref) => changesWorknodes(history.commit(ref)) && moveInCommit(replica, ref) === null,
+        (ref) => changesWorknodes(history.commit(ref)) && !isTagCommit(replica, ref),
       ),
     )
     .sort((a, b) => (a.hlc === b.hlc ? (a.id < b.id ? 1 : -1) : a.hlc < b.hlc ? 1 : -1));

@@ -28,7 +28,8 @@ import {
   type WorkCopyHooks,
 } from './hookPoints.js';
 import { FollowedTag } from '../follow/followedTag.js';
-import { writeTagged } from '../follow/writeTagged.js';
+import { awaitedKeptFiles } from '../follow/awaitKeptFiles.js';
+import { stayBehind, writeTagged } from '../follow/writeTagged.js';
 import {
   findEditsInTheWay,
   putAside,
@@ -116,6 +117,8 @@ export class WorkCopy {
     update();
   /** Counts the updates of the files, each of which may follow a new state. */
   updates = 0;
+  /** Set while the files stay as they are, because those that a purge keeps haven't arrived. */
+  awaitedKeptFiles: SkippedPath | null = null;
   private readonly states = new TreeStateCache(this);
   private parsed: { readonly text: string; readonly schema: Schema } | null = null;
   /** The error by which earlier lines of a batch failed to be stored; `syncGroup` throws it. */
@@ -206,7 +209,9 @@ export class WorkCopy {
     const { replica } = this;
     if (replica.purges.isEmpty && replica.strong.unreadOrders.length === 0) return false;
     await finishPurges(replica);
-    if (!replica.purges.isDue('files')) return false;
+    const isDue = replica.purges.isDue('files');
+    this.awaitedKeptFiles = isDue ? awaitedKeptFiles(replica, state, this.followed.name) : null;
+    if (!isDue || this.awaitedKeptFiles !== null) return false;
     const input = this.materialiseInput(state);
     await keepingPrivate(input, () => releasePurgedFiles(input, this.onPurge));
     return true;
@@ -247,6 +252,7 @@ export class WorkCopy {
   ): Promise<MaterialiseResult> {
     // Until its order is read, a purge looks like a delete, also of the files that it is to keep.
     if (this.replica.strong.unreadOrders.length > 0) return NOTHING_MATERIALISED;
+    if (this.awaitedKeptFiles !== null) return stayBehind(this.replica, [this.awaitedKeptFiles]);
     const input = this.materialiseInput(state, beforeOwn);
     this.updates += 1;
     await applyOmissions(this.replica);

@@ -19,7 +19,7 @@ import {
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { findTag } from '../../repo/tags/api.js';
+import { findTag, keepingOrders } from '../../repo/tags/api.js';
 import { openTag } from '../text/taggedFiles.js';
 
 export interface TaggedFiles {
@@ -47,7 +47,10 @@ export class FollowedTag {
   /** Changes whenever the tagged files may have. Cheap. Null while there is no such tag. */
   get key(): string | null {
     const tag = findTag(this.replica, this.name ?? '');
-    return tag && `${tag.state.id} ${tag.hlc} ${this.replica.purges.all.length}`;
+    if (tag === null) return null;
+    const kept = [...keepingOrders(this.replica, tag.state.purges).values()];
+    const counting = kept.flatMap((record) => (record?.counts === true ? record.order : []));
+    return [tag.state.id, tag.hlc, this.replica.purges.all.length, ...counting].join(' ');
   }
 
   /** Returns the reason if the tag can't be shown. All commits made here must be flushed first. */

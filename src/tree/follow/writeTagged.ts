@@ -23,22 +23,18 @@ export async function writeTagged(
   onAside: AsideListener,
 ): Promise<MaterialiseResult> {
   const { storage } = present.replica.ports;
-  const stayBehind = async (unwritten: readonly SkippedPath[]): Promise<MaterialiseResult> => {
-    await saveUnwrittenRecord(storage, unwritten, []);
-    return { ...NOTHING_MATERIALISED, unwritten };
-  };
   await markFollowing(storage, true);
   const opened = followed.open();
   if (opened instanceof WnError) {
     const why = messageAndHint(opened);
-    return stayBehind([{ path: '.', why }]);
+    return stayBehind(present.replica, [{ path: '.', why }]);
   }
   const replica = replicaShowing(present.replica, opened.state);
   const input = { ...present, replica, isExact: true };
   for (const node of replica.dirtyNodes()) replica.markOutdated(node);
   const lacking = wantMissingContents(input);
   await replica.flush(null);
-  if (lacking.length > 0) return stayBehind(lacking);
+  if (lacking.length > 0) return stayBehind(replica, lacking);
   const found = findEditsInTheWay(input);
   const paths = [...Array.from(found.edited, ({ path }) => path), ...found.foreign].sort();
   if (paths.length > 0 && !putsEditsAside(replica)) {
@@ -46,10 +42,19 @@ export async function writeTagged(
       path,
       why: `it was changed here, so all files stay behind the tag ${followed.name}; ${dropHint(replica, path)}; ${PUT_ASIDE_HINT}`,
     }));
-    return stayBehind(unwritten);
+    return stayBehind(replica, unwritten);
   }
   await putAside(input, found, onAside);
   return materialise(input);
+}
+
+/** Writes no file, and remembers the reasons. */
+export async function stayBehind(
+  { ports }: WritePlanInput['replica'],
+  unwritten: readonly SkippedPath[],
+): Promise<MaterialiseResult> {
+  await saveUnwrittenRecord(ports.storage, unwritten, []);
+  return { ...NOTHING_MATERIALISED, unwritten };
 }
 
 /** A copy may have left old versions of large files at its remotes. The next exchange asks for them. */

@@ -18,7 +18,7 @@ import {
   type CommitRefWithRecord,
 } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { moveInCommit } from '../../repo/tags/api.js';
+import { isTagCommit, moveInCommit } from '../../repo/tags/api.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
 import { keepingFiles } from './keepFiles.js';
 import type { Op } from '../../core/model/op.js';
@@ -176,6 +176,11 @@ function checkedTarget(replica: Replica, ref: CommitRef): CommitRef {
       hint: `nothing was changed; to see the places to which you can move it back: wn tag --show ${name}`,
     });
   }
+  if (isTagCommit(replica, ref)) {
+    throw new WnError('invalid', 'that commit is part of a purge, which can’t be undone', {
+      hint: 'nothing was changed',
+    });
+  }
   if (replica.history.record(ref)?.state === 'live') return ref;
   throw new WnError('invalid', 'that commit is void, so there is nothing to undo', {
     hint: 'nothing was changed',
@@ -199,7 +204,7 @@ function* ownCommits(replica: Replica): Iterable<OwnCommit> {
       !changesWorknodes(history.commit(commit))
     )
       continue;
-    if (moveInCommit(replica, commit) !== null) continue;
+    if (isTagCommit(replica, commit)) continue;
     if (isDeduplication(replica, commit) || isKeepingCommit(replica, commit)) continue;
     const isVoid = undone.some((range) => isInRun(range, commit));
     if (!isVoid) undone.push(...commitsUndoneBy(replica, commit));

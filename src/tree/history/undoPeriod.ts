@@ -13,7 +13,7 @@ import {
 } from '../../repo/history/api.js';
 import { strongIndexAt, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { moveInCommit } from '../../repo/tags/api.js';
+import { isTagCommit, moveInCommit } from '../../repo/tags/api.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
 import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 import { inverseOf, NotUndoneParts, type NotUndonePart } from './inverse.js';
@@ -104,7 +104,10 @@ function commitsIn(
     );
     const tag = moveInCommit(replica, last)?.name;
     if (tag !== undefined) tags.add(tag);
-    else if (parts.some((ref) => changesWorknodes(history.commit(ref))))
+    else if (
+      !isTagCommit(replica, last) &&
+      parts.some((ref) => changesWorknodes(history.commit(ref)))
+    )
       commits.push(...parts.toReversed());
   }
   const whyNot = (tag: string): string =>
