@@ -29,6 +29,8 @@ import {
 } from '../../tree/commit/workCopy.js';
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
 import { LostRaceError } from '../../tree/commit/lostRace.js';
+import { loweredNumbers } from '../../tree/history/decidedNumbers.js';
+import { notice } from '../workspace/context.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { commitAfterDecision, recordStrongCommitMessage } from './strongMessage.js';
@@ -93,11 +95,17 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
           lastSeq = newestOwnSeq(replica);
           if (draft.size > 0) endDeciding = await beginDeciding(replica.ports.storage);
         });
-        return { refused, ...this.guard(draft, saves) };
+        return {
+          refused,
+          ...this.guard(draft, saves),
+          lowered: loweredNumbers(replica, draft.writes),
+        };
       });
       const outcome = await this.send(options.message, draft, plan).catch((error: unknown) => {
         throw withChoices(replica, error, plan, saves);
       });
+      // Also with `--quiet`, because a script goes on after exit code 0.
+      for (const text of plan.lowered) await notice({ ...this.group.context, quiet: false }, text);
       if (readSaveRecord(replica) !== null)
         await this.group.write(() =>
           own.transact(() => closeSaves(replica, options.under, lastSeq, saves.passedOver)),

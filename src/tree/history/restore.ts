@@ -48,6 +48,7 @@ import {
   parentPath,
   type SkippedPath,
 } from '../paths/names.js';
+import { whyCounterStays } from './decidedNumbers.js';
 import { findLaterFiles, removeLaterFiles, undeletedLaterFiles } from './laterFiles.js';
 import {
   isRestoredPrivately,
@@ -110,6 +111,10 @@ export async function restoreAt(
       path: at,
       why: 'it is ignored, so this device keeps its own version',
     });
+  }
+  for (const entry of all) {
+    const why = entry.path === path ? null : whyCounterStays(replica, past, entry);
+    if (why !== null) spared.set(entry, { path: entry.path, why });
   }
   const wanted = all.filter((entry) => !spared.has(entry));
   // The strong log can't revive worknodes, so an ordinary commit does that first.
