@@ -75,7 +75,11 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'WN_ONLY_WRITER',
     'With 1, wn writes on network drives, as with the setting disk.onlyWriter. No other machine may run wn there.',
   ],
-  ['WN_PASSPHRASE_FILE', 'File with the passphrase of a key.'],
+  [
+    'WN_PASSPHRASE_COMMAND',
+    'Shell command that prints the passphrase of the device’s key, instead of the setting key.passphraseCommand.',
+  ],
+  ['WN_PASSPHRASE_FILE', 'File with that passphrase.'],
   [
     'WN_EDITOR, EDITOR',
     'Editor for the message of wn commit. GIT_EDITOR and VISUAL also count. Default: vi.',

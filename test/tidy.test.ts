@@ -86,6 +86,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'node/net/mdns.ts': ['bonjour-service'],
   'node/relay/webSocket.ts': ['ws'],
   'node/storage/git/gitObjects.ts': ['isomorphic-git'],
+  'node/opensshKey.ts': ['bcrypt-pbkdf', 'ssh2'],
   'node/readGit.ts': ['isomorphic-git'],
   'node/': ['fs-native-extensions', 'ssh2'],
   'board/eventStreams.ts': ['ws'],

@@ -38,7 +38,11 @@ import type { Interfaces } from '@oclif/core';
 
 import { EXIT } from '../core/errors.js';
 import { withSkippedJobs } from '../jobs/client/skippedJobs.js';
-import { openCurrentRepository, type Repository } from '../app/workspace/repository.js';
+import {
+  openCurrentRepository,
+  unlockKeyAtTerminal,
+  type Repository,
+} from '../app/workspace/repository.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { withGlobalFlags, type CommandContext } from './context.js';
 import { toWnError } from '../app/workspace/failure.js';
@@ -108,6 +112,12 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** True if `-C` may name a folder that is gone, because the command deals with that itself. */
   static readonly allowsMissingFolder: boolean = false;
 
+  /**
+   * Whether a terminal asks for the passphrase of the key before the command starts. By default it
+   * does for endless commands and those with `--timeout`. Others ask when they first sign.
+   */
+  static readonly unlocksKeyFirst: boolean | undefined = undefined;
+
   protected args!: Interfaces.InferredArgs<Class['args']>;
   protected flags!: Interfaces.InferredFlags<Class['flags'] & typeof globalFlags>;
   protected trailing: readonly string[] = [];
@@ -156,6 +166,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     try {
       const parsed = this.#parse();
       this.#take(parsed instanceof Promise ? await parsed : parsed);
+      if (this.context.interactive && this.#unlocksKeyFirst())
+        await unlockKeyAtTerminal(this.context);
       const returned = await this.execute();
       ending = returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
       const warning = cutPageWarning(ending.result);
@@ -171,6 +183,13 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     const isSilent = quiet && ending.exit === EXIT.done;
     if (!stdout.isTty || json || isSilent || inBatch || ending.result === undefined) return ending;
     return { ...ending, result: await withTerminalDetails(this.context, ending.result) };
+  }
+
+  #unlocksKeyFirst(): boolean {
+    const { unlocksKeyFirst, endless } = this.constructor as unknown as CommandClass;
+    const flags: Readonly<Record<string, unknown>> = this.flags;
+    const isEndless = typeof endless === 'string' ? flags[endless] === true : endless;
+    return unlocksKeyFirst ?? (isEndless || 'timeout' in flags);
   }
 
   #withValueChecked(ending: CommandEnding<Result>, keyPath: string): CommandEnding<Result> {

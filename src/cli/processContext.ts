@@ -52,6 +52,7 @@ export async function processContext(
     style: coloured ? await colourStyle() : PLAIN_STYLE,
     interactive: isInteractive(argv, env),
     prompter: { secret: askSecret, confirm },
+    unlockedKeys: new Map(),
     ...realWorld,
     interruption,
     earlyLogin,

@@ -53,10 +53,11 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly purpose = 'care';
   static override readonly description =
     'Without KEY, wn lists all settings. They belong to this copy, and wn never sends them to ' +
-    'others. Only core.sshCommand, hooks.check and hooks.arrived can run a program.\n\n' +
+    'others. Only core.sshCommand, key.passphraseCommand and the hooks can run a program.\n\n' +
     'receive.tag, receive.localEdits and publish.link take effect at once. If the files can’t be ' +
     'written or published yet, wn keeps the setting and exits with 3.\n\n' +
-    'discovery.internet, discovery.relay, disk.onlyWriter and up.bytesPerSecondMax belong to the ' +
+    'discovery.internet, discovery.relay, disk.onlyWriter, key.passphraseCommand and ' +
+    'up.bytesPerSecondMax belong to the ' +
     'device instead, and you can set them outside a workspace. disk.onlyWriter holds only on the ' +
     'machine where you set it, even if others share your home folder.';
   static override readonly args = {

@@ -143,6 +143,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     ...strongCommitFlags,
     ...pageFlags,
   };
+  static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
     'wn conflicts',
     'wn conflicts tasks/7.md --resolve theirs --field status',

@@ -50,6 +50,7 @@ export default class Relay extends ServerCommand<typeof Relay> {
     }),
   };
   static override readonly graceMs = RELAY_DRAIN_MS + SETTLING_MS;
+  static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
     'wn relay --listen :5100',
     'wn relay --listen :5100 --dht --public-host relay.example.org',

@@ -97,6 +97,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     timeout: timeoutFlag,
     ...ticketFlags,
   };
+  static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
     'wn show tasks/7.md',
     'wn show backup.md --at "2h ago"',

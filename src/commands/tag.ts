@@ -64,6 +64,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       description: 'Let the consensus group decide. With --list or --show, ask the group first.',
     }),
   };
+  static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
     'wn tag v1.2 -m "tested on staging"',
     'wn tag --force live v1.2',

@@ -29,6 +29,13 @@ export function readDeviceSettings(env: Environment): Readonly<Record<string, un
   return own === undefined ? stored : { ...stored, [PER_MACHINE]: own };
 }
 
+/** The command that prints the passphrase of the device's key. Empty if there is none, or a file has it. */
+export function passphraseCommandOf(env: Environment): string {
+  const { WN_PASSPHRASE_COMMAND: variable, WN_PASSPHRASE_FILE: file } = env;
+  const line = variable ?? (file ? '' : readStored(env)['key.passphraseCommand']);
+  return typeof line === 'string' ? line : '';
+}
+
 /** Lets this process write on the network drives that `disk.onlyWriter` or `WN_ONLY_WRITER` allow. */
 export function applyOnlyWriterSetting(env: Environment): void {
   declareOnlyWriter(() => {

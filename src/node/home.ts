@@ -7,15 +7,23 @@ import { hostname } from 'node:os';
 import { dirname, join, isAbsolute, resolve } from 'node:path';
 import { equalBytes, utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';
-import { hasCode, tryOr, WnError } from '../core/errors.js';
+import { assert, hasCode, tryOr, WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
-import { createFileIfAbsent, ensureFolderDurably } from './disk/durable.js';
+import {
+  createFileIfAbsent,
+  ensureFolderDurably,
+  replaceFileAtomically,
+  TEMP_PREFIX,
+} from './disk/durable.js';
 import { errnoOf, toFileError, withFileErrors } from './disk/faults.js';
 import {
+  encryptionWith,
   formatOpenSshKey,
+  isEncryptedOpenSshKey,
   parseOpenSshKey,
   keyPairFromSeed,
   type DeviceKeyPair,
+  type KeyUnlocker,
 } from './opensshKey.js';
 import type { Environment, Rng } from '../core/ports.js';
 import { nodeRng } from './rng.js';
@@ -95,15 +103,23 @@ export function hasDeviceKey(home: string): boolean {
   return tryOr(false, () => fs.accessSync(join(home, KEY_FILE), fs.constants.R_OK)) !== false;
 }
 
+/** False if there is no key, or none that can be read. */
+export function isDeviceKeyProtected(home: string): boolean {
+  return tryOr(false, () => isEncryptedOpenSshKey(readHomeFile(join(home, KEY_FILE)) ?? ''));
+}
+
+const WITHOUT_PASSPHRASE: KeyUnlocker = () =>
+  Promise.reject(new WnError('denied', 'the device key is encrypted and there is no passphrase'));
+
 interface DeviceKeyOptions {
-  readonly passphraseFile?: string;
+  readonly unlock?: KeyUnlocker;
   readonly name?: string;
   readonly rng?: Rng;
 }
 
 /**
  * Returns the device's key and name, and makes them at first use. Two processes that race there end
- * up with one key. `name` is for a new device. `passphraseFile` is read only for an encrypted key.
+ * up with one key. `name` is for a new device. `unlock` is called only for an encrypted key.
  * Throws `unsafe_mode` if others could read the key, `denied` if it can't be decrypted, `invalid`
  * for files that aren't ours.
  */
@@ -133,13 +149,12 @@ export async function loadOrCreateDeviceKey(
 export async function importDeviceKey(
   home: string,
   file: string,
-  { passphraseFile }: Pick<DeviceKeyOptions, 'passphraseFile'>,
+  unlock: KeyUnlocker,
 ): Promise<void> {
   const hint = 'nothing was changed; name the private key, such as ~/.ssh/id_ed25519';
-  const text = readSmall(file)?.trim();
+  const text = readHomeFile(file)?.trim();
   if (text === undefined) throw new WnError('not_found', `no such file: ${file}`, { hint });
-  const passphrase = (): string | null => readPassphrase(passphraseFile);
-  const key = await parseOpenSshKey(text, passphrase).catch((cause: unknown) => {
+  const key = await parseOpenSshKey(text, unlock).catch((cause: unknown) => {
     if (!hasCode(cause, 'invalid')) throw cause;
     throw new WnError('invalid', `${file} is no private Ed25519 key of OpenSSH`, { hint, cause });
   });
@@ -147,17 +162,54 @@ export async function importDeviceKey(
   withFileErrors(home, () => ensureFolderDurably(home));
   refuseDiskWithoutPermissions(target);
   if (await createFileIfAbsent(target, utf8(`${text}\n`))) return;
-  const present = await parseOpenSshKey(readSecret(target) ?? '', passphrase);
+  const present = await parseOpenSshKey(readSecret(target) ?? '', unlock);
   if (equalBytes(present.publicKey, key.publicKey)) return;
   throw new WnError('exists', 'this device has another key already', {
     hint: `nothing was changed; its copies need that key, so set WN_HOME to a new folder; if it has no copy yet, remove ${target}`,
   });
 }
 
+/**
+ * Writes the device's key with this passphrase, or with null unencrypted. One rename replaces the
+ * file, so after a kill either the old or the new passphrase opens the key.
+ */
+export async function setDevicePassphrase(
+  home: string,
+  key: NamedDeviceKey,
+  passphrase: string | null,
+  rng: Rng,
+): Promise<void> {
+  const check = Buffer.from(rng.bytes(4)).readUInt32BE();
+  const encryption = passphrase === null ? undefined : await encryptionWith(passphrase, rng);
+  const text = formatOpenSshKey(key, key.name, check, encryption);
+  const { seed } = await parseOpenSshKey(text, async (locked) => {
+    const opened = await locked.open(passphrase ?? '');
+    assert(opened !== null, 'the new passphrase must open the new key file');
+    return opened;
+  });
+  assert(equalBytes(seed, key.seed), 'the new key file must hold the same key');
+  try {
+    // Replacing a link would leave the old file behind.
+    const file = fs.realpathSync(join(home, KEY_FILE));
+    removeLeftOverKeys(dirname(file));
+    await replaceFileAtomically(file, utf8(text));
+  } catch (error) {
+    throw toFileError(error, join(home, KEY_FILE));
+  }
+}
+
+/** A killed process may have left the key in a temporary file, with another passphrase or none. */
+function removeLeftOverKeys(folder: string): void {
+  for (const name of fs.readdirSync(folder).filter((one) => one.startsWith(TEMP_PREFIX))) {
+    const text = tryOr(null, () => readHomeFile(join(folder, name)));
+    if (text?.includes('OPENSSH PRIVATE KEY')) fs.rmSync(join(folder, name), { force: true });
+  }
+}
+
 async function loadOrCreateKey(
   file: string,
   name: string,
-  { passphraseFile, rng = nodeRng }: DeviceKeyOptions,
+  { unlock = WITHOUT_PASSPHRASE, rng = nodeRng }: DeviceKeyOptions,
 ): Promise<DeviceKeyPair> {
   let text = readSecret(file);
   if (text === null) {
@@ -167,26 +219,16 @@ async function loadOrCreateKey(
     if (await createFileIfAbsent(file, utf8(formatOpenSshKey(secret, name, check)))) return secret;
     text = readSecret(file) ?? '';
   }
-  return parseOpenSshKey(text, () => readPassphrase(passphraseFile));
+  return parseOpenSshKey(text, unlock);
 }
 
 /** Reads a file that only its owner may read; null if there is none. */
 function readSecret(file: string): string | null {
-  return readSmall(file, (stat) => checkPrivateMode(file, stat));
-}
-
-/** Only the first line counts, since editors add a line feed that nobody typed. */
-function readPassphrase(file: string | undefined): string | null {
-  if (file === undefined) return null;
-  const text = readSmall(file);
-  if (text !== null) return text.split(/\r?\n/, 1)[0] ?? '';
-  throw new WnError('not_found', `there is no passphrase file '${file}'`, {
-    hint: 'correct WN_PASSPHRASE_FILE or unset it',
-  });
+  return readHomeFile(file, (stat) => checkPrivateMode(file, stat));
 }
 
 async function loadOrCreateName(file: string, wanted: string): Promise<string> {
-  const text = readSmall(file);
+  const text = readHomeFile(file);
   if (text !== null) return parseName(text, file);
   const name = cleanDeviceName(wanted);
   try {
@@ -197,7 +239,7 @@ async function loadOrCreateName(file: string, wanted: string): Promise<string> {
       return name;
     throw error;
   }
-  return parseName(readSmall(file) ?? '', file);
+  return parseName(readHomeFile(file) ?? '', file);
 }
 
 function parseName(text: string, file: string): string {
@@ -216,7 +258,7 @@ export function cleanDeviceName(name: string): string {
 }
 
 /** Reads a bounded text file if `check` accepts its stat; null if there is none. */
-function readSmall(file: string, check?: (stat: fs.Stats) => void): string | null {
+export function readHomeFile(file: string, check?: (stat: fs.Stats) => void): string | null {
   let fd: number;
   try {
     fd = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);

@@ -1,13 +1,13 @@
 /**
  * Ed25519 private keys in OpenSSH's own format (openssh-portable, PROTOCOL.key), so that
- * `ssh-keygen` can show, convert or encrypt a device's key. Writes and reads unencrypted
- * ones; an encrypted one is left to `ssh2`, which has the key derivation and takes long
- * to load.
+ * `ssh-keygen` can show, convert or encrypt a device's key. Decryption is left to `ssh2`, which
+ * knows all of OpenSSH's ciphers and takes long to load.
  */
-import { createPrivateKey } from 'node:crypto';
-import { concat, equalBytes, fromHex, utf8 } from '../core/bytes.js';
+import { createCipheriv, createPrivateKey } from 'node:crypto';
+import { concat, equalBytes, fromHex, toHex, utf8 } from '../core/bytes.js';
 import { signerFromSeed } from '../core/model/crypto.js';
-import { WnError } from '../core/errors.js';
+import { assert, WnError } from '../core/errors.js';
+import type { Rng } from '../core/ports.js';
 import { encodeSshString, SshFieldReader, encodeSshUint32 } from './sshFields.js';
 
 export interface DeviceKeyPair {
@@ -16,13 +16,36 @@ export interface DeviceKeyPair {
   readonly publicKey: Uint8Array;
 }
 
+export interface LockedKey {
+  /** In hex. It identifies the key whatever its passphrase is. */
+  readonly publicPart: string;
+  /** Null for a wrong passphrase. */
+  open(passphrase: string): Promise<DeviceKeyPair | null>;
+}
+
+/** Finds the passphrase of an encrypted key. Throws `denied` if there is none that fits. */
+export type KeyUnlocker = (locked: LockedKey) => Promise<DeviceKeyPair>;
+
+interface KeyEncryption {
+  /** The cipher, the key derivation and its options. */
+  readonly header: readonly (Uint8Array | string)[];
+  readonly blockBytes: number;
+  encrypt(plain: Uint8Array): Uint8Array;
+}
+
 const BEGIN = '-----BEGIN OPENSSH PRIVATE KEY-----';
 const END = '-----END OPENSSH PRIVATE KEY-----';
 const MAGIC = utf8('openssh-key-v1\0');
 const KEY_TYPE = utf8('ssh-ed25519');
 const NONE = utf8('none');
 const LINE_CHARS = 70;
-const BLOCK_BYTES = 8;
+const UNENCRYPTED: KeyEncryption = {
+  header: [NONE, NONE, ''],
+  blockBytes: 8,
+  encrypt: (plain) => plain,
+};
+/** The default of `ssh-keygen` up to OpenSSH 9.3. Each command that signs pays for the rounds once. */
+const BCRYPT_ROUNDS = 16;
 
 export function keyPairFromSeed(seed: Uint8Array): DeviceKeyPair {
   const publicKey = fromHex(signerFromSeed(seed).publicKey);
@@ -30,7 +53,13 @@ export function keyPairFromSeed(seed: Uint8Array): DeviceKeyPair {
 }
 
 /** The key file's text. `check` is any number of 32 bits. */
-export function formatOpenSshKey(secret: DeviceKeyPair, comment: string, check: number): string {
+export function formatOpenSshKey(
+  secret: DeviceKeyPair,
+  comment: string,
+  check: number,
+  encryption = UNENCRYPTED,
+): string {
+  const { header, blockBytes } = encryption;
   const publicPart = concat([encodeSshString(KEY_TYPE), encodeSshString(secret.publicKey)]);
   const body = concat([
     encodeSshUint32(check),
@@ -39,15 +68,14 @@ export function formatOpenSshKey(secret: DeviceKeyPair, comment: string, check: 
     encodeSshString(concat([secret.seed, secret.publicKey])),
     encodeSshString(utf8(comment)),
   ]);
-  const missing = (BLOCK_BYTES - (body.byteLength % BLOCK_BYTES)) % BLOCK_BYTES;
+  const missing = (blockBytes - (body.byteLength % blockBytes)) % blockBytes;
   const padding = Uint8Array.from({ length: missing }, (_, index) => index + 1);
   const whole = concat([
     MAGIC,
-    // The cipher, the key derivation and its options.
-    ...[NONE, NONE, ''].map(encodeSshString),
+    ...header.map(encodeSshString),
     encodeSshUint32(1),
     encodeSshString(publicPart),
-    encodeSshString(concat([body, padding])),
+    encodeSshString(encryption.encrypt(concat([body, padding]))),
   ]);
   const lines = Buffer.from(whole)
     .toString('base64')
@@ -55,25 +83,58 @@ export function formatOpenSshKey(secret: DeviceKeyPair, comment: string, check: 
   return [BEGIN, ...(lines ?? []), END, ''].join('\n');
 }
 
-/**
- * The key in a file's text. Throws `invalid` for anything but one Ed25519 key, `denied`
- * for an encrypted key without its passphrase or with a wrong one.
- */
-export async function parseOpenSshKey(
-  text: string,
-  passphrase: () => string | null,
-): Promise<DeviceKeyPair> {
+/** Encrypts one key as `ssh-keygen` does. */
+export async function encryptionWith(passphrase: string, rng: Rng): Promise<KeyEncryption> {
+  const { default: bcrypt } = await import('bcrypt-pbkdf');
+  const [typed, salt, derived] = [utf8(passphrase), rng.bytes(16), new Uint8Array(32 + 16)];
+  const status = bcrypt.pbkdf(
+    typed,
+    typed.length,
+    salt,
+    salt.length,
+    derived,
+    derived.length,
+    BCRYPT_ROUNDS,
+  );
+  assert(status === 0, 'a passphrase must not be empty');
+  const cipher = createCipheriv('aes-256-ctr', derived.subarray(0, 32), derived.subarray(32));
+  return {
+    header: [
+      'aes256-ctr',
+      'bcrypt',
+      concat([encodeSshString(salt), encodeSshUint32(BCRYPT_ROUNDS)]),
+    ],
+    blockBytes: 16,
+    encrypt: (plain) => concat([cipher.update(plain), cipher.final()]),
+  };
+}
+
+/** The key in a file's text. Throws `invalid` for anything but one Ed25519 key. */
+export async function parseOpenSshKey(text: string, unlock: KeyUnlocker): Promise<DeviceKeyPair> {
+  const { isEncrypted, publicPart, secretPart } = partsOf(text);
+  if (!isEncrypted) return parseSecret(new SshFieldReader(Buffer.from(secretPart), notAKey));
+  return unlock({ publicPart: toHex(publicPart), open: (passphrase) => decrypt(text, passphrase) });
+}
+
+/** Throws `invalid`. */
+export function isEncryptedOpenSshKey(text: string): boolean {
+  return partsOf(text).isEncrypted;
+}
+
+function partsOf(text: string): {
+  isEncrypted: boolean;
+  publicPart: Uint8Array;
+  secretPart: Uint8Array;
+} {
   const body = new RegExp(`^${BEGIN}\\s+([A-Za-z0-9+/=\\s]+)${END}\\s*$`).exec(text)?.[1];
   if (body === undefined) throw notAKey();
   const reader = new SshFieldReader(Buffer.from(body, 'base64'), notAKey);
   if (!equalBytes(reader.take(MAGIC.byteLength), MAGIC)) throw notAKey();
-  const cipher = reader.bytes();
+  const isEncrypted = !equalBytes(reader.bytes(), NONE);
   reader.bytes(); // name of the key derivation
   reader.bytes(); // its options
-  if (!equalBytes(cipher, NONE)) return decrypt(text, passphrase());
   if (reader.number() !== 1) throw notAKey();
-  reader.bytes(); // the public part, which the private one repeats
-  return parseSecret(new SshFieldReader(reader.bytes(), notAKey));
+  return { isEncrypted, publicPart: reader.bytes(), secretPart: reader.bytes() };
 }
 
 function parseSecret(reader: SshFieldReader): DeviceKeyPair {
@@ -85,20 +146,10 @@ function parseSecret(reader: SshFieldReader): DeviceKeyPair {
   return secret;
 }
 
-async function decrypt(text: string, passphrase: string | null): Promise<DeviceKeyPair> {
-  if (passphrase === null) {
-    throw new WnError('denied', 'the device key is encrypted and there is no passphrase', {
-      hint: 'put the passphrase in a file and name the file in WN_PASSPHRASE_FILE',
-    });
-  }
+async function decrypt(text: string, passphrase: string): Promise<DeviceKeyPair | null> {
   const { default: ssh2 } = await import('ssh2');
   const parsed = ssh2.utils.parseKey(text, passphrase);
-  if (parsed instanceof Error) {
-    throw new WnError('denied', 'the device key could not be decrypted: wrong passphrase?', {
-      hint: 'correct the file that WN_PASSPHRASE_FILE names',
-      cause: parsed,
-    });
-  }
+  if (parsed instanceof Error) return null;
   const [key] = [parsed].flat(); // several keys in one file come as an array, whatever its types say
   if (key?.type !== 'ssh-ed25519') throw notAKey();
   const jwk = createPrivateKey(key.getPrivatePEM()).export({ format: 'jwk' });

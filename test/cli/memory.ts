@@ -47,6 +47,7 @@ export function memoryContext(overrides: Partial<MemoryContext> = {}): MemoryCon
     style: PLAIN_STYLE,
     interactive: false,
     prompter: { secret: nobody, confirm: nobody },
+    unlockedKeys: new Map(),
     clock: { wallMs: () => 0, monotonicMs: () => 0, after: () => () => undefined },
     interruption: new ProcessInterruption(),
     shared: { session: undefined },

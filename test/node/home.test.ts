@@ -200,15 +200,13 @@ describe('home of a device', () => {
         keyFile,
       ]);
       await rejects(loadOrCreateDeviceKey(home), 'denied', 'no passphrase');
-      const passphraseFile = `${folder}/passphrase`;
-      await rejects(loadOrCreateDeviceKey(home, { passphraseFile }), 'not_found', 'no file');
-      fs.writeFileSync(passphraseFile, 'wrong\n');
-      await rejects(loadOrCreateDeviceKey(home, { passphraseFile }), 'denied', 'wrong');
-      fs.writeFileSync(passphraseFile, 'päss phrase\n');
-      assert.deepEqual(
-        (await loadOrCreateDeviceKey(home, { passphraseFile })).publicKey,
-        publicKey,
-      );
+      const key = await loadOrCreateDeviceKey(home, {
+        unlock: async (locked) => {
+          assert.equal(await locked.open('wrong'), null);
+          return (await locked.open('päss phrase'))!;
+        },
+      });
+      assert.deepEqual(key.publicKey, publicKey);
     });
   });
 });

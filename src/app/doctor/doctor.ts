@@ -19,6 +19,7 @@ import { checkControl } from './controlCheck.js';
 import { checkDamage, checkDisk, checkService } from './machineChecks.js';
 import { fromList, ok, problem, type Finding } from './finding.js';
 import { checkFormat } from './formatCheck.js';
+import { checkKey } from './keyCheck.js';
 import { checkOlderMerges } from './olderMergesCheck.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
 import { checkQuorum } from './quorumCheck.js';
@@ -54,6 +55,7 @@ export async function runChecks(
     ],
     rights: () => checkRights(here),
     control: () => checkControl(here),
+    key: () => checkKey(context, here),
     schedule: () => checkSchedule(context, here, probes, timeoutMs),
     service: () => checkService(here),
     disk: () => [...checkDisk(here, probes), ...checkDamage(here, probes)],

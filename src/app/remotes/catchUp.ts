@@ -6,7 +6,7 @@
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
+import { unlockKeyAtTerminal, type Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { exchangeWithRemotes, type ExchangeOptions } from './exchangeAll.js';
@@ -79,6 +79,7 @@ async function exchangeWithAll(
     !more.shared &&
     (await searchesLanItself(repository.replica));
   if (remotes.length === 0 && !isLanOnly) return [];
+  await unlockKeyAtTerminal(context);
   const { signal } = context.interruption;
   const ending = new AbortController();
   const end = (): void => ending.abort();

@@ -26,6 +26,7 @@ import {
   type ScheduledLaunch,
   type ScheduleObstacle,
 } from './plan.js';
+import { checkKeyOpensInBackground } from './protectedKey.js';
 import { SYSTEMD_SCHEDULER } from './systemd.js';
 import {
   expiringVariables,
@@ -75,6 +76,7 @@ export async function scheduleSync(
 ): Promise<ScheduleListResult> {
   const { env } = context;
   const location = findScheduledRepository(context);
+  await checkKeyOpensInBackground(context, location);
   const chosen = using ?? schedulerHere(context);
   const plan = buildSchedulePlan(context, location, options);
   const note = await storeVariablesFor(env, plan.id, () =>

@@ -30,7 +30,7 @@ const PROGRAMS = anyOf('GIT_SSH|GIT_ASKPASS|SSH_ASKPASS');
 const OTHERS = anyOf(
   'HOME|XDG_(CONFIG_HOME|DATA_HOME|RUNTIME_DIR)|DBUS_SESSION_BUS_ADDRESS',
   '(HTTPS?|ALL|NO)_PROXY|(https?|all|no)_proxy',
-  'WN_DHT|WN_ONLY_WRITER|WN_SSH_COMMAND|SSH_AUTH_SOCK|SSH_ASKPASS_REQUIRE|KRB5CCNAME',
+  'WN_DHT|WN_ONLY_WRITER|WN_(SSH|PASSPHRASE)_COMMAND|SSH_AUTH_SOCK|SSH_ASKPASS_REQUIRE|KRB5CCNAME',
   'AWS_\\w+',
   'GIT_(SSH|SSL|HTTP|CONFIG)_\\w+|GIT_ALLOW_PROTOCOL',
   // What Git's usual credential helpers read.
@@ -50,7 +50,7 @@ export function withoutLoginVariables(env: Env): Env {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !isForLogins(name)));
 }
 
-function loginVariables(env: Env): Variables {
+export function loginVariables(env: Env): Variables {
   const expiring = expiringVariables(env);
   const kept = Object.entries(env).flatMap(([name, value]) => {
     if (value === undefined || expiring.includes(name) || !isForLogins(name)) return [];

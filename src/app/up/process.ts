@@ -175,7 +175,7 @@ class UpProcess {
   private async readRegistry(): Promise<void> {
     const listed = await this.registry.list().catch(rethrowIfBug);
     const registered = listed instanceof WnError ? null : listed;
-    if (this.options.isService) await this.keepListening();
+    if (this.options.isService) await this.keepListening(registered ?? []);
     for (const [id, slot] of this.slots) {
       if (registered?.some((each) => each.id === id) !== false) continue;
       await this.close(slot);
@@ -195,7 +195,7 @@ class UpProcess {
   }
 
   /** Follows the stored address, which a machine may only get some time after it has booted. */
-  private async keepListening(): Promise<void> {
+  private async keepListening(registered: readonly Registration[]): Promise<void> {
     const address = await this.registry.listenAddress().catch(() => this.listenAddress);
     if (address !== this.listenAddress) {
       await Promise.all([...this.slots.values()].map((slot) => this.close(slot)));
@@ -203,7 +203,12 @@ class UpProcess {
       [this.listenAddress, this.listening, this.listenError] = [address, null, null];
     }
     if (address === null || this.listening !== null) return;
-    const error = (await this.listen(address).catch(rethrowIfBug)) ?? null;
+    // The passphrase of the key may come from the variables that `wn up` has stored.
+    const contexts = registered.map(({ root }) => withLoginVariables(this.context, root));
+    const own = contexts.find(
+      ({ env }) => env['WN_PASSPHRASE_COMMAND'] || env['WN_PASSPHRASE_FILE'],
+    );
+    const error = (await this.listen(address, own ?? contexts[0]).catch(rethrowIfBug)) ?? null;
     if (error !== null && this.listenError === null) this.log(error.message);
     this.listenError = error;
   }
@@ -269,8 +274,8 @@ class UpProcess {
   }
 
   /** Answers at one address for all workspaces. The caller's greeting names the one it wants. */
-  private async listen(address: string): Promise<void> {
-    const { context, log } = this;
+  private async listen(address: string, context = this.context): Promise<void> {
+    const { log } = this;
     const { seed, publicKey } = await deviceKey(context, this.options.here);
     const device = toHex(publicKey);
     const listener = await context.network.listen({

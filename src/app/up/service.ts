@@ -134,7 +134,7 @@ function withoutAws(env: Env): Env {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('AWS_')));
 }
 
-function loginFile(env: Env, root: string): string {
+export function loginVariablesFile(env: Env, root: string): string {
   return variablesFile(env, `up-${shortHash(root)}`);
 }
 
@@ -143,7 +143,7 @@ function loginFile(env: Env, root: string): string {
  * own. Returns a warning if some can't be kept.
  */
 export async function storeLoginVariables({ env }: Context, root: string): Promise<string | null> {
-  await storeVariables(env, loginFile(env, root));
+  await storeVariables(env, loginVariablesFile(env, root));
   const names = expiringVariables(env).join(', ');
   return names === ''
     ? null
@@ -151,12 +151,12 @@ export async function storeLoginVariables({ env }: Context, root: string): Promi
 }
 
 export function forgetLoginVariables({ env }: Context, root: string): void {
-  rmSync(loginFile(env, root), { force: true });
+  rmSync(loginVariablesFile(env, root), { force: true });
 }
 
 /** The context in which the service syncs the workspace in `root`. */
 export function withLoginVariables(context: Context, root: string): Context {
-  const stored = withoutEndedAgent(readVariables(loginFile(context.env, root)) ?? {});
+  const stored = withoutEndedAgent(readVariables(loginVariablesFile(context.env, root)) ?? {});
   // Connections look for their proxy there, and programs that wn starts inherit it.
   Object.assign(process.env, withoutAws(stored));
   return { ...context, env: { ...context.env, ...stored } };

@@ -7,6 +7,7 @@ import { readConfig } from '../../repo/config/api.js';
 import { makeWorkspace } from '../copies/create.js';
 import { prepareForNotesPrograms } from '../copies/notesPrograms.js';
 import { askAboutInternet } from '../remotes/connect/discovery.js';
+import { checkKeyOpensInBackground } from '../schedule/protectedKey.js';
 import { parseListenAddress } from '../servers/listen.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
@@ -84,9 +85,10 @@ export async function bringUp(
 ): Promise<UpResult> {
   if (listen !== undefined) parseListenAddress(listen);
   const { name } = await readConfig(createDiskPorts(context, location).storage);
-  await askAboutInternet(context);
   const registry = new UpRegistry(context);
   const isForeground = (await registry.processInfo())?.isService === false;
+  if (!isForeground) await checkKeyOpensInBackground(context, location);
+  await askAboutInternet(context);
   if (isForeground && listen !== undefined) {
     throw new WnError('busy', 'wn up --foreground runs, and keeps the address that it was given', {
       hint: 'nothing was changed; leave out --listen, or stop that process first',

@@ -5,6 +5,7 @@
 import type { WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import type { WriteWatcher } from '../../node/disk/storage.js';
+import type { DeviceKeyPair } from '../../node/opensshKey.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
 import type { World } from '../../node/world/world.js';
 import type { ProgressPort } from '../../core/progress.js';
@@ -96,6 +97,8 @@ export interface Context extends World {
   /** True if there is a user at a terminal. Always false with `--json` or `CI=true`. */
   readonly interactive: boolean;
   readonly prompter: Prompter;
+  /** The protected keys that this process has opened, so that it needs each passphrase only once. */
+  readonly unlockedKeys?: Map<string, Promise<DeviceKeyPair>>;
   /** Aborted by Ctrl-C, SIGTERM and SIGHUP, and when the reader of standard output goes away. */
   readonly interruption: Interruption;
   /** Absent where nobody watches or interrupts long work, as in the library. */

@@ -17,11 +17,14 @@ import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { gitIgnoresCase } from '../../node/workDir/gitRules.js';
 import {
   hasDeviceKey,
+  isDeviceKeyProtected,
   isHomeTemporary,
   deviceHomeFolder,
   loadOrCreateDeviceKey,
   type NamedDeviceKey,
 } from '../../node/home.js';
+import { passphraseCommandOf } from '../../node/deviceSettings.js';
+import type { KeyUnlocker } from '../../node/opensshKey.js';
 import { outerIgnoreRules } from '../../node/workDir/outerRules.js';
 import { isNoLocksError } from '../../node/disk/lock.js';
 import { restoreIndexFile, saveIndexFile } from '../../node/index/indexFiles.js';
@@ -476,7 +479,11 @@ export function contextAsDeviceOf(context: Context, { data }: RepositoryLocation
   const home = readText(join(data, HOME_FILE))?.trimEnd();
   const there = { ...context, inBatch: false };
   if (home === undefined || !hasDeviceKey(home)) return there;
-  return { ...there, env: { ...context.env, WN_HOME: home } };
+  // A repository from elsewhere may name a home of its own, whose settings must not run a command.
+  const { env } = context;
+  const isOwn = home === deviceHomeFolder(env);
+  const command = isOwn ? {} : { WN_PASSPHRASE_COMMAND: passphraseCommandOf(env) };
+  return { ...there, env: { ...env, ...command, WN_HOME: home } };
 }
 
 /**
@@ -487,15 +494,33 @@ export async function deviceKey(
   context: Context,
   location: RepositoryLocation | null = currentLocation(context),
 ): Promise<NamedDeviceKey> {
-  const own = location === null ? null : ownDeviceFolder(location);
-  if (own !== null && existsSync(own)) return deviceKeyIn(context, own);
-  const home = deviceHomeFolder(context.env);
-  if (isHomeTemporary(context.env) && !hasDeviceKey(home)) {
+  const home = deviceKeyFolder(context, location);
+  const isOwn = location !== null && home === ownDeviceFolder(location);
+  if (!isOwn && isHomeTemporary(context.env) && !hasDeviceKey(home)) {
     const known = location === null ? null : readText(join(location.data, HOME_FILE));
     if (known !== null) throw unreachableHomeError(known.trimEnd());
     await restoreCarriedKey(home, currentLocation(context));
   }
   return deviceKeyIn(context, home);
+}
+
+/** The folder from which `deviceKey` loads the key. */
+export function deviceKeyFolder(
+  context: Context,
+  location: RepositoryLocation | null = currentLocation(context),
+): string {
+  const own = location === null ? null : ownDeviceFolder(location);
+  return own !== null && existsSync(own) ? own : deviceHomeFolder(context.env);
+}
+
+/** Asks for a passphrase now. Later, the question would run into a time-out, or couldn't be asked. */
+export async function unlockKeyAtTerminal(context: Context): Promise<void> {
+  if (context.interactive && isDeviceKeyProtected(deviceKeyFolder(context)))
+    await deviceKey(context);
+}
+
+export function keyUnlockerOf(context: Context): KeyUnlocker {
+  return async (locked) => (await import('./unlockKey.js')).unlockKey(context, locked);
 }
 
 /** The open repository may be that of the Git checkout, which the current folder isn't in. */
@@ -511,10 +536,9 @@ export function deviceKeyIn(
   home: string,
   name?: string,
 ): Promise<NamedDeviceKey> {
-  const passphraseFile = context.env['WN_PASSPHRASE_FILE'];
   return loadOrCreateDeviceKey(home, {
     rng: context.rng,
-    ...(passphraseFile !== undefined && { passphraseFile }),
+    unlock: keyUnlockerOf(context),
     ...(name !== undefined && { name }),
   });
 }

@@ -108,6 +108,7 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
   static override readonly args = exchangeArgs;
   static override readonly flags = exchangeFlags;
   static override readonly reports = true;
+  static override readonly unlocksKeyFirst = true;
   static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?}], ${EXCHANGE_SHAPE}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
 
   protected abstract readonly mode: SyncMode;

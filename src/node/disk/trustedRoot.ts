@@ -67,6 +67,11 @@ function allowsOthers(mode: number): boolean {
   return SYSTEM.files.hasModes && (mode & OTHERS_BITS) !== 0;
 }
 
+/** The group of a Kubernetes volume doesn't count. */
+export function isOpenToOthers(path: string, stat: fs.Stats): boolean {
+  return allowsOthers(stat.mode) && !isOpenOnlyToVolumeGroup(path, stat);
+}
+
 /** Throws `unsafe_mode` if other users have any right on a file or folder of ours. */
 export function checkPrivateMode(path: string, stat: fs.Stats): void {
   if (!allowsOthers(stat.mode)) return;

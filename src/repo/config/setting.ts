@@ -154,6 +154,11 @@ export const SETTINGS = {
     'Seconds after which wn stops a hook, which then has failed.',
     timeLimit,
   ),
+  'key.passphraseCommand': spec(
+    '',
+    'Shell command that prints the passphrase of the device’s key. For all workspaces.',
+    text,
+  ),
   'notify.desktop': spec(
     true,
     'Show conflicts and lasting problems of background syncs on the desktop.',
@@ -216,6 +221,7 @@ export function isDeviceSetting(name: SettingName): boolean {
     'discovery.internet',
     'discovery.relay',
     'disk.onlyWriter',
+    'key.passphraseCommand',
     'up.bytesPerSecondMax',
   ].includes(name);
 }

@@ -1,0 +1,67 @@
+/** `wn id --passphrase`: sets, changes or removes the passphrase of the device's key. */
+import { rethrowIfBug, withHint, WnError } from '../../core/errors.js';
+import { HOME_FILE_BYTES_MAX } from '../../core/limits.js';
+import { decodeSettingsFile } from '../../core/text/encodings.js';
+import {
+  isDeviceKeyProtected,
+  lastingHomeFolder,
+  setDevicePassphrase,
+  type NamedDeviceKey,
+} from '../../node/home.js';
+import { passphraseIn } from '../../node/passphraseSources.js';
+import { isTerminal } from '../../node/tty.js';
+import { keyFailureInBackground } from '../schedule/protectedKey.js';
+import type { Context } from '../workspace/context.js';
+import { readStdin } from '../workspace/input.js';
+import { findRepositoryOrNull } from '../workspace/location.js';
+import { deviceKey, deviceKeyFolder } from '../workspace/repository.js';
+
+export interface PassphraseChange {
+  readonly passphrase: 'set' | 'changed' | 'removed' | 'none';
+  /** Present if nothing but a terminal can open the key now. */
+  readonly warning?: string;
+}
+
+export async function changePassphrase(
+  context: Context,
+  isWanted: boolean,
+): Promise<PassphraseChange & { readonly key: NamedDeviceKey }> {
+  // Without a lasting home, each copy carries the key, and those files would stay unprotected.
+  lastingHomeFolder(context.env);
+  const location = findRepositoryOrNull(context.cwd, context.env);
+  const key = await deviceKey(context, location);
+  const folder = deviceKeyFolder(context, location);
+  const wasProtected = isDeviceKeyProtected(folder);
+  if (!isWanted && !wasProtected) return { key, passphrase: 'none' };
+  const wanted = isWanted ? await newPassphrase(context) : null;
+  await setDevicePassphrase(folder, key, wanted, context.rng).catch((error: unknown) => {
+    throw withHint(rethrowIfBug(error), 'the key is safe; run the command again');
+  });
+  if (!isWanted) return { key, passphrase: 'removed' };
+  const failure = await keyFailureInBackground(context, location);
+  const warning = failure && `wn up and schedules can’t open the key yet; ${failure.hint ?? ''}`;
+  return { key, passphrase: wasProtected ? 'changed' : 'set', ...(warning && { warning }) };
+}
+
+async function newPassphrase(context: Context): Promise<string> {
+  const { interactive, prompter } = context;
+  // With --json, the terminal would show what the user types.
+  if (!interactive && isTerminal(0)) {
+    throw new WnError('usage', 'wn can’t ask for a passphrase with --json or CI=true', {
+      hint: 'nothing was changed; give the new passphrase on standard input',
+    });
+  }
+  const passphrase = interactive
+    ? await prompter.secret(context, 'New passphrase:')
+    : passphraseIn(decodeSettingsFile(await readStdin(context, HOME_FILE_BYTES_MAX)));
+  if (passphrase === '') {
+    throw new WnError('usage', 'the new passphrase is empty', {
+      hint: 'nothing was changed; type one, or give it on standard input; to remove the passphrase: wn id --no-passphrase',
+    });
+  }
+  if (!interactive || passphrase === (await prompter.secret(context, 'Repeat it:')))
+    return passphrase;
+  throw new WnError('usage', 'the two passphrases differ', {
+    hint: 'nothing was changed; try again: wn id --passphrase',
+  });
+}

@@ -1,0 +1,18 @@
+/** Preloaded into `wn`: kills it before the change of a file whose number `KILL_AT_STEP` has. */
+const fs = require('node:fs');
+const { syncBuiltinESMExports } = require('node:module');
+
+let left = Number(process.env.KILL_AT_STEP);
+const isChange = (name, [first, flags]) =>
+  name.startsWith('open') ? /[wa]/.test(String(flags)) : first !== 1 && first !== 2;
+
+for (const call of ['open', 'write', 'writeFile', 'fsync', 'rename', 'link', 'unlink', 'rm']) {
+  for (const name of [call, `${call}Sync`]) {
+    const real = fs[name];
+    fs[name] = Object.assign((...given) => {
+      if (isChange(name, given) && --left === 0) process.kill(process.pid, 'SIGKILL');
+      return real(...given);
+    }, real);
+  }
+}
+syncBuiltinESMExports();
