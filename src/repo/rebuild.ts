@@ -21,6 +21,7 @@ import type { Replica } from './replica.js';
 import { KEPT_STARTING_POINT, removeHalfLoadedFiles } from './index/startingPointContents.js';
 import { rankOfEpoch } from './history/movedLogs.js';
 import type { Path } from '../core/ports.js';
+import { noteUnprovenCommits } from './badSignatures.js';
 import { cutUnreadableLogs, lacksPastOf, noteLackingPast } from './damage/cutLogs.js';
 import { CUT_HISTORY_HINT } from './damage/record.js';
 
@@ -84,6 +85,7 @@ export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   await foldLedger(replica, genesis ?? replica.genesis);
   await foldCursors(replica, lanes);
   await replica.settle();
+  noteUnprovenCommits(replica);
   const own = replica.author.continuedLog;
   const lacksPast = own !== null && lacksPastOf(replica.history, own);
   if (lacksPast)

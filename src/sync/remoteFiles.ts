@@ -27,7 +27,7 @@ export const REMOTE_STATE_EXTENSIONS = [
   'segments',
   /** The time since which a storage has segments whose key this device lacks. */
   'locked',
-  /** The number of its damaged or missing files that the last exchange couldn't heal. */
+  /** The damage that the last exchange couldn't heal: for a storage, the number of its files. */
   'damaged',
   /** The time until which it wants no requests. */
   'pause',

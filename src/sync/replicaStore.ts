@@ -17,6 +17,7 @@ import { orNull } from '../core/errors.js';
 import { logId, showDevice, type DeviceId, type Epoch } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX, SYNC_CREDENTIAL_BYTES_MAX } from '../core/limits.js';
 import {
+  checkOwnSignature,
   finishPurges,
   hasUnfinishedPurges,
   headsBeforeDamage,
@@ -44,7 +45,12 @@ import type {
   StrongLogStore,
   SyncStore,
 } from './session/store.js';
-import { isAfterIncomplete, type RunWithEndTime } from '../repo/history/api.js';
+import {
+  BAD_SIGNATURE,
+  isAfterIncomplete,
+  type RejectedRun,
+  type RunWithEndTime,
+} from '../repo/history/api.js';
 import { repositoryFormat } from '../repo/config/api.js';
 import type { ForkRepair } from '../repo/forkRepair.js';
 import type { KnownDamage } from '../repo/damage/record.js';
@@ -111,7 +117,9 @@ export class ReplicaStore implements SyncStore, BundleSource {
   async purgeFilter(): Promise<PurgeFilter | null> {
     const { replica } = this;
     if (hasUnfinishedPurges(replica)) await this.inTurn(() => finishPurges(replica));
-    if (replica.purges.isEmpty || replica.purges.isDue('logs')) return null;
+    // Without all commits, the filter can't tell which chunks other files use.
+    if (replica.purges.isEmpty || replica.purges.isDue('logs') || this.knownDamage.lacksCommits)
+      return null;
     return new PurgeFilter(replica, (work) => this.inTurn(() => replica.transact(work)));
   }
 
@@ -121,6 +129,13 @@ export class ReplicaStore implements SyncStore, BundleSource {
 
   get knownDamage(): KnownDamage {
     return this.replica.knownDamage;
+  }
+
+  checkRefused(refused: readonly RejectedRun[]): void {
+    for (const { why, commits } of refused) {
+      if (why === BAD_SIGNATURE && commits !== undefined)
+        checkOwnSignature(this.replica, logId(commits.dev, commits.epoch), commits.to);
+    }
   }
 
   have(): readonly AdvertisedLogHead[] {

@@ -3,10 +3,13 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { Commit } from '../../src/core/model/commit.js';
-import { decodePayload, encodePayload, readRecord } from '../../src/core/model/frame.js';
 import { ReplicaStore } from '../../src/sync/replicaStore.js';
-import { encodeSegment, nextFramePosition, readSegmentHeader } from '../../src/repo/log/segment.js';
-import { alterBundle, alterRun, withoutContent } from '../support/alteredBundle.js';
+import {
+  alterBundle,
+  alterRun,
+  changeStoredCommits,
+  withoutContent,
+} from '../support/alteredBundle.js';
 import { Machine, workspaceOfTwo, type Answer, type Workspace } from './machine.js';
 
 type Change = (commit: Commit) => Commit;
@@ -26,20 +29,7 @@ const alter: Change = (commit) => ({
 
 /** Changes the commits in a copy's logs, which leaves it as an earlier version could. */
 function changeLogs({ folder }: Machine, change: Change): void {
-  const logs = join(folder, '.wn/logs');
-  for (const name of fs.readdirSync(logs, { recursive: true }) as string[]) {
-    if (!name.endsWith('.seg')) continue;
-    const stream = fs.readFileSync(join(logs, name));
-    const { place: start, next } = readSegmentHeader(stream)!;
-    const payloads = [];
-    let place = start;
-    for (let read = readRecord(stream, next); read.ok; read = readRecord(stream, read.next)) {
-      const commit = decodePayload(read.payload, place);
-      payloads.push(encodePayload(change(commit), place));
-      place = nextFramePosition(commit, place);
-    }
-    fs.writeFileSync(join(logs, name), encodeSegment(start, payloads));
-  }
+  changeStoredCommits(folder, change);
   fs.rmSync(join(folder, '.wn/index'), { recursive: true });
 }
 

@@ -87,6 +87,8 @@ export const SIGNATURES: ChecksByTest = {
     ['repo/upkeep/checkAndRepair.ts', 'verifyCommit(commit)'],
     ['repo/upkeep/healSegments.ts', 'verifyCommit(commit))', 'true)'],
     ['repo/upkeep/healSegments.ts', 'verifyCommit(commit) ?', 'true ?'],
+    ['repo/badSignatures.ts', 'verifyCommit(signed)'],
+    ['repo/badSignatures.ts', '!replica.tables.has(UNPROVEN)'],
     ['repo/rights/authority.ts', 'isSignedByIssuer(carried)'],
     ['repo/blobs/blobs.ts', /(?<=bytes !== null && )hashHex.* === hash/],
     ['repo/blobs/blobs.ts', /(?<=bytes }\) => )hashHex.* === hash/],

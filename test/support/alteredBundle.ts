@@ -1,4 +1,6 @@
 /** Changes commits inside a bundle, as a copy in between can: checksums and digest need no key. */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
 import { concat } from '../../src/core/bytes.js';
 import type { Commit } from '../../src/core/model/commit.js';
 import {
@@ -8,7 +10,7 @@ import {
   readRecord,
   type FramePosition,
 } from '../../src/core/model/frame.js';
-import { nextFramePosition } from '../../src/repo/log/segment.js';
+import { encodeSegment, nextFramePosition, readSegmentHeader } from '../../src/repo/log/segment.js';
 import { isOrderLog } from '../../src/repo/purge/transfer.js';
 import { magicLineOf } from '../../src/sync/bundle.js';
 import {
@@ -96,4 +98,22 @@ export function alterRun<Run extends CommitRun>(
     return changed;
   });
   return { ...run, payloads };
+}
+
+/** Changes the commits in a copy's logs, with valid checksums. */
+export function changeStoredCommits(folder: string, change: (commit: Commit) => Commit): void {
+  const logs = join(folder, '.wn/logs');
+  for (const name of fs.readdirSync(logs, { recursive: true }) as string[]) {
+    if (!name.endsWith('.seg')) continue;
+    const stream = fs.readFileSync(join(logs, name));
+    const { place: start, next } = readSegmentHeader(stream)!;
+    const payloads = [];
+    let place = start;
+    for (let read = readRecord(stream, next); read.ok; read = readRecord(stream, read.next)) {
+      const commit = decodePayload(read.payload, place);
+      payloads.push(encodePayload(change(commit), place));
+      place = nextFramePosition(commit, place);
+    }
+    fs.writeFileSync(join(logs, name), encodeSegment(start, payloads));
+  }
 }

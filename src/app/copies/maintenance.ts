@@ -209,26 +209,26 @@ async function check(
 ): Promise<Omit<RepositoryCheckResult, keyof RepairResult>> {
   const replica = await openDespiteDamage(context, location);
   try {
-    const result = await fsck(replica, { full });
-    // The strong log depends on the genesis commit. If that is damaged, `fsck` has reported it.
-    const inLedger = await checkLedger(replica, full).catch(result.ok ? null : nullOn('damage'));
-    const problems = [
-      ...result.problems,
-      ...(inLedger ?? []),
+    let inLedger: readonly LogProblem[] | null = null;
+    const checkOthers = async (isWhole: boolean): Promise<readonly LogProblem[]> => {
+      // The strong log depends on the genesis commit. If that is damaged, `fsck` reports it.
+      if (inLedger?.length !== 0)
+        inLedger = await checkLedger(replica, full).catch(isWhole ? null : nullOn('damage'));
       // A cut history lacks commits that the tree state names.
-      ...(replica.knownDamage.isHistoryCut ? [] : await treeProblems(replica)),
-    ];
+      const inTree = replica.knownDamage.isHistoryCut ? [] : await treeProblems(replica);
+      return [...(inLedger ?? []), ...inTree];
+    };
+    const result = await fsck(replica, { full, checkOthers, lockTimeoutMs: context.lockTimeoutMs });
+    const { problems } = result;
     const frontier = result.frontier.map(showId);
     const missing = replica.wanted.list(Infinity).length;
     const losses = lossFindings(replica).map(damageText);
     // Records the ledger's damage as `wn doctor` does, so that `wn status` finds it, too.
-    if (result.ok && problems.some(({ file }) => file === LEDGER_LOG_PATH))
+    if (problems[0]?.file === LEDGER_LOG_PATH)
       await watchLedger(new SharedReplica(replica, context.clock)).catch(rethrowIfBug);
     return {
       ...result,
       ...(losses.length > 0 && { losses }),
-      ok: problems.length === 0,
-      problems,
       frontier,
       ...(missing > 0 && { missing }),
     };

@@ -10,6 +10,7 @@ import { partlyIfIncomplete } from '../results/refusedCommits.js';
 import type { Context } from '../workspace/context.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { Repository } from '../workspace/repository.js';
+import { checkOwnSignature } from '../../repo/upkeep/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { dataLosses } from '../results/damage.js';
 import { checkForDamage } from '../workspace/healing.js';
@@ -21,6 +22,7 @@ export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   write: () => Promise<Result>,
 ): Promise<Outcome<Result>> {
   const { replica } = repository;
+  checkOwnSignature(replica, replica.author.log);
   await examine(repository);
   const failed = await fetchAllChunks(context, repository);
   // Counted first, because chunks that arrive during the write may miss the file.

@@ -2,7 +2,9 @@
 import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
+import { findDamagedCommits } from '../../repo/upkeep/api.js';
 import { lastVersionAtRemote } from '../../sync/checkpointStore.js';
 import { FIRST_VERSION_WITH_PURGES } from '../../sync/session/frames.js';
 import { ownOrderPath } from '../../tree/commit/purgedFiles.js';
@@ -11,6 +13,7 @@ import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { throughUpLinks } from '../remotes/linked.js';
+import { explainDamage, pullLostCommits } from '../sync/healStep.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -63,10 +66,29 @@ export async function purge(
   context: Context,
   repository: Repository,
   request: PurgeRequest,
+  options: PurgeOptions,
+): Promise<PurgeResult> {
+  const { replica } = repository;
+  checkMayPurge(replica);
+  // A purge reads every commit, so it would meet any damage.
+  if (await replica.transact(() => findDamagedCommits(replica), context.lockTimeoutMs, false))
+    await pullLostCommits(context, repository, { remotes: namedRemotes(replica), lan: null });
+  return orderAndErase(context, repository, request, options).catch((error: unknown) =>
+    explainDamage(repository, error),
+  );
+}
+
+function namedRemotes({ config }: Replica): readonly Remote[] {
+  return config.remotes.filter(({ url }) => !meansAllLanMembers(url));
+}
+
+async function orderAndErase(
+  context: Context,
+  repository: Repository,
+  request: PurgeRequest,
   { timeoutMs, confirm, relatedFiles, stopWriters }: PurgeOptions,
 ): Promise<PurgeResult> {
   const { replica, own } = repository;
-  checkMayPurge(replica);
   if ('path' in request && request.keep) own.followed.refuseOtherVersions();
   const group = new ConsensusClient(context, repository);
   await group.refresh(timeoutMs);
@@ -148,7 +170,7 @@ async function exchange(
   repository: Repository,
   mode: 'pull' | 'sync',
 ): Promise<ReadonlyMap<string, string>> {
-  const named = repository.replica.config.remotes.filter(({ url }) => !meansAllLanMembers(url));
+  const named = namedRemotes(repository.replica);
   const deciding = decidingRemoteOf(repository);
   const isListed = deciding === null || named.some(({ name }) => name === deciding.name);
   const remotes = await throughUpLinks(repository, isListed ? named : [...named, deciding], true);

@@ -3,7 +3,7 @@ import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { groupKey, PURGE_NODES_MAX } from '../../core/model/purge.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { storedCommits } from '../../repo/purge/api.js';
+import { readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { View } from '../../repo/view.js';
 import { FormerPaths, placementsOf } from '../../tree/history/formerPath.js';
@@ -151,7 +151,7 @@ export function findCopies(replica: Replica, selected: SelectedFiles): TextCopie
     texts.push(textOfNode(view, node));
   }
   const messages: { readonly id: string; readonly text: string }[] = [];
-  for (const commit of storedCommits(history)) {
+  for (const commit of readableCommits(history)) {
     for (const [at, group] of fold.groups.of(commit).entries()) {
       if (group?.msg == null) continue;
       const isErased =

@@ -8,12 +8,14 @@ import type { Remote } from '../../repo/config/api.js';
 import { includesOrder } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { loadStorageState } from '../../sync/storage/memory.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { storageAddressOf } from '../remotes/decidingStorage.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { capsEverGranted } from '../results/capabilities.js';
+import { damageText, dataLosses } from '../results/damage.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import type { Repository } from '../workspace/repository.js';
 import { hasReportedErasure, newestPurge, takePurgeNotices } from '../workspace/afterPurge.js';
@@ -46,6 +48,7 @@ export interface PurgeStatus {
   readonly note?: string;
 }
 
+const DAMAGE_NOTE = 'damage there may keep it from erasing; run there: wn fsck --repair';
 const GIT_NOTE = 'the host keeps replaced commits until it prunes them';
 
 /** `failures` has the errors of an exchange that has just run, by remote. */
@@ -99,6 +102,8 @@ async function remoteState(
 ): Promise<PurgeStatus['remotes'][number]> {
   const address = storageAddressOf(url);
   const have = (await loadRemoteState(storage, name))?.have ?? [];
+  if (!address && (await storage.size(remoteStatePath(name, 'damaged'))) !== null)
+    return { name, erased: false, note: failure ?? DAMAGE_NOTE };
   const erased = address
     ? (await loadStorageState(storage, name)).erasedOrders === purges.all.length
     : purges.all.every((order) => includesOrder(have, order));
@@ -111,6 +116,12 @@ async function leftHere({ replica, location }: Repository): Promise<readonly str
   const next = mayPurge(replica)
     ? 'run: wn sync'
     : 'run wn sync, then the same on a device that may purge';
+  const waits = replica.purges.isDue('logs') && replica.knownDamage.lacksCommits;
+  if (waits) {
+    return dataLosses(replica)
+      .filter(({ kind }) => kind === 'commits')
+      .map((loss) => `the purged history, because ${damageText(loss)}`);
+  }
   return [
     ...((await hasLateContent(replica))
       ? [`hidden content of purged files, such as changes that came late; ${next}`]

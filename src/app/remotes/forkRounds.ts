@@ -2,7 +2,11 @@
  * Repeats a session while it repairs a fork, so that one command brings both branches to both sides.
  * Also repeats it after either side has found or healed damage, which changes what it can send.
  */
-import { forkedRanges, waitingMovedLogs } from '../../repo/history/api.js';
+import { BAD_SIGNATURE, forkedRanges, waitingMovedLogs } from '../../repo/history/api.js';
+import { frontierOfLogHeads } from '../../repo/runs.js';
+import { checkOwnSignature } from '../../repo/upkeep/api.js';
+import { loadRemoteState, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
+import type { SharedReplica } from '../../sync/shared.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import type { Endpoint } from './endpoint.js';
@@ -32,6 +36,9 @@ export async function exchangeAndRepairForks(
   const roundsMax = shared.replica.genesis === null && !knownDamage.isHistoryCut ? 1 : ROUNDS_MAX;
   const stage = (): string => `${forks.stage} ${forks.signedCommits} ${knownDamage.stage}`;
   const check = (): Promise<boolean> => checkForDamage(shared, { dir: exchange.here.work.dir });
+  // A storage or a mailbox takes any bytes, and their readers can't answer with a refusal.
+  if (mode !== 'pull' && (endpoint.storage !== null || endpoint.mailbox !== null))
+    await checkUnsentSignature(shared, endpoint.remote.name);
   await check();
   let wasPeerDamaged = false;
   for (let round = 1; ; round++) {
@@ -45,7 +52,7 @@ export async function exchangeAndRepairForks(
     const { hasSuspects } = knownDamage;
     await check();
     const { peerDamage } = report;
-    const hasMetDamage = hasSuspects || peerDamage === 'found' || peerDamage === 'healed';
+    const hasMetDamage = hasSuspects || mayHaveHealed(report, round);
     const hasChanged = (hasMetDamage && round <= 2) || before !== (await shared.read(stage));
     wasPeerDamaged ||= peerDamage !== undefined;
     // The other side may be the one that repairs.
@@ -56,16 +63,50 @@ export async function exchangeAndRepairForks(
     if (round < roundsMax && (hasChanged || mayChange)) {
       // Such a round sends the whole forked log, of which the peer takes nothing.
       if (showsFork(report)) total.sent -= report.sent;
+      else total.sent -= Math.min(report.sent, countRefused(report));
       continue;
     }
-    if (peerDamage === 'known' || peerDamage === 'found')
-      warnings.push(`${endpoint.remote.name}: ${PEER_DAMAGED_TEXT}`);
+    const isPeerDamaged = peerDamage === 'known' || peerDamage === 'found';
+    if (report.ok && report.peer !== null) await savePeerDamage(shared, endpoint, isPeerDamaged);
+    if (isPeerDamaged) warnings.push(`${endpoint.remote.name}: ${PEER_DAMAGED_TEXT}`);
     else if (wasPeerDamaged && report.ok)
       warnings.push(`${endpoint.remote.name}: ${PEER_HEALED_TEXT}`);
     if (isOpen) warnings.push(...(await shared.read(() => waitingMoveWarnings(shared.replica))));
     else if (forks.signedCommits > signedCommits) warnings.push(REPAIRED_TEXT);
     return { ...report, ...total };
   }
+}
+
+/** A peer checks its own commit after a refusal, and may have signed it again. */
+function mayHaveHealed({ peer, peerDamage, rejected }: SyncReport, round: number): boolean {
+  if (peerDamage === 'found' || peerDamage === 'healed') return true;
+  return round === 1 && peer !== null && rejected.some(({ why }) => why === BAD_SIGNATURE);
+}
+
+/** A damaged copy takes a purge's order, but may erase only later. So `wn purge --status` must know. */
+async function savePeerDamage(
+  { replica: { purges, ports } }: SharedReplica,
+  { remote }: Endpoint,
+  isDamaged: boolean,
+): Promise<void> {
+  if (purges.isEmpty) return;
+  const file = remoteStatePath(remote.name, 'damaged');
+  await (isDamaged ? writeJsonCache(ports.storage, file, {}) : ports.storage.remove(file));
+}
+
+async function checkUnsentSignature(shared: SharedReplica, remote: string): Promise<void> {
+  const { replica } = shared;
+  const have = (await loadRemoteState(replica.ports.storage, remote))?.have ?? [];
+  await shared.read(() => {
+    const { log } = replica.author;
+    const sentSeq = frontierOfLogHeads(have).get(log ?? '') ?? -1;
+    if (log !== null && (replica.history.log(log)?.stored.seq ?? -1) > sentSeq)
+      checkOwnSignature(replica, log);
+  });
+}
+
+function countRefused({ rejectedByPeer }: SyncReport): number {
+  return rejectedByPeer.reduce((sum, { commits: c }) => sum + (c ? c.to + 1 - c.from : 0), 0);
 }
 
 function showsFork({ forks, forksProven, rejectedByPeer }: SyncReport): boolean {

@@ -6,6 +6,7 @@ import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
 import {
+  BAD_SIGNATURE,
   FORK_REFUSAL,
   holdsWhole,
   incompleteCommits,
@@ -58,7 +59,11 @@ export function refusedHere(
       !holdsWhole(replica.history, { log: logId(at.dev, at.epoch), seq: at.seq }),
   );
   const hint = 'get it from its author or another copy: wn sync, or wn unbundle with a new bundle';
-  return byLog(replica, lacking).map((each) => ({ from, by: HERE, hint, ...each }));
+  const ofSignature = `${hint}; the refused bytes are in .wn/damage/refused`;
+  return byLog(replica, lacking).map((each) => ({
+    ...{ from, by: HERE, hint: each.why === BAD_SIGNATURE ? ofSignature : hint },
+    ...each,
+  }));
 }
 
 /** What either side refused in an exchange with a remote. */

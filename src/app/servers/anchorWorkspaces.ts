@@ -37,6 +37,8 @@ export class HostedWorkspacePool {
       const stop = shared.listen(look);
       look();
       shared.replica.knownDamage.listen(() => onDamage(shared.replica.ws));
+      // A purge waits while commits are damaged.
+      shared.replica.knownDamage.listen(look);
       if (shared.replica.knownDamage.isAny) onDamage(shared.replica.ws);
       const stopCompressing = compressWhenIdle(shared, onError);
       return { shared, close: () => (stop(), stopCompressing().then(() => opened.close())) };

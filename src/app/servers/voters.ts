@@ -226,6 +226,7 @@ export class AnchorVoters {
       orders = replica.purges.all.length;
       if (isLedgerDue(replica)) await this.withoutVoter(workspace, finish);
     }
+    if (replica.purges.isDue('logs') && replica.knownDamage.lacksCommits) return;
     this.options.log.info('purged', { workspace: showId(workspace) });
     if (!hasUnfinishedPurges(replica)) shared.announce();
   }

@@ -29,7 +29,7 @@ import {
   namePlaceholderId,
 } from '../../core/model/strong.js';
 import { register } from '../../crdt/register.js';
-import { listingsOfCommit, storedCommits } from '../../repo/purge/api.js';
+import { listingsOfCommit, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce, type Placeholder } from '../group/requests/requests.js';
@@ -100,7 +100,7 @@ export function planOrders(
   const isNew = ({ original, standIn }: StandInListing): boolean =>
     !purges.listsHash(original, standIn);
   const groups: StandInListing[] = [];
-  for (const commit of storedCommits(history))
+  for (const commit of readableCommits(history))
     groups.push(...listingsOfCommit(replica, commit, scope).filter(isNew));
   const entries = [...erasedEntries(ledger, scope)].map(listingOfEntry).filter(isNew);
   const control = replica.authority.genesis()?.recovery ? genesisControlGroup(replica) : null;

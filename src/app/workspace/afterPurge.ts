@@ -132,6 +132,7 @@ async function reportErasure({ replica, signer }: PurgedCopy): Promise<void> {
   if (
     order === undefined ||
     isRunner(replica) ||
+    replica.purges.isDue('logs') ||
     hasReportedErasure(replica, replica.device, order)
   )
     return;

@@ -97,6 +97,11 @@ export class KnownDamage {
     return segments.length + cutLogs.length + Object.keys(chunks).length > 0;
   }
 
+  get lacksCommits(): boolean {
+    const { segments, cutLogs } = this.state;
+    return segments.length + cutLogs.length > 0;
+  }
+
   /** True if a damaged segment lacks any of these commits. */
   lacksCommitsOf(span: LogKey & { readonly from: number; readonly to: number }): boolean {
     return this.state.segments.some(

@@ -29,6 +29,7 @@ export {
 export { firstCommitOf, isMovedEpoch, originalOf, waitingMovedLogs } from './movedLogs.js';
 export { hasDamagedOrders, removeOrders, type AcceptedOrder } from './purgeOrders.js';
 export {
+  BAD_SIGNATURE,
   FORK_REFUSAL,
   forkedRanges,
   type AdvertisedLogHead,

@@ -50,7 +50,7 @@ export interface RejectedRange {
   readonly id: CommitId | null;
 }
 
-/** Received data that wasn't stored. It leaves no trace, so a sound version can still arrive. */
+/** Received data that wasn't stored. It stays out of the logs, so a sound version can still arrive. */
 export interface RejectedRun {
   readonly why: string;
   /** Absent if the data couldn't be read as commits. */
@@ -61,6 +61,9 @@ export interface RejectedRun {
 
 /** The reason for refusing the other branch of a forked log. Peers recognise it by this text. */
 export const FORK_REFUSAL = 'it continues another history of its log than the one stored';
+
+/** The reason for refusing commits that no valid signature covers. Peers recognise it by this text. */
+export const BAD_SIGNATURE = 'its signature doesn’t match its content';
 
 /** The commits that were refused because their log is forked. */
 export function forkedRanges(rejected: readonly RejectedRun[]): readonly RejectedRange[] {

@@ -37,6 +37,8 @@ export interface LogCheckResult {
   readonly problemsTotal: number;
   /** The last commit of each log that was readable to its end. */
   readonly heads: readonly Head[];
+  /** The checked logs without a problem. */
+  readonly sound: readonly LogKey[];
 }
 
 export interface CheckOptions {
@@ -48,6 +50,8 @@ export interface CheckOptions {
    * Returns what is wrong with it, or null.
    */
   readonly inspect?: (commit: Commit) => string | null;
+  /** Leaves out the logs for which this returns true. */
+  readonly skips?: (log: LogKey) => boolean;
   /** Called now and then with the number of commits so far. */
   readonly onProgress?: (commits: number) => Promise<void>;
 }
@@ -55,9 +59,14 @@ export interface CheckOptions {
 export async function checkLogs(store: LogStore, options: CheckOptions): Promise<LogCheckResult> {
   const check = new LogChecker(options);
   const logs = await store.logs();
-  for (const log of logs) await check.log(store, log);
+  const sound: LogKey[] = [];
+  for (const log of logs.filter((each) => options.skips?.(each) !== true)) {
+    const before = check.problemsTotal;
+    await check.log(store, log);
+    if (check.problemsTotal === before) sound.push(log);
+  }
   const { commits, problems, problemsTotal, heads } = check;
-  return { logs: logs.length, commits, problems, problemsTotal, heads };
+  return { logs: logs.length, commits, problems, problemsTotal, heads, sound };
 }
 
 const PROGRESS_STEP_BYTES = 64 * 1024;

@@ -1,5 +1,5 @@
 /** What other layers may use of purges. */
-export { storedCommits } from './chunks.js';
+export { readableCommits } from './chunks.js';
 export { hasUnerasedCommits, listingsOfCommit } from './standIns.js';
 export type { PurgeLedgerPort } from './state.js';
 export { includesOrder, isOrderLog } from './transfer.js';

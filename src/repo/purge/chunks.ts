@@ -7,13 +7,14 @@
 import { batches } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { record } from '../../core/encoding/codec.js';
+import { unlessDamaged } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { CHUNK_HASHES, decodeChunkList, hashesInList } from '../blobs/chunkLists.js';
 import { blobRefsInOps, blobWritesInStrongChange, chunkHashesOfBlobs } from '../blobs/wanted.js';
-import type { History } from '../history/history.js';
+import type { CommitRef, History } from '../history/history.js';
 import type { Chunk } from '../history/transfer.js';
 import type { PurgeState } from './state.js';
 
@@ -112,9 +113,20 @@ export async function strongBlobRefs(
 
 /** All commits on disk, including the pending ones. */
 export function* storedCommits(history: History): Iterable<Commit> {
+  for (const at of storedRefs(history)) yield history.commit(at);
+}
+
+/** Like `storedCommits`, without the damaged ones. An order can do without those: a later one lists them. */
+export function* readableCommits(history: History): Iterable<Commit> {
+  for (const at of storedRefs(history)) {
+    const commit = unlessDamaged(() => history.commit(at));
+    if (commit !== null) yield commit;
+  }
+}
+
+function* storedRefs(history: History): Iterable<CommitRef> {
   for (const record of history.allLogs()) {
     const log = history.logIdOf(record);
-    for (let seq = record.firstSeq; seq <= record.stored.seq; seq++)
-      yield history.commit({ log, seq });
+    for (let seq = record.firstSeq; seq <= record.stored.seq; seq++) yield { log, seq };
   }
 }

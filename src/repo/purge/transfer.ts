@@ -21,7 +21,7 @@ import type {
 } from '../history/transfer.js';
 import { encodeSeq } from '../index/records.js';
 import { key } from '../index/tables.js';
-import { notePurgedChunks, storedCommits } from './chunks.js';
+import { notePurgedChunks, readableCommits } from './chunks.js';
 import type { AcceptedOrder, PurgeOrders } from '../history/purgeOrders.js';
 import { listingsOfCommit, runWithStandIns } from './standIns.js';
 import type { PurgeStateWithLedger } from './state.js';
@@ -99,7 +99,7 @@ export class OrderIntake {
 
 function commitsByGroup(history: History): Map<string, CommitRef> {
   const commits = new Map<string, CommitRef>();
-  for (const { log, header, groups } of storedCommits(history)) {
+  for (const { log, header, groups } of readableCommits(history)) {
     for (const [at, ref] of header.groups.entries()) {
       const [original, bytes] = [groupKey(header.dev, ref), groups[at]];
       // If damage has destroyed the order of a stand-in, that order must be able to come back.

@@ -2,10 +2,11 @@
 export { acceptLoss } from './acceptLoss.js';
 export { applyOmissions } from './applyOmissions.js';
 export { fsck, gc, type CompactionResult } from './checkAndRepair.js';
+export { checkOwnSignature } from '../badSignatures.js';
 export { dropChunks } from './dropChunks.js';
 export { finishPurges, hasUnfinishedPurges, isLedgerDue } from './erasePurged.js';
 export { examineDamage, ingestAndHeal, takeChunksAndHeal } from './heal.js';
-export { headsBeforeDamage } from './healSegments.js';
+export { findDamagedCommits, headsBeforeDamage } from './healSegments.js';
 export {
   healSmallFiles,
   needsSmallFilesHealed,

@@ -1,10 +1,11 @@
 /** Maintenance of a repository: checking and packing. Neither changes the workspace's content. */
 import { verifyCommit, type Commit } from '../../core/model/commit.js';
-import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
+import { nullOn, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { logId, showId, type CommitId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX, OVERWRITTEN_FILES_BYTES_MAX } from '../../core/limits.js';
-import { checkLogs, REPAIR_REMEDY, type LogProblem } from '../log/check.js';
-import { logFolder } from '../log/segment.js';
+import type { Path } from '../../core/ports.js';
+import { checkLogs, REPAIR_REMEDY, type LogCheckResult, type LogProblem } from '../log/check.js';
+import { logFolder, type LogKey } from '../log/segment.js';
 import { indexedChunkFiles, isPack, readPackTable, singleChunkPath } from '../blobs/packs.js';
 import { checkChunkFile, CHUNKS_FOLDER, lostContents } from './healChunks.js';
 import { checkSegment, indexedSegments } from '../damage/segments.js';
@@ -27,27 +28,101 @@ export interface FsckResult {
 export interface FsckOptions {
   /** Also checks every signature, all authority and every chunk. */
   readonly full: boolean;
+  readonly lockTimeoutMs?: number;
+  /** Checks the files of other layers. `isWhole` is false if logs or chunks have problems. */
+  readonly checkOthers?: (isWhole: boolean) => Promise<readonly LogProblem[]>;
 }
 
 /**
  * Checks every record and the chain of every log. Changes no data, but names what it finds as
  * suspects for the next sync.
+ *
+ * The first pass takes no lock, so that a long check stops no writer. But a writer can make sound
+ * files look damaged. So a problem only counts if a second pass finds it under the lock, and that
+ * pass leaves out what the first has found sound.
  */
-export async function fsck(replica: Replica, { full }: FsckOptions): Promise<FsckResult> {
+export async function fsck(replica: Replica, options: FsckOptions): Promise<FsckResult> {
   await verifyIndex(replica);
-  const { history, store, knownDamage } = replica;
-  // A writer that failed, was killed or still runs may have appended commits that the index lacks.
-  // That is no damage: the next writer adds them to the index.
-  const writing = Buffer.from(replica.tables.get(key.meta('writing')) ?? []).toString('utf8');
-  const unfinished = new Set(writing.split('\n'));
-  const held = new Set<CommitId>();
+  const { history, view } = replica;
+  const sound = new Set<Path>();
+  const pass = (): Promise<Pass> => findProblems(replica, options, sound);
+  const first = await pass().catch(nullOn('damage', 'not_found'));
+  // No writer uses an index that was built from damaged logs.
+  const isFinal = first?.problems.length === 0 || replica.damage !== null;
+  const second = isFinal ? null : await whileNobodyWrites(replica, pass, options.lockTimeoutMs);
+  const { problems, inData, logs, commits } = second ?? first ?? (await pass());
+  if (replica.damage === null) nameSuspects(replica, inData);
+  const ok = problems.length === 0;
+  return {
+    ok,
+    logs,
+    commits: ok ? history.commitCount() : (first?.commits ?? commits),
+    viewHash: await replica.progress.interruptible(() => view.hash()),
+    frontier: view.frontier(),
+    problems,
+  };
+}
+
+/** Null if nobody can write here: the disk is read-only or full, or damage keeps writers out. */
+function whileNobodyWrites<T>(
+  replica: Replica,
+  work: () => Promise<T>,
+  timeoutMs?: number,
+): Promise<T | null> {
+  return replica.transact(work, timeoutMs, false).catch((error: unknown) => {
+    const { code } = rethrowIfBug(error);
+    if (code === 'busy' || code === 'interrupted') throw error;
+    return null;
+  });
+}
+
+interface Pass extends Pick<FsckResult, 'logs' | 'commits' | 'problems'> {
+  /** The problems in logs and chunks. */
+  readonly inData: readonly LogProblem[];
+}
+
+/** Skips the logs and chunk files in `sound`, and adds those that have no problem. */
+async function findProblems(
+  replica: Replica,
+  { full, checkOthers }: FsckOptions,
+  sound: Set<Path>,
+): Promise<Pass> {
+  const { logs, commits, problems: inLogs } = await checkIndexedLogs(replica, full, sound);
+  const inData = [...inLogs, ...(await checkChunkFiles(replica, full, sound))];
+  // Finding the chunks that commits refer to needs readable logs.
+  if (inData.length === 0) inData.push(...(await lostChunks(replica)));
+  for (const { dev, epoch } of replica.knownDamage.state.cutLogs) {
+    const what = 'the log was cut at its damage, and the rest isn’t back yet';
+    inData.push({ file: logFolder({ dev, epoch }), offset: 0, what, remedy: REPAIR_REMEDY });
+  }
+  if (inData.length === 0 && replica.damage !== null) {
+    // Each log is intact by itself, but one that others continue is missing.
+    const what = `a log is missing: ${replica.damage.message}`;
+    inData.push({ file: 'logs', offset: 0, what, remedy: REPAIR_REMEDY });
+  }
+  inData.push(...incompleteProblems(replica));
+  const others = (await checkOthers?.(inData.length === 0)) ?? [];
+  return { logs, commits, inData, problems: [...inData, ...others] };
+}
+
+/** Checks the logs, and that they end where the index says. */
+async function checkIndexedLogs(
+  replica: Replica,
+  full: boolean,
+  sound: Set<Path>,
+): Promise<Pick<LogCheckResult, 'logs' | 'commits' | 'problems'>> {
+  const { history, store } = replica;
+  const unseen = new Map(
+    history
+      .allLogs()
+      .filter((log) => log.stored.seq >= log.firstSeq && !sound.has(logFolder(log)))
+      .map((log) => [log.stored.id, log]),
+  );
   const inspect = (commit: Commit): string | null => {
-    if (unfinished.has(commit.log)) {
-      const stored = history.log(commit.log)?.stored;
-      if (commit.id === stored?.id) held.add(commit.id);
-      if (commit.header.seq > (stored?.seq ?? -1)) return null;
-    }
-    if (!full) return null;
+    unseen.delete(commit.id);
+    // A writer may have appended this commit since the index was read.
+    const isNew = commit.header.seq > (history.log(commit.log)?.stored.seq ?? -1);
+    if (!full || (isNew && replica.damage === null)) return null;
     const why = whyCommitInvalid(replica, commit);
     replica.fold.groups.release(commit);
     return why;
@@ -61,38 +136,31 @@ export async function fsck(replica: Replica, { full }: FsckOptions): Promise<Fsc
       return end === undefined || end.offset === 0 ? null : end;
     },
     inspect,
+    skips: (log) => sound.has(logFolder(log)),
     onProgress: (commits) => replica.progress.step('checking', commits, history.commitCount()),
   });
-  const problems = [...check.problems];
-  problems.push(...(await checkChunkFiles(replica, full)));
-  // Finding the chunks that commits refer to needs readable logs.
-  if (problems.length === 0) problems.push(...(await lostChunks(replica)));
-  for (const { dev, epoch } of knownDamage.state.cutLogs) {
-    const what = 'the log was cut at its damage, and the rest isn’t back yet';
-    problems.push({ file: logFolder({ dev, epoch }), offset: 0, what, remedy: REPAIR_REMEDY });
-  }
-  for (const head of check.heads) held.add(head.id);
-  for (const log of history.allLogs()) {
-    if (log.stored.seq < log.firstSeq || held.has(log.stored.id) || problems.length > 0) continue;
-    const file = `logs/${log.dev}/${log.epoch}`;
-    const what = 'the index knows commits that the log does not have';
-    problems.push({ file, offset: 0, what, remedy: 'wn fsck --repair' });
-  }
-  if (problems.length === 0 && replica.damage !== null) {
-    // Each log is intact by itself, but one that others continue is missing.
-    const what = `a log is missing: ${replica.damage.message}`;
-    problems.push({ file: 'logs', offset: 0, what, remedy: REPAIR_REMEDY });
-  }
-  problems.push(...incompleteProblems(replica));
-  if (replica.damage === null) nameSuspects(replica, problems);
-  return {
-    ok: problems.length === 0,
-    logs: check.logs,
-    commits: check.commits,
-    viewHash: await replica.progress.interruptible(() => replica.view.hash()),
-    frontier: replica.view.frontier(),
-    problems,
-  };
+  const differing = (logs: Iterable<LogKey>, what: string): readonly LogProblem[] =>
+    [...logs].map((log) => ({ file: logFolder(log), offset: 0, what, remedy: 'wn fsck --repair' }));
+  const ofEnds = [
+    ...differing(unseen.values(), 'the index knows commits that the log does not have'),
+    ...differing(unindexed(replica, check), 'the log has commits that the index does not know'),
+  ];
+  for (const log of check.sound) sound.add(logFolder(log));
+  for (const { file } of ofEnds) sound.delete(file);
+  return check.problemsTotal > 0 ? check : { ...check, problems: ofEnds };
+}
+
+/** The logs whose last commit is neither in the index by now, nor on its way there. */
+function unindexed(replica: Replica, { heads }: LogCheckResult): readonly LogKey[] {
+  if (replica.damage !== null) return [];
+  replica.catchUp();
+  // A writer that failed, was killed or still runs has marked its logs. The next one indexes them.
+  const writing = Buffer.from(replica.tables.get(key.meta('writing')) ?? []).toString('utf8');
+  const unfinished = new Set(writing.split('\n'));
+  return heads.filter(({ dev, epoch, seq }) => {
+    const log = logId(dev, epoch);
+    return !unfinished.has(log) && seq > (replica.history.log(log)?.stored.seq ?? -1);
+  });
 }
 
 function nameSuspects(replica: Replica, problems: readonly LogProblem[]): void {
@@ -170,19 +238,25 @@ async function lostChunks(replica: Replica): Promise<readonly LogProblem[]> {
 }
 
 /** Without `full`, reads only the table and the length of each pack. */
-async function checkChunkFiles(replica: Replica, full: boolean): Promise<readonly LogProblem[]> {
+async function checkChunkFiles(
+  replica: Replica,
+  full: boolean,
+  sound: Set<Path>,
+): Promise<readonly LogProblem[]> {
   const problems: LogProblem[] = [];
   const { storage } = replica.ports;
   const indexed = indexedChunkFiles(replica.tables);
   const files = [...new Set([...(await storage.list(CHUNKS_FOLDER)), ...indexed])];
   for (const [at, file] of files.entries()) {
+    if (sound.has(file)) continue;
     await replica.progress.step('checking chunks', at, files.length);
     const size = await storage.size(file);
-    const report = (offset: number, what: string, remedy = REPAIR_REMEDY): void =>
-      void problems.push({ file, offset, what, remedy });
+    sound.add(file);
+    const report = (offset: number, what: string, remedy = REPAIR_REMEDY): void => {
+      sound.delete(file);
+      problems.push({ file, offset, what, remedy });
+    };
     if (size === null) {
-      // Another process may have dropped the file since it was listed.
-      if (replica.catchUp() && !indexedChunkFiles(replica.tables).has(file)) continue;
       if (indexed.has(file)) report(0, isPack(file) ? 'a pack is gone' : CHUNK_GONE);
       continue;
     }

@@ -8,6 +8,7 @@ import { decodePayload, encodePayload, type FramePosition } from '../../core/mod
 import type { Path } from '../../core/ports.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
+import { findDamagedCommits } from './healSegments.js';
 import { damage } from '../log/records.js';
 import {
   installStagedSegments,
@@ -25,13 +26,15 @@ import {
 } from '../purge/chunks.js';
 import { purgedBlobRefs, withStandIns } from '../purge/standIns.js';
 import { OrderIntake } from '../purge/transfer.js';
+import { REFUSED_FOLDER } from '../badSignatures.js';
 import { SET_ASIDE_FOLDER } from '../damage/record.js';
 
 /** True if `finishPurges` has work to do. Cheap in a workspace without purges. */
 export function hasUnfinishedPurges(replica: Replica): boolean {
   const { purges } = replica;
   if (purges.isOrdering) return false;
-  return replica.strong.unreadOrders.length > 0 || purges.isDue('logs') || isLedgerDue(replica);
+  if (replica.strong.unreadOrders.length > 0) return true;
+  return (purges.isDue('logs') || isLedgerDue(replica)) && !replica.knownDamage.lacksCommits;
 }
 
 /** A ledger that lacks an order's entry also lacks the deletes that make its stand-ins safe. */
@@ -39,14 +42,17 @@ export function isLedgerDue({ purges, strong }: Replica): boolean {
   return purges.isDue('ledger') && purges.all.at(-1)!.index <= strong.index;
 }
 
-/** Throws `busy`, `damage` and errors of the disk; the work then stays due. */
+/**
+ * Throws `busy`, `damage` and errors of the disk; the work then stays due. It also does while commits
+ * are damaged: the erasure rebuilds the index, which is the only proof of what those commits were.
+ */
 export async function finishPurges(replica: Replica): Promise<void> {
   if (!hasUnfinishedPurges(replica)) return;
   await replica.transact(async () => {
     const { purges } = replica;
     await acceptOrdersFromLedger(replica);
     const [logs, ledger] = [purges.isDue('logs'), isLedgerDue(replica)];
-    if (!logs && !ledger) return;
+    if ((!logs && !ledger) || (await findDamagedCommits(replica))) return;
     const port = await replica.purgeLedger();
     const ofLost = port.purgedBlobRefsIn(await port.lostRecords());
     if (logs || ofLost.length > 0) await eraseChunks(replica, ofLost);
@@ -146,6 +152,7 @@ async function removeCopies({ ports: { storage }, purges }: Replica): Promise<vo
     ...(await storage.list('remotes')).filter((file) => file.endsWith('.segments')),
     ...(await storage.list('mending')),
     ...(await storage.list(SET_ASIDE_FOLDER)),
+    ...(await storage.list(REFUSED_FOLDER)),
   ];
   for (const file of files) await storage.remove(file);
   // A voter writes in `strong/` without this lock.

@@ -7,6 +7,7 @@ import { LOCK_TIMEOUT_MS } from '../../core/limits.js';
 import { logId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { AdvertisedLogHead, Chunk, CommitRun, IngestResult } from '../history/transfer.js';
+import { takeOrdersFromRuns } from '../purge/transfer.js';
 import { foldLedger } from '../rebuild.js';
 import type { Replica } from '../replica.js';
 import { frontierOfLogHeads, ingestRuns } from '../runs.js';
@@ -43,8 +44,14 @@ export async function ingestAndHeal(
 ): Promise<IngestResult> {
   const { knownDamage } = replica;
   try {
-    if (knownDamage.state.segments.length > 0)
-      await withoutFolding(replica, () => healSegments(replica, runs));
+    if (knownDamage.state.segments.length > 0) {
+      await withoutFolding(replica, async () => {
+        // After a purge, peers have a lost commit only with stand-ins, for which an order must vouch.
+        await takeOrdersFromRuns(replica, runs);
+        await replica.flush(null);
+        await healSegments(replica, runs);
+      });
+    }
     const result = await ingestRuns(replica, runs, expected);
     if (knownDamage.isHistoryCut) await replica.transact(() => continueCutLogs(replica, expected));
     return result;

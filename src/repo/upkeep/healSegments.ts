@@ -3,7 +3,7 @@
  * its peers that the log ends before the damage, so that they send the rest as in any sync. A commit
  * with the id that the index has is the lost one, whoever sends it.
  */
-import { orNull } from '../../core/errors.js';
+import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { verifyCommit, type Commit } from '../../core/model/commit.js';
 import { decodePayload, encodePayload } from '../../core/model/frame.js';
 import { logId, type LogId, type NodeId } from '../../core/model/ids.js';
@@ -22,8 +22,14 @@ import { parseSegmentPath } from '../log/segment.js';
 import { whyForged, withStandIns } from '../purge/standIns.js';
 import type { Replica } from '../replica.js';
 import type { ReplicaState } from '../replicaState.js';
+import { keepRefusedFrames, signedAgain } from '../badSignatures.js';
 import type { DamagedSegment } from '../damage/record.js';
-import { checkSegment, segmentAt, type IndexedSegment } from '../damage/segments.js';
+import {
+  checkSegment,
+  indexedSegments,
+  segmentAt,
+  type IndexedSegment,
+} from '../damage/segments.js';
 
 /** Records which commits of the suspect and the damaged segments can't be read. Needs the writer lock. */
 export async function examineSegments(replica: Replica, suspects: Iterable<Path>): Promise<void> {
@@ -49,7 +55,37 @@ export async function examineSegments(replica: Replica, suspects: Iterable<Path>
     segments.push({ log, first, missing, nodes });
   }
   await knownDamage.update({ segments });
+  for (const segment of segments) await signOwnCommitsAgain(replica, segment);
   await rewriteCompleteSegments(replica);
+}
+
+/** Needs no other copy, and none may have a commit that all have refused. */
+async function signOwnCommitsAgain(
+  replica: Replica,
+  { log, missing }: DamagedSegment,
+): Promise<void> {
+  const { history, knownDamage, ports } = replica;
+  if (history.log(log)?.dev !== replica.device) return;
+  for (const at of missing.flatMap(([first, last]) => commitsInRange({ log, first, last }))) {
+    const commit = orNull(() => history.commitOnce(at));
+    if (commit === null) continue;
+    const signer = await ports.signer?.().catch(rethrowIfBug);
+    if (signer === undefined || signer instanceof WnError) return;
+    const signed = signedAgain(replica, at, signer);
+    if (signed === null) continue;
+    const place = history.place(at);
+    await keepRefusedFrames(replica, [{ commit, place, payload: encodePayload(commit, place) }]);
+    knownDamage.replacements.set(commitKey(at), signed);
+  }
+}
+
+/** Examines all segments. True if commits are missing. Needs the writer lock. */
+export async function findDamagedCommits(replica: Replica): Promise<boolean> {
+  const suspects = [...indexedSegments(replica.history)].flatMap(([file, range]) =>
+    checkSegment(replica, range).isIntact ? [] : file,
+  );
+  await examineSegments(replica, suspects);
+  return replica.knownDamage.lacksCommits;
 }
 
 /** Verifying takes long, and only finds something new if the checksums show nothing. */

@@ -361,6 +361,7 @@ export class SyncSession {
       case 'refused':
         if (said.rejected.length > 0) throw new WnError('invalid', 'a second REFUSED');
         said.rejected = message.runs;
+        this.config.store.checkRefused?.(message.runs);
         return forkedRanges(message.runs).map((log) => ({ do: 'noteFork', log }));
       case 'keeps':
         if (said.keepsAll) throw new WnError('invalid', 'a second KEEPS');

@@ -97,6 +97,8 @@ export interface SyncStoreQueries {
   /** Missing if the store can't repair forks. */
   readonly forks?: ForkRepair;
   readonly knownDamage?: KnownDamage;
+  /** Looks for the cause in this copy, after the peer has refused commits. */
+  checkRefused?(refused: readonly RejectedRun[]): void;
   have(): readonly AdvertisedLogHead[];
   /** `have` as a vector, from a store that can make it without walking all logs. */
   vector?(): HeadsVector;

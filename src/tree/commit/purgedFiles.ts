@@ -125,7 +125,8 @@ function fateOf(
 export async function finishPurgedFiles({ replica, state }: WritePlanInput): Promise<void> {
   const { purges, ports } = replica;
   await state.compact(true);
-  if (!state.isCompact) return;
+  // The report of the erasure is part of this step, and must wait for the logs.
+  if (!state.isCompact || purges.isDue('logs')) return;
   await purges.noteDone('files');
   for (const { targets } of purges.all) await ports.storage.remove(ownOrderPath(targets.salt));
 }

@@ -1,0 +1,146 @@
+/** A purge reaches a copy that has damaged commits, or begins in one. Neither blocks the other. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { filesBelow } from '../../support/findSecrets.js';
+import { noise } from '../../support/noise.js';
+import { inWorld } from '../load.js';
+import type { SimMachine, SimWorld } from '../world.js';
+
+const SECRET = 'hunter2';
+const filesWith = (folder: string, word: string): string[] =>
+  filesBelow(folder).flatMap(([name, bytes]) => (Buffer.from(bytes).includes(word) ? name : []));
+
+function flip({ folder }: SimMachine, word: string, kind = /logs\//): void {
+  const file = join(
+    folder,
+    filesWith(folder, word).find((name) => kind.test(name))!,
+  );
+  const bytes = fs.readFileSync(file);
+  bytes[bytes.indexOf(word)]! ^= 1;
+  fs.writeFileSync(file, bytes);
+}
+
+type Route = 'folder' | 'storage' | 'anchor';
+
+async function setUp(world: SimWorld, route: Route) {
+  const [ann, ben, host] = [world.machine('ann'), world.machine('ben'), world.machine('host')];
+  ann.write('keys.md', `password ${SECRET}\n`);
+  ann.write('party.md', 'bring lanterns\n');
+  await ann.ok('init', '--no-recovery-key');
+  await ann.ok('commit', '-m', 'import');
+  ann.write('other.md', 'bring candles\n');
+  await ann.ok('commit', '-m', 'other');
+  let via = route === 'folder' ? ann.folder : `file:${host.folder}`;
+  if (route === 'storage') await ann.ok('remote', 'add', 'box', via);
+  if (route === 'anchor') {
+    await ann.ok('anchors', 'add', (await host.serveAnchor()).address);
+    via = (await ann.ok('remote', 'list')).items[0].url;
+  }
+  const ticket = join(ann.folder, '../ticket');
+  await ann.ok('invite', '--act', 'write', '--via', via, '--out', ticket);
+  if (route !== 'folder') await ann.ok('sync');
+  await ben.ok('join', ticket, '.');
+  await ben.ok('sync');
+  if (route === 'folder') await ann.ok('remote', 'add', 'ben', ben.folder);
+  await ann.ok('sync');
+  return { ann, ben, host };
+}
+
+async function assertWholeAndErased(machine: SimMachine): Promise<void> {
+  await machine.ok('fsck', '--full');
+  assert.deepEqual(filesWith(machine.folder, SECRET), []);
+  assert.equal(machine.read('party.md'), 'bring lanterns\n');
+  assert.deepEqual((await machine.ok('purge', '--status')).left, []);
+}
+
+describe('damage and a purge', () => {
+  for (const route of ['folder', 'storage', 'anchor'] as const) {
+    for (const word of ['lanterns', 'candles']) {
+      for (const hasIndex of [true, false]) {
+        const where = `${word === 'candles' ? 'another' : 'the purged'} commit${hasIndex ? '' : ', without an index'}`;
+        it(`end with one sync through a ${route}: ${where}`, () =>
+          inWorld(async (world) => {
+            const { ann, ben } = await setUp(world, route);
+            if (route === 'folder') await ann.ok('remote', 'remove', 'ben');
+            flip(ben, word);
+            if (!hasIndex) fs.rmSync(join(ben.folder, '.wn/index'), { recursive: true });
+            await ann.ok('purge', 'keys.md', '--yes');
+            await ben.ok('sync');
+            await assertWholeAndErased(ben);
+          }));
+      }
+    }
+
+    it(`end with the purge if its own copy is damaged, and a ${route} has the commit`, () =>
+      inWorld(async (world) => {
+        const { ann } = await setUp(world, route);
+        flip(ann, 'lanterns');
+        await ann.ok('purge', 'keys.md', '--yes');
+        await assertWholeAndErased(ann);
+      }));
+  }
+
+  it('end on a damaged anchor', () =>
+    inWorld(async (world) => {
+      const { ann, ben, host } = await setUp(world, 'anchor');
+      flip(host, 'lanterns');
+      await ann.run('purge', 'keys.md', '--yes');
+      await world.advance(3_000);
+      await ann.ok('sync');
+      await world.advance(3_000);
+      assert.deepEqual(filesWith(host.folder, SECRET), []);
+      await ben.ok('sync');
+      await assertWholeAndErased(ben);
+    }));
+
+  it('say that the erasure waits for a commit that no copy has, and finish without it', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'folder');
+      ben.write('mine.md', 'only here\n');
+      await ben.ok('commit', '-m', 'unsent');
+      flip(ben, 'only here');
+      await ann.run('purge', 'keys.md', '--yes');
+      await ben.run('sync');
+      assert(!fs.existsSync(join(ben.folder, 'keys.md')));
+      assert.match((await ben.run('purge', '--status')).result.left[0], /--accept-loss$/);
+      await ann.run('sync');
+      const { devices, remotes } = (await ann.run('purge', '--status')).result;
+      assert.deepEqual(
+        [...devices, ...remotes].filter(({ erased }) => erased),
+        [],
+      );
+      await ben.ok('fsck', '--repair', '--accept-loss');
+      await ben.ok('sync', '-m', 'again');
+      await assertWholeAndErased(ben);
+      assert.equal(ben.read('mine.md'), 'only here\n');
+    }));
+
+  it('name the way out if nobody can heal the copy that purges', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'anchor');
+      ann.write('mine.md', 'only here\n');
+      await ann.ok('commit', '-m', 'unsent');
+      flip(ann, 'only here');
+      assert.match((await ann.run('purge', 'keys.md', '--yes')).failure!.hint!, /--accept-loss$/);
+      await ann.ok('fsck', '--repair', '--accept-loss');
+      await ann.ok('purge', 'keys.md', '--yes');
+      await ben.ok('sync');
+      for (const machine of [ann, ben]) await assertWholeAndErased(machine);
+    }));
+
+  it('miss no chunk of a purged file', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'anchor');
+      ann.write('scan.bin', Buffer.concat([noise(300_000, 1), Buffer.from('passport')]));
+      await ann.ok('sync', '-m', 'scan');
+      ann.write('scan.bin', noise(300_000, 2));
+      await ann.ok('sync', '-m', 'scan');
+      await ben.ok('sync');
+      flip(ben, 'passport', /blobs\//);
+      await ann.ok('purge', 'scan.bin', '--yes');
+      await ben.ok('sync');
+      await ben.ok('fsck', '--full');
+      await ben.ok('status', '--check');
+    }));
+});
