@@ -36,7 +36,7 @@ export async function createAnchorSignInUrl(
     });
   }
   const path = options.path === null ? null : repository.path(options.path);
-  const { end } = planDelegation(replica, { ...options, path });
+  const { end } = planDelegation(replica, { ...options, path, isKeptByAnchor: true });
   const ticket = await issueGuestTicket(repository, { ...options, path });
   revokeTicketIfPrintFails(context, location, ticketCapId(ticket));
   return { address: addressWith(encodeTicket(ticket)), end };

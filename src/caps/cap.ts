@@ -192,7 +192,7 @@ export function isRunnerCap({ aud, n }: Cap): boolean {
   return n === runnerNonce(aud);
 }
 
-/** The `nbf` that marks a ticket for a browser of its maker. It limits no time. */
+/** The `nbf` that marks a ticket for a browser or an agent of its maker. It limits no time. */
 export const GUEST_TICKET_NBF = 0;
 
 export function isGuestTicketCap(cap: Cap): boolean {

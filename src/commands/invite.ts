@@ -7,6 +7,8 @@ import {
   resolveFetchAddresses,
 } from '../app/rights/fetchAddresses.js';
 import { declareTicketAddresses } from '../app/anchors/declareAddress.js';
+import { inviteDevice, type InvitationResult } from '../app/members/invitations.js';
+import { askWhoseDevice, OTHER_PERSON_NOTE } from '../app/members/pairedDevice.js';
 import { pushCommitsForTicket } from '../app/remotes/pushForNewDevice.js';
 import {
   issueTicket,
@@ -15,6 +17,10 @@ import {
   type IssuedTicket,
 } from '../app/rights/tickets.js';
 import { ENDS_EARLY_SHAPE, grantEndText, type GrantEnd } from '../app/results/grantEnd.js';
+import type { Repository } from '../app/workspace/repository.js';
+import { invitationOptionsOf } from '../cli/options/memberFlags.js';
+import { invitationLines } from '../cli/render/members.js';
+import { STRONG_TIMEOUT_MS } from '../consensus/limits.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { styleFor } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
@@ -31,7 +37,7 @@ interface InviteResult extends GrantEnd {
   readonly warnings: readonly string[];
 }
 
-export default class Invite extends WnCommand<typeof Invite, InviteResult> {
+export default class Invite extends WnCommand<typeof Invite, InviteResult | InvitationResult> {
   static override readonly summary = 'Make a ticket with which others can join';
   static override readonly purpose = 'people';
   static override readonly description =
@@ -44,7 +50,8 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     'The right write includes read, create and delete. Name others as well, as in --act ' +
     'write,strong.\n\n' +
     'For a team, add people as members instead: their invitations work once, and their rights ' +
-    'outlast yours. See wn help members.';
+    'outlast yours. See wn help members. A member at a terminal who gives no rights is asked ' +
+    'whose device it is, and gets an invitation for an own one.';
   static override readonly flags = {
     ...rightFlags,
     expires: Flags.duration({
@@ -72,8 +79,21 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
   ];
   static override readonly result = `{ticket, cap, addresses, file, expires, ${ENDS_EARLY_SHAPE}, warnings}`;
 
-  protected async execute(): Promise<InviteResult> {
+  protected async execute(): Promise<InviteResult | InvitationResult> {
+    const { context, flags } = this;
     const repository = await this.repository();
+    const hasTerms = this.argv.some((word) => /^--(act|path|expires)(=|$)/.test(word));
+    const user = hasTerms ? null : await askWhoseDevice(context, repository.replica);
+    if (user === 'other') await this.notice(OTHER_PERSON_NOTE);
+    if (user !== 'own') return this.makeTicket(repository);
+    const given = { ...flags, key: undefined, 'valid-for': undefined };
+    const options = { ...invitationOptionsOf(context, given), timeoutMs: STRONG_TIMEOUT_MS };
+    const invited = await inviteDevice(context, repository, undefined, options);
+    await this.notices([...invited.warnings, ...invitationLines(invited)]);
+    return invited;
+  }
+
+  private async makeTicket(repository: Repository): Promise<InviteResult> {
     const { act, path, expires, via, out, name } = this.flags;
     const file = out === undefined ? null : resolve(this.context.cwd, out);
     const addresses = via ?? (await defaultFetchAddresses(repository));
@@ -102,8 +122,10 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult> {
     return resultOf(issued, file, warnings);
   }
 
-  protected render(result: InviteResult, out: TextOutput): void {
-    if (out.style.isPlain && !this.context.quiet) this.renderScreen(result, out);
+  protected render(result: InviteResult | InvitationResult, out: TextOutput): void {
+    if ('invitation' in result) {
+      if (result.invitation !== null) out.line(result.invitation);
+    } else if (out.style.isPlain && !this.context.quiet) this.renderScreen(result, out);
     else if (result.ticket !== null) out.line(result.ticket);
     else if (!this.context.quiet) {
       out.line`ticket written to ${result.file ?? ''}`;

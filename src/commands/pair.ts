@@ -8,7 +8,7 @@ import {
   type Outcome,
   type TextOutput,
 } from '../cli/command.js';
-import { ownPersonName } from '../app/members/pairedDevice.js';
+import { askWhoseDevice, OTHER_PERSON_NOTE, ownPersonName } from '../app/members/pairedDevice.js';
 import { chooseMeetingWays, isRelayLocation, trackWaysOfUp } from '../app/pairing/chooseWays.js';
 import { startPairing, type OpenPairing, type PairedDevice } from '../app/pairing/invite.js';
 import type { MeetingWay } from '../app/pairing/meetingWays.js';
@@ -42,8 +42,8 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     'many devices, use wn invite.\n\n' +
     'By default the new device can write, claim (strong) and add further devices (delegate), as ' +
     'far as this one can. For somebody else’s device, you may want less: --act write, or --act read.\n\n' +
-    'If you are in the list of members, the new device is yours and gets your role, unless you give ' +
-    '--act, --path or --expires.';
+    'If you are in the list of members, a device of your own gets your role. At a terminal, wn asks ' +
+    'whether it is yours. In a script it is, unless you give --act, --path or --expires.';
   static override readonly flags = {
     ...rightFlags,
     act: Flags.string({
@@ -52,6 +52,10 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     }),
     expires: Flags.duration({
       description: 'How long the rights are valid. Default, and with 0: for ever.',
+    }),
+    own: Flags.boolean({
+      exclusive: ['act', 'path', 'expires'],
+      description: 'The new device is yours. Don’t ask.',
     }),
     ...meetingFlags,
     via: Flags.string({
@@ -88,11 +92,12 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     const warn = (text: string): void => void this.notice(text).catch(() => undefined);
     const isUp = (await readUpState(replica))?.running === true;
     const keepWays = trackWaysOfUp(context, location);
-    const isOwn = [act, path, this.flags.expires].every((flag) => flag === undefined);
-    const member = isOwn ? ownPersonName(replica) : null;
+    const hasTerms = [act, path, this.flags.expires].some((flag) => flag !== undefined);
+    const user = hasTerms ? null : this.flags.own ? 'own' : await askWhoseDevice(context, replica);
+    const member = hasTerms || user === 'other' ? null : ownPersonName(replica);
     const options = {
       member,
-      act: act ?? rightsForOwnDevice(replica),
+      act: act ?? (user === 'other' ? 'write' : rightsForOwnDevice(replica)),
       path: path === undefined ? null : repository.path(path),
       expiresMs: expires === 0 ? null : expires,
       via: resolveFetchAddresses(addresses, replica, context.cwd),
@@ -111,7 +116,8 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
       await pairing.joined.catch(() => undefined);
       throw error;
     });
-    if (member !== null)
+    if (user === 'other') warn(OTHER_PERSON_NOTE);
+    if (member !== null && user === null)
       warn(`the device will belong to ${member}; for somebody else, use wn member add NAME`);
     if (!isUp) warn('only committed files are sent; to commit and sync each save, run wn up here');
     const joined = await pairing.joined;

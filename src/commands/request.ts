@@ -9,28 +9,37 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
   static override readonly description =
     'Prints a line with the public key and the name of this device. Send the line to a member who ' +
     'may invite others. That member runs wn cap grant LINE, which prints what to run here next.\n\n' +
-    'In a copy whose right has expired, wn also prints the command that renews it.\n\n' +
+    'In a copy whose right has expired, wn also prints the command that renews it. On a ' +
+    'member’s device, it prints the command that changes the role.\n\n' +
     'The line is no secret, because only this device can use the answer. wn itself sends nothing.';
   static override readonly examples = [
     'wn request',
     'wn request | ssh desk wn -C notes cap grant -',
   ];
-  static override readonly result = '{request, device, name, renewal?}';
+  static override readonly result = '{request, device, name, renewal?, promotion?}';
 
   protected async execute(): Promise<RequestResult> {
     const result = await requestRight(this.context);
-    const { renewal } = result;
+    const { renewal, promotion } = result;
     if (styleFor(this.context).isPlain && !this.context.json) return result;
+    const first =
+      promotion === undefined
+        ? 'send this line to a member who may invite others; that member runs: wn cap grant LINE'
+        : `this device belongs to a member; for more rights, ask an admin to run: ${promotion}; afterwards, run here: wn sync`;
     await this.notice(
       renewal === undefined
-        ? 'send this line to a member who may invite others; that member runs: wn cap grant LINE'
+        ? first
         : `your right has expired; a member who may invite others renews it with: ${renewal}; afterwards, run here: wn sync`,
     );
     return result;
   }
 
-  protected render({ request, renewal }: RequestResult, out: TextOutput): void {
+  protected render({ request, renewal, promotion }: RequestResult, out: TextOutput): void {
     if (!out.style.isPlain) return out.line(request);
+    if (promotion !== undefined) {
+      out.nextStep('For more rights, ask an admin to run', promotion);
+      return out.nextStep('Afterwards, run here', 'wn sync');
+    }
     if (renewal !== undefined)
       out.line('Your access has ended. Your files and edits are safe here.');
     out.nextStep('Ask a member who may invite others to run', renewal ?? `wn cap grant ${request}`);

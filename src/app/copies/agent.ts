@@ -61,7 +61,7 @@ export async function cloneForAgent(
       path: folderPath,
       expiresMs: forMs === undefined || forMs === 0 ? null : forMs,
     };
-    const options = { ...terms, via: [from.root], name: null };
+    const options = { ...terms, via: [from.root], name: null, isForGuest: true };
     const { end } = planDelegation(repository.replica, terms);
     return { ticket: await makeUncommittedTicket(repository, options), end };
   });

@@ -1,4 +1,5 @@
 /** What a device has added to other members. The thief of an admin's device could come back with that. */
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { isWithinScope } from '../../caps/attenuate.js';
 import { managesRole } from '../../caps/enrolment.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
@@ -44,9 +45,8 @@ export function additionsBy(
 
 /** False if the removal needs a vote or more rights, or may cost the group a voter. The stolen device must not wait for that. */
 export function mayRemoveAtOnce(by: MemberTerms, { member: { kind, terms } }: Addition): boolean {
-  return (
-    kind !== 'anchor' && managesRole(by.role, terms.role) && isWithinScope(terms.scope, by.scope)
-  );
+  const votes = kind === 'anchor' && hasRights(terms.act, RIGHT_BITS.vote);
+  return !votes && managesRole(by.role, terms.role) && isWithinScope(terms.scope, by.scope);
 }
 
 export function removalOfAddition({ member: { name }, keys }: Addition): RosterChange {

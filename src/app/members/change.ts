@@ -5,16 +5,21 @@ import { outranks } from '../../caps/enrolment.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import { exceedsTerms, type MemberTerms } from '../../caps/roster/terms.js';
+import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
+import { unattendedKind } from '../group/roster/moreRights.js';
 import { whyNotInForce } from '../results/capabilities.js';
-import { allCapsOfDevice } from '../rights/revoke.js';
+import { capResult, type CapResult } from '../rights/chains.js';
+import { endRights, type RevokeResult } from '../rights/endRights.js';
+import { CapHolderLookup } from '../rights/holders.js';
+import { allCapsOfDevice, type Ending } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
-import { isAnchorGuestName } from '../workspace/guest.js';
 import type { Repository } from '../workspace/repository.js';
 import { refreshRoster, type DecisionOptions } from './decide.js';
 import { endInRoster, type MemberEnding, type RosterEndingResult } from './endings.js';
+import { leftoversOf, type Leftovers } from './leftovers.js';
 import { memberResult, type MemberResult } from './list.js';
 import { checkedMemberName, pinMember } from './names.js';
 import { removalOfRevokedDevices } from './revokedDevices.js';
@@ -25,12 +30,14 @@ export interface MemberChangeOptions extends TermsOptions, DecisionOptions {
   readonly endOldSecrets: boolean;
 }
 
-export interface MemberChangeResult extends RosterEndingResult {
+export interface MemberChangeResult extends RosterEndingResult, Leftovers {
   readonly before: MemberResult;
   /** With the change, even if that waits for votes. */
   readonly member: MemberResult;
-  /** False if the member was like that already. */
+  /** False if the member was like that already, and no device had more than its role allows. */
   readonly changed: boolean;
+  /** Rights that the new terms don't allow, and that this device may not end. */
+  readonly beyondRole?: readonly CapResult[];
 }
 
 export async function changeMember(
@@ -44,19 +51,71 @@ export async function changeMember(
   await refreshRoster(context, repository, options);
   const member = find();
   const before = memberResult(replica, member);
-  if (endingFor(replica, member, options).changesFor(null).length === 0) {
-    const nothing = { revoked: [], kept: [], hasRemotes: replica.config.remotes.length > 0 };
-    return { ...nothing, before, member: before, changed: false };
-  }
   const select = (): MemberEnding => endingFor(replica, find(), options);
+  if (select().changesFor(null).length === 0) {
+    const ended = await endRightsBeyondRole(context, repository, select, options);
+    return { ...ended, before, member: before, changed: ended.revoked.length > 0 };
+  }
+  const isNarrowed = (select().rights ?? []).length > 0;
+  const leftovers = isNarrowed ? leftoversOf(repository, member, member.keys) : {};
   const { result, plan } = await endInRoster(context, repository, select, options);
   if (result.stillListed)
     throw new WnError('no_quorum', 'the old secrets have ended, but nothing else was changed', {
       hint: 'run the command again when the group can decide: wn anchors status',
     });
   const after = memberResult(replica, plan.after.member(member.number)!, plan.after);
-  return { ...result, before, member: after, changed: true };
+  const isDone = result.vote === undefined && result.dryRun === undefined;
+  const holders = new CapHolderLookup(replica);
+  const beyondRole = (isDone ? rightsLeft(replica, member, options) : []).map((signed) =>
+    capResult(replica, holders, signed),
+  );
+  const { unknown = [], ...rest } = result;
+  const staying = nonEmpty({ unknown: isNarrowed ? unknown : [], beyondRole });
+  return { ...rest, ...staying, ...leftovers, before, member: after, changed: true };
 }
+
+/** Call this after the change. A right from `wn recover` outranks every member, and so stays. */
+function rightsLeft(
+  replica: Replica,
+  { number }: RosterMember,
+  options: TermsOptions,
+): readonly SignedCap[] {
+  const member = replica.authority.roster.member(number)!;
+  return namesTerms(options) ? rightsBeyond(replica, member, member.terms) : [];
+}
+
+/** For a member whose terms stay. Only a fetch shows a ticket with which a device has joined meanwhile. */
+async function endRightsBeyondRole(
+  context: Context,
+  repository: Repository,
+  select: () => MemberEnding,
+  options: MemberChangeOptions,
+): Promise<RevokeResult> {
+  const nothing = {
+    revoked: [],
+    kept: [],
+    hasRemotes: repository.replica.config.remotes.length > 0,
+  };
+  if (!namesTerms(options)) return nothing;
+  const ending = (): Ending => {
+    const { rights: caps = [] } = select();
+    if (caps.length === 0) throw new NothingToEnd();
+    return {
+      caps,
+      what: 'the rights beyond a role',
+      since: null,
+      withInvited: true,
+      withTickets: true,
+      force: false,
+    };
+  };
+  return endRights(context, repository, ending, options).catch((error: unknown) => {
+    if (error instanceof NothingToEnd) return nothing;
+    throw error;
+  });
+}
+
+class NothingToEnd extends Error {}
 
 function endingFor(
   replica: Replica,
@@ -66,17 +125,22 @@ function endingFor(
   const { name } = member;
   const terms = changedTerms(replica, member.terms, options);
   const to = options.name === undefined ? name : checkedMemberName(options.name);
-  const keys = options.endOldSecrets
-    ? oldSecretsOf(replica, member)
-    : browsersToEnd(replica, member, terms);
+  const unattended = namesTerms(options) ? keysUnfitFor(replica, member, terms) : [];
+  const keys = options.endOldSecrets ? oldSecretsOf(replica, member) : unattended;
   const changes: RosterChange[] = [];
   if (keys.length > 0) changes.push({ change: 'removeKeys', name, keys, keep: [] });
-  const hasNewTerms = !isDeepStrictEqual(terms, member.terms);
-  if (hasNewTerms)
+  const rights = namesTerms(options) ? rightsBeyond(replica, member, terms) : [];
+  // Only the roster ends a right that it has adopted.
+  const isEnrolled = ({ id }: SignedCap): boolean =>
+    replica.authority.roster.enrolment(id) !== null;
+  if (!isDeepStrictEqual(terms, member.terms) || rights.some(isEnrolled))
     changes.push(...removalOfRevokedDevices(replica, member), { change: 'set', name, terms });
   if (to !== name) changes.push({ change: 'rename', name, to });
-  const rights = hasNewTerms ? rightsBeyond(replica, member, terms) : [];
   return { about: `change ${name}`, keys, rights, changesFor: () => changes };
+}
+
+export function namesTerms({ role, act, path, expiresMs }: TermsOptions): boolean {
+  return [role, act, path, expiresMs].some((value) => value !== undefined);
 }
 
 /** The rights of a member's devices that allow more than the terms, also those from a ticket or grant. */
@@ -91,15 +155,15 @@ function rightsBeyond(
     .filter((signed) => whyNotInForce(replica, signed) === null && exceedsTerms(signed.cap, terms));
 }
 
-/** An anchor keeps the key of a member's browser, and must not get an admin's rights with it. */
-function browsersToEnd(
-  { authority }: Replica,
-  member: RosterMember,
+/** `checkMoreRights` would refuse to give these an admin's rights, so they end instead. */
+function keysUnfitFor(
+  replica: Replica,
+  { keys }: RosterMember,
   { role }: MemberTerms,
 ): readonly DeviceId[] {
-  if (!outranks(role, 'writer') || !outranks(role, member.terms.role)) return [];
-  const keys = authority.roster.keysOf(member);
-  return keys.filter(({ label }) => isAnchorGuestName(label)).map(({ key }) => key);
+  return outranks(role, 'writer')
+    ? keys.filter((key) => unattendedKind(replica, key) !== null)
+    : [];
 }
 
 function oldSecretsOf({ authority }: Replica, member: RosterMember): readonly DeviceId[] {

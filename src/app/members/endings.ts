@@ -9,14 +9,20 @@ import type { RosterChange } from '../../caps/roster/changes.js';
 import { hasCode, WnError } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showTime } from '../../core/model/hlc.js';
-import type { DeviceId } from '../../core/model/ids.js';
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RosterPreview } from '../group/roster/plan.js';
+import { deviceLabel } from '../results/authorship.js';
 import { quarantineCountIfGrown } from '../results/quarantined.js';
 import { prepareCutoff } from '../rights/cutoff.js';
 import { adviceIfMajorityLost, removeVoters, votersLosingRight } from '../rights/effectsOnGroup.js';
 import { fetchBeforeEnding, sendEnding } from '../rights/endingExchange.js';
-import { countNewCommits, previewEnding, type PlannedEnding } from '../rights/endingPreview.js';
+import {
+  countNewCommits,
+  previewEnding,
+  type EndingPreview,
+  type PlannedEnding,
+} from '../rights/endingPreview.js';
 import type { RevokeResult } from '../rights/endRights.js';
 import { RevocationPlan } from '../rights/revocationPlan.js';
 import { allCapsOfDevice, devicesWithRight, type Ending } from '../rights/revoke.js';
@@ -32,12 +38,15 @@ import {
   type WithVote,
 } from './decide.js';
 import { byHolder } from './list.js';
+import { addServerCopy, serversToKeep } from './serverCopies.js';
 
 export interface RosterEndingOptions extends DecisionOptions {
   /** The value of `--since`. */
   readonly since?: string | undefined;
   /** Go on even if too few voters would be left. */
   readonly force?: boolean | undefined;
+  /** Also end the copies on servers whose rights rest on the ended ones. */
+  readonly withInvited?: boolean | undefined;
 }
 
 export interface MemberEnding {
@@ -55,6 +64,8 @@ export interface RosterEndingResult extends RevokeResult, WithVote {
   readonly stillListed?: true;
   /** Present if the recovery key ends, too, because its maker is no longer an owner. */
   readonly endsRecoveryKey?: true;
+  /** Copies on servers that would have ended, too, and so become members of their own. */
+  readonly keptServers?: readonly string[];
 }
 
 /** `select` runs after the fetch. Throws what `decide` throws. */
@@ -78,9 +89,13 @@ export async function endInRoster(
   const changes = changesFor(since);
   const plan = unlessBehind(silence, () => preview(context, repository, changes, options));
   const ending = { caps, what: about, since, withInvited: false, withTickets: true, force };
+  const leaves = keys.includes(replica.device);
   const planOlder = (): RevocationPlan =>
-    planOlderRights(replica, { ...ending, caps: [...caps, ...rights] });
-  const combined = combine(replica, plan, planOlder(), ending);
+    planOlderRights(replica, { ...ending, caps: [...caps, ...rights] }, leaves);
+  const endsAll = combine(replica, plan, planOlder(), ending, []).ends;
+  const servers =
+    silence === null && mayKeepServers(options) ? serversToKeep(repository, endsAll) : [];
+  const combined = combine(replica, plan, planOlder(), ending, servers);
   const before = devicesWithRight(replica);
   const staying = devicesWithRight(replica, (signed) => !combined.ends(signed));
   if (!force) await checkGroupStays(replica, before, staying);
@@ -90,7 +105,7 @@ export async function endInRoster(
   const previewed = await previewEnding(repository, combined, ending, fetch.before);
   const shown = {
     ...(endsRecoveryKey && { endsRecoveryKey }),
-    ...previewed,
+    ...withKeptServers(replica, previewed, servers),
     revoked: byHolder(previewed.revoked),
     ...(fetch.unreached.length > 0 && { unreached: fetch.unreached }),
     hasRemotes: replica.config.remotes.length > 0,
@@ -101,9 +116,13 @@ export async function endInRoster(
     if (older.isEmpty) return;
     await own.change(`${about}: end older rights`, (draft) => older.fill(draft));
   };
-  // After the decision, a device that leaves has no right left for a revocation.
-  const leaves = keys.includes(replica.device);
-  if (leaves && !dryRun && plan.proposal === null) await endOlderRights();
+  if (!dryRun && plan.proposal === null) {
+    // A request of its own, because the votes of several owners must have equal changes.
+    for (const device of servers)
+      await addServerCopy(context, repository, device, options.timeoutMs);
+    // After the decision, a device that leaves has no right left for a revocation.
+    if (leaves) await endOlderRights();
+  }
   const outcome = dryRun
     ? plan
     : await decide(context, repository, changes, { ...options, about, cutoff: since?.frontier });
@@ -125,6 +144,25 @@ export async function endInRoster(
     ...nonEmpty({ sentTo, unsent: gone.has(replica.device) ? [] : unsent }),
   };
   return { plan, result };
+}
+
+function mayKeepServers({ offline, withInvited }: RosterEndingOptions): boolean {
+  return offline !== true && withInvited !== true;
+}
+
+function withKeptServers(
+  replica: Replica,
+  { unknown = [], ...previewed }: EndingPreview,
+  servers: readonly DeviceId[],
+): EndingPreview & Pick<RosterEndingResult, 'keptServers'> {
+  const kept = servers.map(showDevice);
+  return {
+    ...previewed,
+    ...nonEmpty({
+      unknown: unknown.filter(({ device }) => !kept.includes(device)),
+      keptServers: servers.map((device) => deviceLabel(replica, device)),
+    }),
+  };
 }
 
 /** The request of the last owner gives the cut, so the others must repeat `--since`. */
@@ -155,14 +193,18 @@ function unlessBehind<T>(silence: WnError | null, read: () => T): T {
 }
 
 /** Other rights of the leaving devices, and the tickets with which they could join again. */
-function planOlderRights(replica: Replica, { caps, since }: Ending): RevocationPlan {
+function planOlderRights(
+  replica: Replica,
+  { caps, since }: Ending,
+  leaves: boolean,
+): RevocationPlan {
   const { roster } = replica.authority;
   const isOlder = ({ id }: SignedCap): boolean => roster.enrolment(id) === null;
   const own = caps.filter(isOlder);
   const plan = new RevocationPlan(replica, own, since?.frontier ?? null);
-  // A device that leaves may still need its own rights, to ask the group.
-  const leaves = caps.some(({ cap }) => cap.aud === replica.device);
-  for (const signed of own) if (!leaves && plan.mayEnd(signed)) plan.add(signed, true);
+  // A device that leaves needs one right to ask the group.
+  const needsOwn = leaves && !replica.author.held.some(({ cap }) => cap.isMember);
+  for (const signed of own) if (!needsOwn && plan.mayEnd(signed)) plan.add(signed, true);
   for (const ticket of plan.ticketsOf(caps).filter(isOlder)) plan.endTicket(ticket);
   return plan;
 }
@@ -173,10 +215,12 @@ function combine(
   { after }: RosterPreview,
   older: RevocationPlan,
   { caps, since }: Ending,
+  servers: readonly DeviceId[],
 ): PlannedEnding {
   const { authority } = replica;
   const renewed = new Set(after.issued.map(({ cap }) => cap.aud));
   const ends = (signed: SignedCap): boolean => {
+    if (servers.includes(signed.cap.aud)) return false;
     const enrolled = nearestEnrolled(authority.chainOf(signed.id) ?? []);
     return (
       (after.ended.has(enrolled?.id ?? '') && !renewed.has(signed.cap.aud)) || older.ends(signed)

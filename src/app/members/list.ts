@@ -10,6 +10,7 @@ import {
   type MemberKind,
   type MemberTerms,
 } from '../../caps/roster/terms.js';
+import { groupBy } from '../../core/collections.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
@@ -25,6 +26,7 @@ import {
 } from '../results/paging.js';
 import { capsInForce, holdersOf, type CapResult } from '../rights/chains.js';
 import { CapHolderLookup } from '../rights/holders.js';
+import { otherRights, type OtherRight } from '../rights/otherRights.js';
 import { startedRoster } from './names.js';
 import { isKeyRevoked } from './revokedDevices.js';
 
@@ -66,6 +68,10 @@ export interface MemberList extends Page<MemberResult> {
   readonly votes: readonly OpenVote[];
   /** The number of devices that have a right from `wn invite` or the like, and belong to no member. */
   readonly otherDevices: number;
+  /** The rights of these members that their roles don't show. The last page also has those of no member. */
+  readonly otherRights: readonly OtherRight[];
+  /** It may do everything. Null if there is none. */
+  readonly recoveryKey: { readonly madeBy: string | null } | null;
 }
 
 export interface MemberFilter extends PageOptions {
@@ -78,18 +84,29 @@ export interface MemberFilter extends PageOptions {
 export function listMembers(replica: Replica, filter: MemberFilter): MemberList {
   const roster = startedRoster(replica);
   const text = filter.text?.normalize('NFC').toLowerCase() ?? '';
+  const has = (name: string | null): boolean => name?.toLowerCase().includes(text) ?? text === '';
+  const others = otherRights(replica);
+  const byMember = groupBy(others, ({ member }) => member);
   const matches = ({ name, role, kind, devices }: MemberResult): boolean =>
     (text === role && kind !== 'anchor') ||
     text === kind ||
-    [name, ...devices.map((one) => one.name)].some((one) => one?.toLowerCase().includes(text));
+    [name, ...devices.map((one) => one.name)].some(has) ||
+    (byMember.get(name) ?? []).some(({ deviceName }) => has(deviceName));
   const members = [...roster.members()]
     .filter(({ removedMs }) => filter.withRemoved || removedMs === null)
     .map((member) => memberResult(replica, member))
     .filter(matches);
+  const page = sortedPage(members, keyOf, filter);
+  const shown = new Set(page.items.flatMap(({ name, state }) => (state === 'removed' ? [] : name)));
+  const recovery = roster.head?.recovery ?? null;
   return {
-    ...sortedPage(members, keyOf, filter),
+    ...page,
     votes: roster.proposals(replica.ports.clock.wallMs()).map((one) => voteResult(replica, one)),
     otherDevices: countOtherDevices(replica),
+    otherRights: others.filter(({ member, deviceName }) =>
+      member === null ? page.next === null && has(deviceName) : shown.has(member),
+    ),
+    recoveryKey: recovery && { madeBy: roster.member(recovery.madeBy)?.name ?? null },
   };
 }
 
@@ -158,7 +175,8 @@ export function roleText({ kind, role, act, path }: MemberResult): string {
   const usual = kind === 'anchor' ? ANCHOR_RIGHTS : ROLE_RIGHTS[role];
   const isUsual = formatRights(usual).split(',').sort().join() === act.join();
   const right = { act, path: '', from: null, expires: null, valid: true };
-  const title = { person: role, ci: `CI ${role}`, anchor: 'anchor' }[kind];
+  const machine = act.includes('vote') ? 'anchor' : 'server';
+  const title = { person: role, ci: `CI ${role}`, anchor: machine }[kind];
   const below = path === null ? ' in a deleted folder' : path === '' ? '' : ` below ${path}`;
   return `${title}${isUsual ? '' : ` (${rightText(right)})`}${below}`;
 }

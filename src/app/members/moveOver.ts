@@ -1,14 +1,16 @@
 /** `wn member init`: makes members of the devices, tickets and anchors that a workspace has. */
 import { RIGHT_BITS, WRITE_RIGHTS, hasRights } from '../../caps/acts.js';
 import { encodeSignedCap, isRunnerCap, type SignedCap } from '../../caps/cap.js';
-import { MEMBER_ROLES } from '../../caps/enrolment.js';
+import { MEMBER_ROLES, outranks } from '../../caps/enrolment.js';
 import { newKey, type NewKey, type RosterChange } from '../../caps/roster/changes.js';
 import { foldedName } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, type MemberKind, type MemberTerms } from '../../caps/roster/terms.js';
-import { groupBy, slicesOf } from '../../core/collections.js';
+import { groupBy, nonEmpty, slicesOf } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
+import { isGuestTicket } from '../../repo/rights/api.js';
+import { unattendedKind } from '../group/roster/moreRights.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { freeMemberName } from '../results/memberNames.js';
 import { allCaps, capResult, type CapResult } from '../rights/chains.js';
@@ -37,6 +39,8 @@ export interface MoveOverResult {
   readonly members: readonly MemberResult[];
   /** Rights that belong to no member. They end with the right of their maker. */
   readonly others: readonly CapResult[];
+  /** Devices that `--person` gives to an admin or owner in vain, because no person holds their keys. */
+  readonly unfit?: readonly string[];
   /** True if the workspace gets a format that earlier versions of wn can't read. */
   readonly upgrades: boolean;
   readonly unreached?: readonly UnreachedRemote[];
@@ -53,6 +57,8 @@ interface Holder {
   readonly name: string;
   readonly caps: readonly SignedCap[];
   readonly terms: MemberTerms;
+  /** True for an agent or a browser. */
+  readonly isGuest: boolean;
 }
 
 /** Can be repeated: it then goes on with those that belong to no member. */
@@ -64,8 +70,17 @@ export async function moveOver(
   const { replica } = repository;
   const fetch = await fetchBeforeEnding(context, repository);
   if (replica.strong.index > 0) await refreshRoster(context, repository, options);
-  const { holders, others } = findHolders(replica, options.leftOut);
-  const changes = changesFor(replica, holders, options);
+  const found = findHolders(replica, options.leftOut);
+  const { names, unfit } = withoutUnfit(
+    replica,
+    found.holders,
+    namesGiven(replica, found.holders, options),
+  );
+  // An agent or a browser stays with its maker, unless the user gives it to a member.
+  const staysGuest = ({ key, isGuest }: Holder): boolean => isGuest && !names.has(key);
+  const holders = found.holders.filter((one) => !staysGuest(one));
+  const others = [...found.others, ...found.holders.filter(staysGuest).flatMap(({ caps }) => caps)];
+  const changes = changesFor(replica, holders, names);
   const lookup = new CapHolderLookup(replica);
   const planned = changes.length === 0 ? null : preview(context, repository, changes, options);
   if (planned?.proposal) {
@@ -80,6 +95,7 @@ export async function moveOver(
         : [],
     ),
     others: byHolder(others.map((signed) => capResult(replica, lookup, signed))),
+    ...nonEmpty({ unfit }),
     upgrades: !replica.history.hasTeamFormat,
     ...(fetch.unreached.length > 0 && { unreached: fetch.unreached }),
   };
@@ -108,6 +124,7 @@ function findHolders(
       authority.roster.key(one.cap.aud)?.endedMs !== null &&
       lookup.kindOf(one.cap.aud) !== 'recovery' &&
       !isOfCi(one) &&
+      !isGuestTicket(authority.chainOf(one.id) ?? []) &&
       whyNotInForce(replica, one) === null,
   );
   const holders: Holder[] = [];
@@ -125,11 +142,13 @@ function findHolders(
       const kind = terms.act === ANCHOR_RIGHTS ? 'anchor' : 'person';
       // Nobody has chosen an anchor's end: it has that of the admin who added it.
       const exp = kind === 'anchor' ? null : terms.exp;
-      holders.push({ key, kind, caps, terms: { ...terms, exp }, name: lookup.nameOf(key) ?? kind });
+      const isGuest = ['browser', 'guest'].includes(unattendedKind(replica, key) ?? '');
+      const name = lookup.nameOf(key) ?? kind;
+      holders.push({ key, kind, caps, terms: { ...terms, exp }, name, isGuest });
     } else {
       const [runner] = users.flatMap(({ cap }) => lookup.nameOf(cap.aud) ?? []);
       const name = runner ?? `ticket-${showId(widest.id).slice(0, 10)}`;
-      holders.push({ key, kind: 'ci', caps, terms, name });
+      holders.push({ key, kind: 'ci', caps, terms, name, isGuest: false });
     }
   }
   const order = ({ kind, name }: Holder): string => `${kind === 'person' ? 0 : 1}${kind} ${name}`;
@@ -148,10 +167,10 @@ function termsOf({ cap: { act, scope, exp } }: SignedCap, isTicket: boolean): Me
 function changesFor(
   replica: Replica,
   holders: readonly Holder[],
-  options: MoveOverOptions,
+  names: ReadonlyMap<DeviceId, string>,
 ): readonly RosterChange[] {
   const { roster } = replica.authority;
-  const nameOf = namesGiven(replica, holders, options);
+  const nameOf = new Map(names);
   const taken = new Set([...nameOf.values()].map(foldedName));
   const isTaken = (name: string): boolean => taken.has(name) || roster.memberNamed(name) !== null;
   for (const { key, name } of holders) {
@@ -173,6 +192,32 @@ function changesFor(
   throw new WnError('denied', 'this device has no valid right, so it can’t be the first owner’s', {
     hint: 'nothing was changed; run it on the device that made the workspace, or first: wn recover --key FILE',
   });
+}
+
+/** Takes back the names of keys to which `checkMoreRights` would refuse an admin's rights. */
+function withoutUnfit(
+  replica: Replica,
+  holders: readonly Holder[],
+  given: ReadonlyMap<DeviceId, string>,
+): { readonly names: ReadonlyMap<DeviceId, string>; readonly unfit: readonly string[] } {
+  const { roster } = replica.authority;
+  const isSenior = (name: string): boolean => {
+    const member = roster.memberNamed(name);
+    if (member?.removedMs === null) return outranks(member.terms.role, 'writer');
+    return holders.some(
+      ({ key, terms }) =>
+        foldedName(given.get(key) ?? '') === foldedName(name) &&
+        (terms.role === 'admin' || (key === replica.device && !roster.isStarted)),
+    );
+  };
+  const unfit = holders.filter(
+    ({ key }) =>
+      given.has(key) && unattendedKind(replica, key) !== null && isSenior(given.get(key)!),
+  );
+  return {
+    names: new Map([...given].filter(([device]) => unfit.every(({ key }) => key !== device))),
+    unfit: unfit.map(({ name }) => name),
+  };
 }
 
 function isWider(a: MemberTerms, b: MemberTerms): boolean {

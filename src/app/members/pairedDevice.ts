@@ -1,7 +1,8 @@
-/** Lets `wn pair` add a device to the person who runs it. */
+/** Lets `wn pair` add a device to the person who runs it, and asks whether it is that person's. */
 import type { CapRequest } from '../../caps/request.js';
 import { newKey, type RosterChange } from '../../caps/roster/changes.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { WnError } from '../../core/errors.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { rightResult, widestCapOf } from '../results/capabilities.js';
@@ -16,6 +17,27 @@ import { isKeyRevoked, removalOfRevokedDevices } from './revokedDevices.js';
 export function ownPersonName(replica: Replica): string | null {
   const member = ownMember(replica);
   return member?.kind === 'person' ? member.name : null;
+}
+
+export const OTHER_PERSON_NOTE =
+  'that person becomes no member, and the right ends with yours; to add a colleague: wn member add NAME';
+
+/**
+ * Asks a member at a terminal, because an own device gets the member's role. Null if nobody is asked.
+ * Throws `denied` if it is another person's, and this device can't let anybody in.
+ */
+export async function askWhoseDevice(
+  context: Context,
+  replica: Replica,
+): Promise<'own' | 'other' | null> {
+  const member = context.interactive ? ownMember(replica) : null;
+  if (member?.kind !== 'person') return null;
+  const text = `Is the new device your own (${member.name}, ${member.terms.role}), not another person’s`;
+  if (await context.prompter.confirm(context, { text, flag: '--act' })) return 'own';
+  if (replica.author.may(['delegate'], [])) return 'other';
+  throw new WnError('denied', 'your role can’t let another person in', {
+    hint: 'nothing was changed; ask an admin to run: wn member add NAME',
+  });
 }
 
 /** Throws `denied`, `exists` for another member's device, or `no_quorum`. */

@@ -1,5 +1,4 @@
 /** Removes a member, or one of a member's devices. */
-import { nonEmpty } from '../../core/collections.js';
 import type { SignedCap } from '../../caps/cap.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import type { RosterKey, RosterMember } from '../../caps/roster/records.js';
@@ -22,18 +21,17 @@ import {
   type RosterEndingOptions,
   type RosterEndingResult,
 } from './endings.js';
+import { leftoversOf, type Leftovers } from './leftovers.js';
 import { memberResult } from './list.js';
 import { ownMember, pinMember } from './names.js';
 import { usualTerms } from './terms.js';
 
-export interface RemovalResult extends RosterEndingResult {
+export interface RemovalResult extends RosterEndingResult, Leftovers {
   readonly member: string;
   /** After the removal of one device: the member's others. Absent if the member is gone. */
   readonly otherDevices?: readonly CapHolder[];
   /** Other members to which the removed device has added a device or secret that stays, newest first. */
   readonly addedTo?: readonly string[];
-  /** CI systems with a valid secret that one of the removed devices has made. */
-  readonly knownSecrets?: readonly string[];
 }
 
 type Removed = Outcome<RemovalResult>;
@@ -167,15 +165,14 @@ async function remove(
   options: RosterEndingOptions,
   select: () => MemberEnding & { readonly member: RosterMember },
 ): Promise<RemovalResult> {
-  const { replica } = repository;
-  let before = { member: '', knownSecrets: [] as readonly string[] };
+  let before = { member: '' };
   const selectAndNote = (): MemberEnding => {
     const ending = select();
-    before = { member: ending.member.name, knownSecrets: secretsMadeBy(replica, ending) };
+    before = { member: ending.member.name, ...leftoversOf(repository, ending.member, ending.keys) };
     return ending;
   };
   const { result } = await endInRoster(context, repository, selectAndNote, options);
-  return { ...result, member: before.member, ...nonEmpty({ knownSecrets: before.knownSecrets }) };
+  return { ...result, ...before };
 }
 
 function endingOf(result: RemovalResult): Removed {
@@ -183,21 +180,6 @@ function endingOf(result: RemovalResult): Removed {
   const message =
     'the rights have ended, but the list of members is unchanged; run the command again when the group can decide';
   return partlyIf(result, message);
-}
-
-function secretsMadeBy(
-  { authority: { roster } }: Replica,
-  { keys, member: leaving }: MemberEnding & { readonly member: RosterMember },
-): readonly string[] {
-  const isKnown = ({ kind, addedBy }: RosterKey): boolean =>
-    kind === 'ticket' && keys.includes(addedBy);
-  return [...roster.members()]
-    .filter(
-      ({ kind, removedMs, number }) =>
-        kind === 'ci' && removedMs === null && number !== leaving.number,
-    )
-    .filter((member) => roster.keysOf(member).some(isKnown))
-    .map(({ name }) => name);
 }
 
 /** An owner without a device would still count in every majority, and could never vote. */

@@ -17,6 +17,8 @@ export interface RequestResult {
   readonly name: string;
   /** Present if this device's right has expired: what another device runs to give it again. */
   readonly renewal?: string;
+  /** Present if this device belongs to a member: what an admin runs to give it more. */
+  readonly promotion?: string;
 }
 
 export async function requestRight(context: Context): Promise<RequestResult> {
@@ -24,17 +26,23 @@ export async function requestRight(context: Context): Promise<RequestResult> {
   const device = toHex(publicKey);
   const request = encodeCapRequest({ device, name });
   // The request is of use even if the copy around it can't be opened.
-  const renewal = await renewalCommand(context, request).catch(rethrowIfBug);
-  const isKnown = renewal !== null && !(renewal instanceof WnError);
-  return { request, device: showDevice(device), name, ...(isKnown && { renewal }) };
+  const answer = await answeringCommand(context, request).catch(rethrowIfBug);
+  return { request, device: showDevice(device), name, ...(!(answer instanceof WnError) && answer) };
 }
 
-async function renewalCommand(context: Context, request: string): Promise<string | null> {
-  if (findRepositoryOrNull(context.cwd, context.env) === null) return null;
+async function answeringCommand(
+  context: Context,
+  request: string,
+): Promise<Pick<RequestResult, 'renewal' | 'promotion'>> {
+  if (findRepositoryOrNull(context.cwd, context.env) === null) return {};
   const { replica } = await openCurrentRepository(context);
   const member = ownMember(replica);
-  if (member !== null && memberResult(replica, member).state === 'expired')
-    return `wn member set ${shellQuoteIfNeeded(member.name)} --expires 90d`;
+  if (member !== null) {
+    const { state, self, role } = memberResult(replica, member);
+    const set = `wn member set ${shellQuoteIfNeeded(member.name)}`;
+    if (state === 'expired') return { renewal: `${set} --expires 90d` };
+    if (self) return { promotion: `${set} --role ${role === 'reader' ? 'writer' : 'ROLE'}` };
+  }
   const flags = expiredRightFlags(replica, replica.device);
-  return flags && ['wn cap grant', request, ...flags].join(' ');
+  return flags === null ? {} : { renewal: ['wn cap grant', request, ...flags].join(' ') };
 }

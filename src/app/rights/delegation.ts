@@ -11,6 +11,7 @@ import type { SignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
+import { checkMoreRights } from '../group/roster/moreRights.js';
 import { grantEnd, type GrantEnd } from '../results/grantEnd.js';
 
 export interface DelegationOptions {
@@ -22,6 +23,8 @@ export interface DelegationOptions {
   readonly path: string | null;
   /** The new capability's lifetime. If null, it expires together with this device's capability. */
   readonly expiresMs: number | null;
+  /** True if an anchor will keep the key, as it does for a browser at its board. */
+  readonly isKeptByAnchor?: boolean;
 }
 
 export interface DelegationPlan {
@@ -43,7 +46,7 @@ export function rightsForOwnDevice({ author }: Replica): string {
   return formatRights(grantable.length === 0 ? wanted : Math.max(...grantable));
 }
 
-/** Throws `denied` if this device has no right, `usage` for unknown acts, or `not_found`. */
+/** Throws `denied` if this device may not give it, `usage` for unknown acts, or `not_found`. */
 export function planDelegation(replica: Replica, options: DelegationOptions): DelegationPlan {
   const { authority, author, ports } = replica;
   const nowMs = ports.clock.wallMs();
@@ -75,6 +78,8 @@ export function planDelegation(replica: Replica, options: DelegationOptions): De
   }
   const scope = options.path === null ? own.cap.scope : asked;
   if (scope === null) throw new WnError('not_found', `nothing at ${options.path ?? ''}`);
+  const way = options.isKeptByAnchor === true ? 'browser' : 'ticket';
+  checkMoreRights(replica, { way, act, parent: own.id });
   const { nbf, exp: until, fields } = own.cap;
   const exp = askedMs === null ? until : Math.min(askedMs, until ?? Infinity);
   const end = grantEnd(exp, askedMs);

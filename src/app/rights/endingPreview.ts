@@ -16,6 +16,7 @@ import {
   type StrongCommitOfRevokedDevice,
 } from './effectsOnGroup.js';
 import { CapHolderLookup, type CapHolder } from './holders.js';
+import { otherRights, type OtherRight } from './otherRights.js';
 import type { RevocationPlan } from './revocationPlan.js';
 import { unrevocableExpired, type Ending } from './revoke.js';
 
@@ -50,6 +51,8 @@ export interface EndingPreview {
   readonly strong?: readonly StrongCommitOfRevokedDevice[];
   /** Claims that the devices still hold. */
   readonly claims?: readonly ClaimOfRevokedDevice[];
+  /** With a list of members: the devices and tickets that stay, and of which wn can't know who has them. */
+  readonly unknown?: readonly OtherRight[];
   /** Present if somebody loses all rights. The user has to remove those logins. */
   readonly logins?: readonly RemoteLogin[];
 }
@@ -95,6 +98,7 @@ export async function previewEnding(
       sameTicket: retires ? [] : sameTicket,
       inviters: retires ? [] : inviters,
       remaining: remaining.map(show),
+      unknown: retires ? [] : otherRights(replica, (one) => plan.ends(one)).filter(isUnknown),
       left: unrevocableExpired(replica, plan, caps).map(show),
       strong: since === null ? [] : await strongCommitsByDevicesSince(replica, cutOff, since.time),
       claims: claimsOfDevices(replica, gone),
@@ -104,6 +108,10 @@ export async function previewEnding(
     ...(fetched > 0 && { fetched }),
     ...(voids > 0 && { voids }),
   };
+}
+
+function isUnknown({ heldBy }: OtherRight): boolean {
+  return heldBy === 'unknown';
 }
 
 const LOGIN_OF_STORAGE = {

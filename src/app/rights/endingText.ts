@@ -10,6 +10,7 @@ import { holderText, type CapHolder } from './holders.js';
 
 const ENDED_LINES_MAX = 6;
 const LINES_MAX = 3;
+const UNKNOWN_NAMES_MAX = 20;
 
 export interface EndingWords {
   /** True if this device gives up its own rights. */
@@ -38,6 +39,7 @@ export function endingLines(result: RevokeResult, given: EndingWords = {}): read
         `not ended: ${rightText(cap, time)}; the device could still use it with its clock set back; an administrator can end it`,
     ),
     ...stayingLines(result, words),
+    ...unknownLines(result),
     ...workLines(result, words),
     ...groupLines(result, isOwn),
     ...atMost(logins, loginText),
@@ -71,6 +73,28 @@ function stayingLines(
         ? `the ticket that it joined with stays, and lets anybody join again; its maker or an administrator can end it: wn cap revoke ${cap.cap.slice(0, 10)}`
         : `stays: ${holderText(cap)}, ${rightText(cap, time)}`,
     ),
+  ];
+}
+
+/** The person who loses a right may have one of these, too. */
+function unknownLines({ unknown = [] }: RevokeResult): readonly string[] {
+  const devices = [...new Set(unknown.filter(({ kind }) => kind === 'device').map(holderText))];
+  const tickets = unknown
+    .filter(({ kind }) => kind === 'ticket')
+    .map(({ cap }) => cap.slice(0, 10));
+  const line = (names: readonly string[], what: string, command: string): readonly string[] =>
+    names.length === 0
+      ? []
+      : [
+          `${what}: ${firstFew(names, UNKNOWN_NAMES_MAX)}; ${names.length > UNKNOWN_NAMES_MAX ? 'to see all: wn member list; ' : ''}to end one: ${command}`,
+        ];
+  return [
+    ...line(
+      devices,
+      'devices of no member stay, and wn can’t know who has them',
+      'wn device revoke NAME',
+    ),
+    ...line(tickets, 'tickets stay, and wn can’t know who has them', 'wn cap revoke ID'),
   ];
 }
 

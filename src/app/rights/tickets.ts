@@ -31,7 +31,7 @@ const OTHER_FILE = 'nothing was changed; name another file: wn invite --out FILE
 export interface TicketOptions extends DelegationOptions {
   readonly via: readonly string[];
   readonly name: string | null;
-  /** True for a ticket that signs in a browser, whose changes then show as its maker's. */
+  /** True for the ticket of a browser or an agent, which then belongs to the maker's member. */
   readonly isForGuest?: boolean;
 }
 

@@ -3,25 +3,30 @@ import type { WithVote } from '../../app/members/decide.js';
 import type { RosterEndingResult } from '../../app/members/endings.js';
 import type { InvitationResult } from '../../app/members/invitations.js';
 import { endText, roleText, type MemberResult, type OpenVote } from '../../app/members/list.js';
+import type { Leftovers } from '../../app/members/leftovers.js';
 import type { RemovalResult } from '../../app/members/remove.js';
 import { shortTime } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
 import { endingLines } from '../../app/rights/endingText.js';
 import { holderText } from '../../app/rights/holders.js';
+import type { OtherRight } from '../../app/rights/otherRights.js';
 import { visibleWidth } from '../../core/text/wrapMessage.js';
 import { TextOutput, type Style } from '../output.js';
 
 const DEVICES_NAMED_MAX = 3;
+const LET_IN_NAMED_MAX = 20;
 
 /** If the columns don't fit the window, the facts about a member follow the name as running text. */
 export function renderMemberTable(
   members: readonly MemberResult[],
   out: TextOutput,
   marksSelf = false,
+  otherRights: readonly OtherRight[] = [],
 ): void {
+  const exceeding = new Set(otherRights.map((one) => one.heldBy === 'member' && one.member));
   const parts = members.map((member) => ({
     head: [...(marksSelf ? [member.self ? '*' : ' '] : []), out.style.bold(member.name)],
-    facts: memberFacts(member, out.style),
+    facts: memberFacts(member, out.style, member.state !== 'removed' && exceeding.has(member.name)),
   }));
   const rows = parts.map(({ head, facts }) => [...head, ...facts]);
   const whole = new TextOutput(out.style);
@@ -31,7 +36,7 @@ export function renderMemberTable(
   out.fittedTable(parts.map(({ head, facts }) => [...head, facts.join('; ')]));
 }
 
-function memberFacts(member: MemberResult, style: Style): readonly string[] {
+function memberFacts(member: MemberResult, style: Style, hasMore: boolean): readonly string[] {
   const { kind, devices, invitations } = member;
   const names = devices.map((one) => one.name ?? '(no name yet)');
   const open = countWithNoun(invitations.length, kind === 'ci' ? 'secret' : 'open invitation');
@@ -40,7 +45,8 @@ function memberFacts(member: MemberResult, style: Style): readonly string[] {
     ...(invitations.length > 0 ? [open] : []),
   ];
   const none = kind === 'ci' ? 'no secret' : 'no device';
-  return [roleText(member), endText(member, style.time), keys.join('; ') || none];
+  const role = `${roleText(member)}${hasMore ? ', and more (see below)' : ''}`;
+  return [role, endText(member, style.time), keys.join('; ') || none];
 }
 
 /** `writer, until 2026-12-24 10:00Z` */
@@ -67,6 +73,8 @@ export function renderNotDone({ vote, dryRun }: WithVote, out: TextOutput): bool
 export function renderEnded(result: RosterEndingResult, out: TextOutput): void {
   const shown = result.vote === undefined ? result : { ...result, dryRun: true as const };
   for (const line of endingLines(shown, { time: out.style.time })) out.prose`${line}`;
+  if (result.keptServers !== undefined)
+    out.prose`these copies on servers ${shown.dryRun ? 'would stay' : 'stay'}, as members of their own: ${firstFew(result.keptServers)}; to end one: wn member remove NAME`;
   if (result.endsRecoveryKey === true)
     out.prose`the recovery key ${shown.dryRun ? 'would end' : 'has ended'}, because its maker may have kept a copy; an owner makes a new one: wn member recovery-key --out FILE`;
 }
@@ -77,7 +85,7 @@ export function renderDelivery(result: RosterEndingResult, out: TextOutput): voi
 }
 
 export function renderRemoval(result: RemovalResult, out: TextOutput): void {
-  const { member, knownSecrets = [], otherDevices, addedTo } = result;
+  const { member, otherDevices, addedTo } = result;
   renderEnded(result, out);
   if (otherDevices?.length === 0)
     out.prose`${member} stays a member, without a device; to add one: wn member invite ${member}`;
@@ -85,11 +93,21 @@ export function renderRemoval(result: RemovalResult, out: TextOutput): void {
     out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}; to end that: wn member remove ${member}`;
   if (addedTo !== undefined)
     out.prose`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: wn device list`;
+  renderLeftovers(member, result, out);
+  renderDelivery(result, out);
+}
+
+export function renderLeftovers(
+  member: string,
+  { knownSecrets = [], letIn }: Leftovers,
+  out: TextOutput,
+): void {
+  if (letIn !== undefined)
+    out.prose`these members stay, and wn can’t know whether they are machines of ${member}: ${firstFew(letIn, LET_IN_NAMED_MAX)}; to end one: wn member remove NAME`;
   for (const name of knownSecrets.slice(0, DEVICES_NAMED_MAX))
     out.prose`${member} has made the secret of ${name}, and may still have it; to replace it: wn member invite ${name} --out FILE`;
   if (knownSecrets.length > DEVICES_NAMED_MAX)
     out.prose`the same holds for ${firstFew(knownSecrets.slice(DEVICES_NAMED_MAX))}`;
-  renderDelivery(result, out);
 }
 
 /** The lines beside an invitation. They go to standard error if the invitation is printed. */

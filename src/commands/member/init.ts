@@ -19,7 +19,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
     'longer depend on who invited them. Nobody has to join again.\n\n' +
     'wn can’t tell which devices belong to one person, so say that with --person. They all get the ' +
     'widest right among them. A ticket with which no person has joined becomes a CI system. Other ' +
-    'tickets go on working as they are.\n\n' +
+    'tickets go on working as they are. Agents and browsers stay with their makers.\n\n' +
     'Run it on the device that made the workspace, or give --recovery-key. Afterwards every device ' +
     'and anchor needs this version of wn. You can run it again for devices that have joined with a ' +
     'ticket since. For the next steps, see wn help members.';
@@ -33,7 +33,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
     'leave-out': Flags.string({
       multiple: true,
       helpValue: 'DEVICE',
-      description: 'Make no member of this device, such as an agent. It keeps its right.',
+      description: 'Make no member of this device. It keeps its right.',
     }),
     'dry-run': Flags.boolean({ description: 'Only show the result.' }),
     yes: Flags.boolean({ char: 'y', description: 'Don’t ask.' }),
@@ -45,7 +45,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{members: [as in wn member list], others: [as in wn cap list], upgrades, unreached?: [{name, why}], dryRun?}';
+    '{members: [as in wn member list], others: [as in wn cap list], unfit?, upgrades, unreached?: [{name, why}], dryRun?}';
 
   #wasShown = false;
 
@@ -81,7 +81,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
 }
 
 function renderPlan(
-  { members, others, upgrades, unreached }: MoveOverResult,
+  { members, others, unfit, upgrades, unreached }: MoveOverResult,
   out: TextOutput,
 ): void {
   renderMemberTable(members, out);
@@ -89,6 +89,8 @@ function renderPlan(
     out.prose`no member, and ends with its maker’s right: ${right.kind === 'ticket' ? `ticket ${right.cap.slice(0, 10)}` : holderText(right)}, ${rightText(right, out.style.time)}`;
   if (others.length > OTHERS_LISTED_MAX)
     out.prose`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
+  if (unfit !== undefined)
+    out.prose`no person holds the key of ${firstFew(unfit)}, so it doesn’t become a device of an admin or owner`;
   if (unreached !== undefined)
     out.prose`nothing was fetched from ${firstFew(unreached.map(({ name }) => name))}, so devices may be missing`;
   if (members.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1)

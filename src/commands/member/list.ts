@@ -1,16 +1,20 @@
 /** Lists the members and the open votes. */
 import { listMembers, type MemberList as Members } from '../../app/members/list.js';
-import { countWithNoun } from '../../app/results/counted.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { MEMBER_SHAPE, VOTE_SHAPE } from '../../cli/options/memberFlags.js';
 import { renderMemberTable, renderOpenVote } from '../../cli/render/members.js';
+import { renderOtherRights } from '../../cli/render/otherRights.js';
 import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
+
+const OTHER_RIGHTS_ON_SCREEN = 10;
 
 export default class MemberList extends WnCommand<typeof MemberList, Members> {
   static override readonly summary = 'List the members and the open votes';
   static override readonly purpose = 'people';
   static override readonly description =
     'Shows owners first, then admins, writers, readers, CI systems and anchors. A star marks you. ' +
+    'Below them are all other rights: agents, browsers, tickets and grants. Each ends with the ' +
+    'right of its member. wn says where it can’t know whose device one is.\n\n' +
     'Each open vote comes with the command that agrees to it.\n\n' +
     'This works offline, and shows what this copy knew at its last sync.';
   static override readonly args = {
@@ -28,7 +32,7 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
     'wn member list ben',
     'wn member list admin',
   ];
-  static override readonly result = `{items: [${MEMBER_SHAPE}], total, next, votes: [${VOTE_SHAPE}], otherDevices}`;
+  static override readonly result = `{items: [${MEMBER_SHAPE}], total, next, votes: [${VOTE_SHAPE}], otherDevices, otherRights: [{member, heldBy, … as in wn cap list}], recoveryKey: {madeBy}}`;
 
   protected async execute(): Promise<Members> {
     const { replica } = await this.repository();
@@ -36,13 +40,16 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
     return listMembers(replica, { ...page, text: this.args.text, withRemoved: this.flags.removed });
   }
 
-  protected render({ items, total, next, votes, otherDevices }: Members, out: TextOutput): void {
-    renderMemberTable(items, out, true);
+  protected render(list: Members, out: TextOutput): void {
+    const { items, total, next, votes, otherRights, recoveryKey } = list;
+    renderMemberTable(items, out, true, otherRights);
     if (total === 0) out.prose('no member matches');
     if (next !== null)
       out.prose`${items.length} of ${total}; to search: wn member list TEXT; for all, add --limit 0`;
-    if (otherDevices > 0)
-      out.prose`${countWithNoun(otherDevices, 'device has a right, but belongs', 'devices have a right, but belong')} to no member: wn device list`;
+    const isCut = out.style.isPlain && this.flags.limit !== 0;
+    renderOtherRights(otherRights, out, isCut ? OTHER_RIGHTS_ON_SCREEN : Infinity);
+    if (out.style.isPlain && recoveryKey !== null && this.args.text === undefined)
+      out.prose`the recovery key may do everything; ${recoveryKey.madeBy ?? 'an owner'} has made it`;
     for (const vote of votes) renderOpenVote(vote, out);
   }
 }

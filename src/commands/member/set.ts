@@ -1,7 +1,10 @@
 /** Changes a member. */
-import { changeMember, type MemberChangeResult } from '../../app/members/change.js';
+import { changeMember, namesTerms, type MemberChangeResult } from '../../app/members/change.js';
 import { endingOfVote } from '../../app/members/decide.js';
 import { countWithNoun } from '../../app/results/counted.js';
+import { rightText } from '../../app/results/capabilities.js';
+import { holderText } from '../../app/rights/holders.js';
+import { partlyIf } from '../../app/workspace/outcome.js';
 import { Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../../cli/command.js';
 import {
   VOTE_SHAPE,
@@ -12,7 +15,12 @@ import {
   termsOptionsOf,
 } from '../../cli/options/memberFlags.js';
 import { endingFlags } from '../../cli/options/revokeCommand.js';
-import { renderDelivery, renderEnded, termsText } from '../../cli/render/members.js';
+import {
+  renderDelivery,
+  renderEnded,
+  renderLeftovers,
+  termsText,
+} from '../../cli/render/members.js';
 
 export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeResult> {
   static override readonly summary = 'Change a member’s role, name or end';
@@ -20,7 +28,8 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
   static override readonly description =
     'The change holds for all devices of the member, who needn’t do anything. Work that the new ' +
     'role allows stays, even if it hasn’t been sent yet. A change of role, rights, folder or end ' +
-    'also ends the member’s open invitations.\n\n' +
+    'also ends the member’s open invitations. Tickets and grants that give its devices more than ' +
+    'the role end, too, even if the role stays.\n\n' +
     'To make an owner, or to demote another one, more than half of the owners run the same command. ' +
     'Until then it exits with 4, and names those who can still agree. An owner can step down alone.';
   static override readonly args = { member: memberArgument };
@@ -43,21 +52,22 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     'wn member set ci --end-old-secrets',
   ];
   static override readonly reports = true;
-  static override readonly result = `{member, before: as in wn member list, changed, vote?: ${VOTE_SHAPE}, endsRecoveryKey?, revoked, …} as of wn device revoke`;
+  static override readonly result = `{member, before: as in wn member list, changed, vote?: ${VOTE_SHAPE}, endsRecoveryKey?, beyondRole?, knownSecrets?, letIn?, revoked, …} as of wn device revoke`;
 
   protected async execute(): Promise<Outcome<MemberChangeResult>> {
     const { context, flags } = this;
     const { name, 'end-old-secrets': endOldSecrets } = flags;
     const repository = await this.repository();
     const terms = termsOptionsOf(repository, flags);
-    const hasTerms = Object.values(terms).some((value) => value !== undefined);
-    if (!endOldSecrets && name === undefined && !hasTerms) {
+    if (!endOldSecrets && name === undefined && !namesTerms(terms)) {
       throw new WnError('usage', 'nothing to change', {
         hint: 'give --role, --name, --expires, --path, --act or --end-old-secrets',
       });
     }
     const options = { ...terms, ...decisionOptionsOf(flags), name, endOldSecrets };
-    return endingOfVote(await changeMember(context, repository, this.args.member, options));
+    const result = await changeMember(context, repository, this.args.member, options);
+    if (result.beyondRole === undefined) return endingOfVote(result);
+    return partlyIf(result, 'the role has changed, but this device may not end a right beyond it');
   }
 
   protected render(result: MemberChangeResult, out: TextOutput): void {
@@ -70,6 +80,9 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     if (terms !== termsText(before, time))
       out.prose`${bold(member.name)} ${is}: ${terms} (before: ${termsText(before, time)})`;
     renderEnded(result, out);
+    renderLeftovers(member.name, result, out);
+    for (const right of result.beyondRole ?? [])
+      out.prose`not ended: ${holderText(right)}, ${rightText(right, time)}; to see who can end it: wn cap revoke ${right.cap.slice(0, 10)}`;
     if (member.kind === 'ci') renderSecrets(result, out);
     renderDelivery(result, out);
   }

@@ -1,5 +1,11 @@
 /** What other layers may use of who has which right. */
 export { isWithinValidityPeriod } from './authority.js';
 export { checkSignerOwnsCopy, denied } from './denied.js';
-export { memberOfDevice, memberOfGuest } from './memberOf.js';
+export {
+  guestTicketOf,
+  isGuestTicket,
+  memberOfChain,
+  memberOfDevice,
+  memberOfGuest,
+} from './memberOf.js';
 export { Revocations, type RevokeOp } from './revocations.js';

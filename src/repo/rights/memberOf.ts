@@ -1,6 +1,6 @@
 /** Finds the member on whose right a device works. */
-import { nearestEnrolled } from '../../caps/attenuate.js';
-import { isGuestTicketCap } from '../../caps/cap.js';
+import { nearestEnrolled, type CapChain } from '../../caps/attenuate.js';
+import { isGuestTicketCap, type Cap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Authority } from './authority.js';
@@ -25,13 +25,35 @@ export function memberOfDevice(authority: Authority, device: DeviceId): MemberOf
   return null;
 }
 
-/** The member whose device has signed in this browser at a board. Null for any other device. */
-export function memberOfGuest(authority: Authority, device: DeviceId): RosterMember | null {
-  const { roster } = authority;
-  for (const id of authority.deviceOf(device).caps) {
-    const ticket = authority.chainOf(id)?.at(-2)?.cap;
-    const maker = ticket !== undefined && isGuestTicketCap(ticket) ? roster.key(ticket.iss) : null;
-    if (maker !== null) return roster.member(maker.member);
+/**
+ * The member whose removal ends the last right of a chain: the nearest one that holds a part of it.
+ * Null if there is none.
+ */
+export function memberOfChain({ roster }: Authority, chain: CapChain): RosterMember | null {
+  for (const { cap, enrolment } of chain.toReversed()) {
+    const key = roster.key(cap.aud);
+    const holder = enrolment ?? (key?.endedMs === null ? key : null);
+    if (holder !== null) return roster.member(holder.member);
   }
   return null;
+}
+
+/** True if a chain ends in the ticket of a browser or an agent. Tickets below one inherit the mark. */
+export function isGuestTicket(chain: CapChain): boolean {
+  const [ticket, parent] = [chain.at(-1)?.cap, chain.at(-2)?.cap];
+  return ticket !== undefined && isGuestTicketCap(ticket) && parent?.nbf !== ticket.nbf;
+}
+
+/** The ticket with which a browser or an agent has joined. Null for any other device. */
+export function guestTicketOf(authority: Authority, device: DeviceId): Cap | null {
+  const above = authority.deviceOf(device).caps.map((id) => authority.chainOf(id)?.slice(0, -1));
+  return above.find((chain) => isGuestTicket(chain ?? []))?.at(-1)?.cap ?? null;
+}
+
+/** The member whose device has signed in this browser, or made this agent. Null for any other device. */
+export function memberOfGuest(authority: Authority, device: DeviceId): RosterMember | null {
+  const { roster } = authority;
+  const ticket = roster.isStarted ? guestTicketOf(authority, device) : null;
+  const maker = ticket && roster.key(ticket.iss);
+  return maker && roster.member(maker.member);
 }

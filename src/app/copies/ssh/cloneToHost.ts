@@ -5,11 +5,13 @@
 import { capCovers } from '../../../caps/attenuate.js';
 import type { Cap } from '../../../caps/cap.js';
 import { decodeCapRequest, type CapRequest } from '../../../caps/request.js';
+import { STRONG_TIMEOUT_MS } from '../../../consensus/limits.js';
 import { withHint, WnError, rethrowIfBug } from '../../../core/errors.js';
-import { showId } from '../../../core/model/ids.js';
+import { showId, type DeviceId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../../repo/config/api.js';
+import { addServerCopy } from '../../members/serverCopies.js';
 import { isWnUrl, parseAddressOfKind, type SshAddress } from '../../remotes/connect/address.js';
 import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
 import { decidingRemoteOf } from '../../remotes/decidingStorage.js';
@@ -93,9 +95,12 @@ export async function cloneToHost(
       ...(granted && { granted }),
       ...(installed && { installed }),
     };
-    return fillCopy(context, repository, login, member, notes).catch((error: unknown) => {
-      throw withResumeHint(rethrowIfBug(error));
-    });
+    const server = isKept ? null : request.device;
+    return fillCopy(context, repository, login, member, { notes, server }).catch(
+      (error: unknown) => {
+        throw withResumeHint(rethrowIfBug(error));
+      },
+    );
   });
 }
 
@@ -200,7 +205,10 @@ async function fillCopy(
   repository: Repository,
   login: SshLogin,
   member: Pick<HostCloneResult, 'device' | 'granted' | 'installed'>,
-  hostNotes: readonly string[],
+  {
+    notes: hostNotes,
+    server,
+  }: { readonly notes: readonly string[]; readonly server: DeviceId | null },
 ): Promise<Outcome<HostCloneResult>> {
   const { replica, work } = repository;
   const { remote } = login;
@@ -208,11 +216,14 @@ async function fillCopy(
   const finished = await receiveOnHost(context, repository, login, '--finish');
   const { request: _request, ...files } = finished;
   // Fetches the commit with the host's name.
-  const synced = await exchangeOrThrow(context, repository, remote);
+  const named = await exchangeOrThrow(context, repository, remote);
+  const membership = server === null ? null : await makeMember(context, repository, server);
+  const synced = membership === null ? named : await exchangeOrThrow(context, repository, remote);
   const { refusedCommits, gaps = [] } = synced;
   const { length: uncommitted } = (await work.status()).changes;
   const notes = [
     ...hostNotes,
+    ...(membership === null ? [] : [membership]),
     ...withoutGapNotes(synced.notes, gaps),
     ...(await admitToDecidingStorage(context, repository)),
     ...(uncommitted > 0
@@ -232,6 +243,25 @@ async function fillCopy(
   };
   const ending = endingOfCopy(result);
   return ending === result ? partlyIfUnseeded(replica, remote.name, result) : ending;
+}
+
+/** Returns a note on the outcome. Null if the workspace has no members, or the host is one. */
+async function makeMember(
+  context: Context,
+  repository: Repository,
+  device: DeviceId,
+): Promise<string | null> {
+  const { roster } = repository.replica.authority;
+  if (!roster.isStarted || roster.key(device)?.endedMs === null) return null;
+  const name = await addServerCopy(context, repository, device, STRONG_TIMEOUT_MS).catch(
+    rethrowIfBug,
+  );
+  if (typeof name === 'string')
+    return `that copy is now the member ${name}, so it outlasts this device`;
+  if (name?.code === 'interrupted') throw name;
+  const how =
+    name === null ? 'an admin runs this command' : `you run this command again (${name.message})`;
+  return `that copy’s right ends with this device’s, until ${how}`;
 }
 
 /** Decisions come only from the storage, so the host needs its keys. Returns the next step. */

@@ -9,6 +9,7 @@ import { WnError } from '../../../core/errors.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import type { Replica } from '../../../repo/replica.js';
 import { isWithinValidityPeriod } from '../../../repo/rights/api.js';
+import { checkMoreRights } from './moreRights.js';
 
 export interface RosterPreview extends RosterPlan {
   /** The enrolled capabilities that end. The tickets and grants below them end, too. */
@@ -32,6 +33,9 @@ export function previewRosterChanges(
     signatureOf: () => new Uint8Array(64),
   };
   const plan = planRosterChanges(authority.roster, changes, request);
+  // A device that joins has no say in its role, and the board refuses an admin's invitation itself.
+  if (changes.every(({ change }) => change !== 'join'))
+    for (const { cap } of plan.after.issued) checkMoreRights(replica, { way: 'roster', cap });
   const ended = [...plan.after.ended].flatMap((id) => authority.roster.enrolment(id) ?? []);
   return { ...plan, ended: ended.map(capOfEnrolment) };
 }

@@ -1,0 +1,39 @@
+/** Shows the rights that the members' roles don't. */
+import { rightText } from '../../app/results/capabilities.js';
+import { holderText } from '../../app/rights/holders.js';
+import type { OtherRight } from '../../app/rights/otherRights.js';
+import type { TextOutput } from '../output.js';
+
+export function renderOtherRights(
+  rights: readonly OtherRight[],
+  out: TextOutput,
+  linesMax: number,
+): void {
+  if (rights.length === 0) return;
+  out.prose('other rights, each of which ends with that of the member before it:');
+  out.fittedTable(
+    rights
+      .slice(0, linesMax)
+      .map((right) => [
+        ' ',
+        out.style.bold(right.member ?? 'no member'),
+        `${otherHolderText(right)}: ${rightText(right, out.style.time)}; ${whoHasText(right)}`,
+      ]),
+  );
+  if (rights.length > linesMax)
+    out.prose`and ${rights.length - linesMax} more; for all, add --limit 0`;
+  const unknown = rights.find(({ heldBy, kind }) => heldBy === 'unknown' && kind === 'device');
+  if (unknown === undefined) return;
+  out.prose`${holderText(unknown)} is a device of no member; if you know whose it is: wn member invite NAME --key ${unknown.device}`;
+}
+
+/** `wn cap revoke` takes the id of a ticket's capability. */
+function otherHolderText(right: OtherRight): string {
+  return right.kind === 'ticket' ? `ticket ${right.cap.slice(0, 10)}` : holderText(right);
+}
+
+function whoHasText({ heldBy, kind }: OtherRight): string {
+  if (heldBy === 'member') return 'more than the role allows';
+  if (heldBy === 'program') return 'an agent, browser or job of that member';
+  return kind === 'ticket' ? 'anybody who has it can join' : 'wn can’t know whose device it is';
+}
