@@ -10,7 +10,7 @@ export function renderOtherRights(
   linesMax: number,
 ): void {
   if (rights.length === 0) return;
-  out.prose('other rights, each of which ends with that of the member before it:');
+  out.prose('other rights; each ends with those of the member on its left:');
   out.fittedTable(
     rights
       .slice(0, linesMax)
@@ -24,7 +24,7 @@ export function renderOtherRights(
     out.prose`and ${rights.length - linesMax} more; for all, add --limit 0`;
   const unknown = rights.find(({ heldBy, kind }) => heldBy === 'unknown' && kind === 'device');
   if (unknown === undefined) return;
-  out.prose`${holderText(unknown)} is a device of no member; if you know whose it is: wn member invite NAME --key ${unknown.device}`;
+  out.prose`if you know whose device ${holderText(unknown)} is: wn member invite NAME --key ${unknown.device}`;
 }
 
 /** `wn cap revoke` takes the id of a ticket's capability. */
