@@ -26,7 +26,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     'has files already, wn merges them as wn join does.\n\n' +
     'wn clone . HOST:DIR makes a copy on a machine that ssh reaches. That machine ' +
     'gets a right, and becomes a remote here: origin, or the host’s name if origin is taken. If ' +
-    'the transfer stops, repeat the command.\n\n' +
+    'the transfer stops, repeat the command. With a list of members, that copy becomes one.\n\n' +
     'That machine needs only Node.js. If it has no wn, this command offers to upload one. In ' +
     'scripts, add --install. The same flag updates wn there later, but never to an older version.\n\n' +
     'A new device needs a right. wn clone HOST:DIR offers to get one, by running wn cap grant ' +

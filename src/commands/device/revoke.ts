@@ -30,7 +30,8 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
     'Its logins at SSH hosts and storages stay until you remove them.\n\n' +
     'You can revoke devices that you invited. As an administrator, you can also revoke devices ' +
     'that you outrank.\n\n' +
-    'A member can revoke its own devices, and stays a member. With --since, the devices and secrets ' +
+    'A member can revoke its own devices, and stays a member. Their agents, browsers and grants ' +
+    'end, too; copies on servers stay. With --since, the devices and secrets ' +
     'that the device has added to other members since then end, too. To remove a person with all devices, ' +
     'see wn help members.';
   static override readonly args = {
