@@ -75,10 +75,15 @@ export interface Storage {
   create(path: Path, bytes: Uint8Array): Promise<boolean>;
   /** Opens a spool on the storage's disk. */
   openSpool?(): Spool;
-  /** Removes the chosen temporary files, which a kill has left. Nobody may be writing them. */
+  /**
+   * Removes the chosen temporary files, which a kill has left. A `replace` or `create` that is still
+   * writing one begins again.
+   */
   sweep?(isChosen: (path: Path) => boolean): Promise<number>;
   /** Durable once resolved. Does nothing if there is no such file. */
   remove(path: Path): Promise<void>;
+  /** Removes a folder with all that is in it. No `Storage` may have written there. */
+  removeFolder?(path: Path): Promise<void>;
   /**
    * Tries once to take an exclusive lock, which the operating system releases when the process
    * ends. Returns null if another holder is alive, even in this process. The empty lock file stays.

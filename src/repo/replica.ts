@@ -8,6 +8,7 @@ import { assert, WnError } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { FORMAT_FOR_TEAMS } from '../core/model/op.js';
+import { areStillStored, finishFreeing, wasFreeingInterrupted } from './blobs/freeing.js';
 import { CommitAuthor } from './author.js';
 import {
   raiseRepositoryFormat,
@@ -226,6 +227,7 @@ export class Replica extends ReplicaState {
     if (!this.readOthersWrites()) this.readSettings();
     this.isPartial = tables.has(key.meta('partial'));
     if (storedIndexVersion(tables) === INDEX_VERSION_REBUILDING) await this.resumeRenewal();
+    if (wasFreeingInterrupted(this.ports.storage)) await finishFreeing(this.ports.storage, tables);
     const writing = tables.get(key.meta('writing'));
     if (writing !== undefined) {
       if (await meetsDamage(indexCommitsAfterCrash(this, writing))) await this.renewAfterDamage();
@@ -440,8 +442,10 @@ export class Replica extends ReplicaState {
 
   /** Stores received chunks durably. Returns the number of chunks that didn't match their hash. */
   async takeBlobs(chunks: readonly Chunk[]): Promise<number> {
-    const stored = await this.blobs.write(chunks);
+    let stored = await this.blobs.write(chunks);
     await this.transact(async () => {
+      if (!areStillStored(this.ports.storage, this.blobs, stored))
+        stored = await this.blobs.write(chunks);
       this.blobs.note(stored);
       for (const hash of stored.hashes) this.wanted.arrived(hash);
       await this.flush(null);

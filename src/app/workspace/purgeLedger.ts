@@ -1,4 +1,4 @@
-/** Connects a replica's purges to its ledger. Loaded only in a workspace that has purges. */
+/** Connects a replica's purges to its ledger. Loaded only for a purge or a sweep. */
 import { WriteAheadLog } from '../../consensus/driver/wal.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import {
@@ -23,14 +23,14 @@ import { standInOfEntry } from '../../consensus/strong/standIn.js';
 import { decodeReceipt, encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import { decodeSignedRequest, parseSignedRequest } from '../../consensus/strong/request.js';
-import type { Receipt, SignedRequest } from '../../consensus/strong/types.js';
+import type { Receipt, Request, SignedRequest } from '../../consensus/strong/types.js';
 import { equalBytes, toHex, utf8 } from '../../core/bytes.js';
 import { asArray, decodeCanonical } from '../../core/encoding/canonical.js';
 import { orNull, WnError } from '../../core/errors.js';
 import { payloadsIn } from '../../core/model/frame.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { standInHash, type StandInListing } from '../../core/model/purge.js';
-import { decodeBlobRef } from '../../repo/blobs/api.js';
+import { decodeBlobRef, type BlobWrite } from '../../repo/blobs/api.js';
 import type { PurgeLedgerPort } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { keepSeatWhileReplacingLedger } from '../../repo/strong/api.js';
@@ -69,23 +69,17 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
     return [...erasedEntries(await openLedger(replica), scope)].map(listingOfEntry);
   },
 
-  async lostRecords() {
-    const { storage } = replica.ports;
-    const records: Uint8Array[][] = [];
-    for (const { file } of await listLostEntries(storage))
-      records.push(payloadsIn(await storage.read(file)));
-    return records.flat();
+  lostRecords: () => lostRecords(replica),
+
+  async blobWritesBesideLedger() {
+    const pending = (await pendingRequestsByFile(replica)).map(([, request]) => request);
+    return [...pending, ...requestsIn(await lostRecords(replica))].flatMap(blobWritesOf);
   },
 
   purgedBlobRefsIn: (records) =>
-    records
-      .map((payload) => orNull(() => decodeLedgerRecord(payload)))
-      .flatMap((record) => (record?.record === 'entry' && requestOfEntry(record)?.actions) || [])
-      .flatMap((action) => {
-        if (action.action !== 'set' || action.path[0] !== ATTRIBUTE.body) return [];
-        const isPurged = replica.purges.scope.nodes.has(action.node);
-        return (isPurged && decodeBlobRef(action.value ?? null)) || [];
-      }),
+    requestsIn(records)
+      .flatMap(blobWritesOf)
+      .flatMap(({ node, ref }) => (replica.purges.scope.nodes.has(node) ? ref : [])),
 
   async erase() {
     const { ports, purges } = replica;
@@ -135,14 +129,43 @@ function isRevoked({ authority }: Replica, signed: SignedRequest): boolean {
   return chain !== undefined && authority.isRevoked(chain, null);
 }
 
-/** Drops this device's undecided requests on purged files (`group/pendingRequests.ts`). */
-async function removePendingRequests({ ports: { storage }, purges }: Replica): Promise<void> {
-  for (const file of await storage.list(PENDING_REQUESTS_FOLDER)) {
-    const bytes = await storage.read(file);
+async function lostRecords({ ports: { storage } }: Replica): Promise<readonly Uint8Array[]> {
+  const records: Uint8Array[][] = [];
+  for (const { file } of await listLostEntries(storage))
+    records.push(payloadsIn(await storage.read(file)));
+  return records.flat();
+}
+
+function requestsIn(records: readonly Uint8Array[]): readonly Request[] {
+  return records
+    .map((payload) => orNull(() => decodeLedgerRecord(payload)))
+    .flatMap((record) => (record?.record === 'entry' && requestOfEntry(record)) || []);
+}
+
+function blobWritesOf({ actions }: Request): readonly BlobWrite[] {
+  return actions.flatMap((action) => {
+    if (action.action !== 'set' || action.path[0] !== ATTRIBUTE.body) return [];
+    const ref = decodeBlobRef(action.value ?? null);
+    return ref === null ? [] : { node: action.node, ref };
+  });
+}
+
+/** This device's undecided requests (`group/pendingRequests.ts`). */
+async function pendingRequestsByFile({ ports }: Replica): Promise<(readonly [string, Request])[]> {
+  const found: [string, Request][] = [];
+  for (const file of await ports.storage.list(PENDING_REQUESTS_FOLDER)) {
+    const bytes = await ports.storage.read(file);
     const signed = bytes && decodeSignedRequest(asArray(decodeCanonical(bytes), 'kept request')[1]);
     const request = signed && parseSignedRequest(signed).request;
-    if (request && touchesPurged(request, Infinity, purges.scope)) await storage.remove(file);
+    if (request) found.push([file, request]);
   }
+  return found;
+}
+
+async function removePendingRequests(replica: Replica): Promise<void> {
+  for (const [file, request] of await pendingRequestsByFile(replica))
+    if (touchesPurged(request, Infinity, replica.purges.scope))
+      await replica.ports.storage.remove(file);
 }
 
 function receiptIn(bytes: Uint8Array): Receipt {

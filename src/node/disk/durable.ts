@@ -164,6 +164,30 @@ async function writeTemp(
   return temp;
 }
 
+/** Each sweep can take a writer's temporary file only once. */
+const TEMP_WRITES_MAX = 5;
+
+/**
+ * Writes a temporary file, which `install` gives its name. A sweep in another process can't tell that
+ * file from one that a kill has left, so this writes it again if it is gone.
+ */
+async function throughTemp<T>(
+  path: string,
+  pieces: readonly Uint8Array[],
+  lasting: boolean,
+  install: (temp: string) => T | Promise<T>,
+): Promise<T> {
+  for (let writes = 1; ; writes++) {
+    const temp = await writeTemp(path, pieces, lasting);
+    try {
+      return await install(temp);
+    } catch (error) {
+      fs.rmSync(temp, { force: true });
+      if (errnoOf(error) !== 'ENOENT' || writes === TEMP_WRITES_MAX) throw error;
+    }
+  }
+}
+
 /**
  * Replaces or creates a file. After a crash, it holds the old or the new content whole. Without
  * `lasting`, it may hold anything after a power cut.
@@ -173,25 +197,21 @@ export async function replaceFileAtomically(
   bytes: Uint8Array | readonly Uint8Array[],
   lasting = true,
 ): Promise<void> {
-  const temp = await writeTemp(path, bytes instanceof Uint8Array ? [bytes] : bytes, lasting);
-  try {
-    await retryWhileHeld(() => fs.renameSync(temp, path));
-  } catch (error) {
-    fs.rmSync(temp, { force: true });
-    throw error;
-  }
+  await throughTemp(path, bytes instanceof Uint8Array ? [bytes] : bytes, lasting, (temp) =>
+    retryWhileHeld(() => fs.renameSync(temp, path)),
+  );
   if (lasting) await fsyncFolder(dirname(path));
 }
 
 /** Makes a file whole or not at all; false, and nothing changed, if `path` exists. */
 export async function createFileIfAbsent(path: string, bytes: Uint8Array): Promise<boolean> {
   if (fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined) return false;
-  const temp = await writeTemp(path, [bytes], true);
-  try {
-    if (!linkOrRename(temp, path)) return false;
-  } finally {
+  const isMade = await throughTemp(path, [bytes], true, (temp) => {
+    const isLinked = linkOrRename(temp, path);
     fs.rmSync(temp, { force: true });
-  }
+    return isLinked;
+  });
+  if (!isMade) return false;
   await fsyncFolder(dirname(path));
   return true;
 }

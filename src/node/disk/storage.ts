@@ -20,10 +20,7 @@ import { checkOwner, checkPrivateFolder } from './trustedRoot.js';
 import { SYSTEM } from '../system/current.js';
 
 export interface NodeStorage extends Storage {
-  /**
-   * Removes files that a crash left half-written, and returns their number. Only the holder of the
-   * repository's lock may call this: the unfinished file of a running process looks the same.
-   */
+  /** Removes files that a crash left half-written, and returns their number. */
   sweep(isChosen?: (path: Path) => boolean): Promise<number>;
   /** Closes the files kept open for appending; nothing is lost without it. */
   close(): void;
@@ -164,6 +161,14 @@ class DiskStorage implements NodeStorage {
   async remove(path: Path): Promise<void> {
     await this.#change(path, async (file) => {
       if (unlessMissing(() => retryWhileHeldSync(() => fs.unlinkSync(file))) === null) return;
+      await durable.fsyncFolder(this.#folders.absolute(parentOf(path)));
+    });
+  }
+
+  async removeFolder(path: Path): Promise<void> {
+    await this.#change(path, async (folder) => {
+      if (this.#folders.stat(path) === undefined) return;
+      fs.rmSync(folder, { recursive: true, force: true });
       await durable.fsyncFolder(this.#folders.absolute(parentOf(path)));
     });
   }

@@ -5,6 +5,7 @@ import type { PurgeScope, StandInListing } from '../../core/model/purge.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import type { Storage } from '../../core/ports.js';
 import type { BlobRef, Blobs } from '../blobs/blobs.js';
+import type { BlobWrite } from '../blobs/wanted.js';
 import type { Fold } from '../fold/fold.js';
 import type { History } from '../history/history.js';
 import type { AcceptedOrder, PurgeOrders } from '../history/purgeOrders.js';
@@ -44,6 +45,8 @@ export interface PurgeLedgerPort {
   listings(scope: PurgeScope): Promise<readonly StandInListing[]>;
   /** The records that recoveries have dropped from this ledger. */
   lostRecords(): Promise<readonly Uint8Array[]>;
+  /** The large files in this device's undecided requests, and in `lostRecords`. Throws `invalid`. */
+  blobWritesBesideLedger(): Promise<readonly BlobWrite[]>;
   /** The large files that these records ask to give to purged worknodes. */
   purgedBlobRefsIn(records: readonly Uint8Array[]): readonly BlobRef[];
   /** Erases the ledger's folder. False if a voter is using it, or if it lacks an order's entry. */
