@@ -172,13 +172,11 @@ const TEMP_WRITES_MAX = 5;
  * file from one that a kill has left, so this writes it again if it is gone.
  */
 async function throughTemp<T>(
-  path: string,
-  pieces: readonly Uint8Array[],
-  lasting: boolean,
+  write: () => Promise<string>,
   install: (temp: string) => T | Promise<T>,
 ): Promise<T> {
   for (let writes = 1; ; writes++) {
-    const temp = await writeTemp(path, pieces, lasting);
+    const temp = await write();
     try {
       return await install(temp);
     } catch (error) {
@@ -197,8 +195,10 @@ export async function replaceFileAtomically(
   bytes: Uint8Array | readonly Uint8Array[],
   lasting = true,
 ): Promise<void> {
-  await throughTemp(path, bytes instanceof Uint8Array ? [bytes] : bytes, lasting, (temp) =>
-    retryWhileHeld(() => fs.renameSync(temp, path)),
+  const pieces = bytes instanceof Uint8Array ? [bytes] : bytes;
+  await throughTemp(
+    () => writeTemp(path, pieces, lasting),
+    (temp) => retryWhileHeld(() => fs.renameSync(temp, path)),
   );
   if (lasting) await fsyncFolder(dirname(path));
 }
@@ -206,7 +206,8 @@ export async function replaceFileAtomically(
 /** Makes a file whole or not at all; false, and nothing changed, if `path` exists. */
 export async function createFileIfAbsent(path: string, bytes: Uint8Array): Promise<boolean> {
   if (fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined) return false;
-  const isMade = await throughTemp(path, [bytes], true, (temp) => {
+  const write = (): Promise<string> => writeTemp(path, [bytes], true);
+  const isMade = await throughTemp(write, (temp) => {
     const isLinked = linkOrRename(temp, path);
     fs.rmSync(temp, { force: true });
     return isLinked;

@@ -158,17 +158,17 @@ class DiskStorage implements NodeStorage {
     });
   }
 
-  async remove(path: Path): Promise<void> {
-    await this.#change(path, async (file) => {
-      if (unlessMissing(() => retryWhileHeldSync(() => fs.unlinkSync(file))) === null) return;
-      await durable.fsyncFolder(this.#folders.absolute(parentOf(path)));
-    });
+  remove(path: Path): Promise<void> {
+    return this.#delete(path, (file) => fs.unlinkSync(file));
   }
 
-  async removeFolder(path: Path): Promise<void> {
-    await this.#change(path, async (folder) => {
-      if (this.#folders.stat(path) === undefined) return;
-      fs.rmSync(folder, { recursive: true, force: true });
+  removeFolder(path: Path): Promise<void> {
+    return this.#delete(path, (folder) => fs.rmSync(folder, { recursive: true }));
+  }
+
+  async #delete(path: Path, run: (file: string) => void): Promise<void> {
+    await this.#change(path, async (file) => {
+      if (unlessMissing(() => retryWhileHeldSync(() => run(file))) === null) return;
       await durable.fsyncFolder(this.#folders.absolute(parentOf(path)));
     });
   }
