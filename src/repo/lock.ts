@@ -8,7 +8,7 @@ import type { Path } from '../core/ports.js';
 import { sleep } from '../core/retry.js';
 import type { ReplicaStatePorts } from './replicaState.js';
 
-type Ports = Pick<ReplicaStatePorts, 'storage' | 'clock' | 'progress'>;
+type Ports = Pick<ReplicaStatePorts, 'storage' | 'clock' | 'progress' | 'room'>;
 
 const LOCK_PATH = 'lock';
 /** The first pause and the longest. Most writers are done within a few milliseconds. */
@@ -40,7 +40,7 @@ export function reportRebuild({ storage }: Ports, commits: number | null): Promi
  * time of a rebuild doesn't count, unless `timeoutMs` is 0.
  */
 export async function waitForLock(
-  { storage, clock, progress }: Ports,
+  { storage, clock, progress, room }: Ports,
   timeoutMs: number,
   path: Path = LOCK_PATH,
 ): Promise<() => void> {
@@ -48,7 +48,7 @@ export async function waitForLock(
   let rebuild = { commits: '', sinceMs: start };
   for (;;) {
     const release = await storage.lock(path);
-    if (release !== null) return release;
+    if (release !== null) return (room?.updateSpareFile(), release);
     const report = path === LOCK_PATH && timeoutMs > 0 ? storage.readSync(REBUILD_PATH) : null;
     if (report !== null) {
       const [commits, nowMs] = [Buffer.from(report).toString(), clock.monotonicMs()];

@@ -2,7 +2,7 @@
  * Opens a repository. If its index isn't valid, goes on with an interrupted build, or starts from the
  * synced copy of the index, or builds a new one.
  */
-import { WnError } from '../core/errors.js';
+import { nullOn, WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { readConfig, readCopyIdentity, readJoinCredentials } from './config/configFiles.js';
 import { isIndexFromThisBoot, removeBootId, writeBootId } from './bootId.js';
@@ -30,7 +30,8 @@ export async function openReplica(
     // While we waited for the lock, another process may have built the index and may still use it.
     const found = await catchIndexDamage(async () => (await openIndexed(ports)) ?? resume(ports));
     if (found instanceof Replica) return found;
-    const built = (await restore(ports)) ?? (await build(ports, false));
+    // Restoring needs room for a second file, while a build removes the index's copy first.
+    const built = (await restore(ports).catch(nullOn('disk_full'))) ?? (await build(ports, false));
     if (found === 'damaged') ports.onRepair?.(INDEX_REBUILT);
     return built;
   };

@@ -28,6 +28,7 @@ import type { LogHighWaterMarks } from './log/highWaterMarks.js';
 import { NO_PROGRESS, type ProgressPort } from '../core/progress.js';
 import { omitsFolders, OmittedFolders } from './omittedFolders.js';
 import { toHex } from '../core/bytes.js';
+import type { RoomPort } from '../core/room.js';
 
 export interface ReplicaStatePorts extends CopyLocation {
   readonly storage: Storage;
@@ -35,6 +36,8 @@ export interface ReplicaStatePorts extends CopyLocation {
   readonly rng: Rng;
   readonly deflate: Deflate;
   readonly progress?: ProgressPort;
+  /** Absent where bulk data may fill the disk. */
+  readonly room?: RoomPort;
   /** Loads the text merge engine when a document first has concurrent edits. */
   readonly diamondTypes: () => DiamondTypes;
   /** Opens the index. `wipe` starts with an empty one. */
@@ -97,7 +100,7 @@ export class ReplicaState {
     this.index = new IndexQueries(this.history);
     this.fold = new Fold(this.history, ports.diamondTypes);
     this.authority = new Authority(tables, this.history, this.fold, ws);
-    this.blobs = new Blobs(ports.storage, tables, ports.chunks, suspect, ports.rng);
+    this.blobs = new Blobs(ports.storage, tables, ports.chunks, suspect, ports.rng, ports.room);
     this.wanted = new MissingChunkTracker(tables, this.blobs, {
       recordOf: (node) => this.fold.node(node),
       oldVersionsUpToMs: () =>

@@ -15,8 +15,12 @@ import { nextFramePosition, segmentPath } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
 import { isDamagedIndexError, WnError } from '../core/errors.js';
 import { checkSegment } from './damage/segments.js';
+import { takeRoom, UNCHECKED_WRITE_BYTES_MAX } from '../core/room.js';
 
-/** Writes all waiting commits, this copy's own last. Durable once resolved. */
+/** A commit takes space in its log, and about as much in the index. */
+const INDEXED_FACTOR = 2;
+
+/** Writes all waiting commits, this copy's own last. Durable once resolved. Throws `disk_full`. */
 export async function writeCommits(
   replica: ReplicaState,
   signer: Signer | null,
@@ -24,6 +28,8 @@ export async function writeCommits(
 ): Promise<void> {
   const { store, tables } = replica;
   await signAndBufferOwnCommits(replica, signer);
+  const bytes = store.waitingBytes;
+  if (bytes > UNCHECKED_WRITE_BYTES_MAX) takeRoom(replica.ports.room, bytes * INDEXED_FACTOR);
   // If this process dies now, the next writer checks these logs for unindexed commits.
   const logs = store.waiting.map(({ dev, epoch }) => logId(dev, epoch));
   tables.mark(key.meta('writing'), Buffer.from(logs.join('\n')));

@@ -226,6 +226,8 @@ class Drive {
         return options.live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
       case 'peerFiles':
         return options.live?.peerFiles?.(effect.trouble);
+      case 'peerRoom':
+        return options.live?.peerRoom?.(effect.room);
       case 'end':
         return this.end(effect.outcome);
     }

@@ -18,6 +18,7 @@ import { logId, showDevice, type DeviceId, type Epoch } from '../core/model/ids.
 import { CAP_DEPTH_MAX, SYNC_CREDENTIAL_BYTES_MAX } from '../core/limits.js';
 import {
   checkOwnSignature,
+  chunkPlanOf,
   finishPurges,
   hasUnfinishedPurges,
   headsBeforeDamage,
@@ -57,6 +58,7 @@ import type { KnownDamage } from '../repo/damage/record.js';
 
 /** About 9 MB. */
 const CHUNKS_PER_STEP = 64;
+const DECLINED_FILES_NAMED_MAX = 5;
 
 export class ReplicaStore implements SyncStore, BundleSource {
   private chunksReceived = 0;
@@ -175,10 +177,23 @@ export class ReplicaStore implements SyncStore, BundleSource {
 
   expect(theirs: readonly AdvertisedLogHead[]): void {
     this.expected = theirs;
+    // Lets the plan see what was missing before the peer's commits, which is usually nothing.
+    chunkPlanOf(this.replica);
   }
 
   blobsWanted(limit: number): readonly string[] {
     return this.replica.wanted.list(limit);
+  }
+
+  blobsThatFit(limit: number): readonly string[] | null {
+    return chunkPlanOf(this.replica)?.accepted(limit) ?? null;
+  }
+
+  declinedBlobs(): ReturnType<NonNullable<SyncStore['declinedBlobs']>> {
+    const { declined } = chunkPlanOf(this.replica) ?? {};
+    if (declined === undefined) return null;
+    const nodes = declined.nodes.slice(0, DECLINED_FILES_NAMED_MAX);
+    return { ...declined, paths: nodes.flatMap((node) => this.replica.view.pathOf(node) ?? []) };
   }
 
   pendingCommits(): number {

@@ -271,6 +271,14 @@ class SharedStore extends ReplicaStore {
     return this.shared.answerOnce(`wanted ${limit}`, () => super.blobsWanted(limit));
   }
 
+  override blobsThatFit(limit: number): readonly string[] | null {
+    return this.shared.answerOnce(`fitting ${limit}`, () => super.blobsThatFit(limit));
+  }
+
+  override declinedBlobs(): ReturnType<ReplicaStore['declinedBlobs']> {
+    return this.shared.answerOnce('declined', () => super.declinedBlobs());
+  }
+
   betweenWrites(): Promise<void> {
     return this.lock.reading();
   }

@@ -9,6 +9,7 @@ import type { ForkEvidence } from './session/have.js';
 import type { SessionOptions } from './session/sessionConfig.js';
 import type { AdvertisedLogHead } from './session/store.js';
 import type { Confirmation } from './session/vouching.js';
+import type { PeerRoom } from './session/roomNotices.js';
 
 export interface SyncClockAndRng {
   readonly clock: Clock;
@@ -69,6 +70,8 @@ export interface FollowHooks {
   readonly confirmed?: (confirmation: Confirmation) => void;
   /** Called when the peer reports other trouble with its files than before, or none. */
   readonly peerFiles?: (trouble: FileTrouble | null) => void;
+  /** The same for the files that the peer has no room for. */
+  readonly peerRoom?: (room: PeerRoom | null) => void;
 }
 
 /**

@@ -159,6 +159,11 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
     last: fc.boolean(),
     isLasting: fc.boolean(),
   }),
+  fc.record({
+    type: fc.constant('noRoom' as const),
+    hashes: devices,
+    quotaBytes: fc.option(fc.nat()),
+  }),
   fc.record({ type: fc.constant('spread' as const), hasUnconfirmed: fc.boolean() }),
   fc.record({ type: fc.constant('vouch' as const), anchors: devices, strongIndex: fc.nat() }),
   fc.record({
@@ -254,6 +259,7 @@ const NUMBER = {
   vouch: 150,
   confirm: 151,
   confirmed: 152,
+  noRoom: 153,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Clock } from '../../src/core/ports.js';
 import type { Seeded } from '../sim/random.js';
+import { SimDisks } from './disks.js';
 
 /** Above Linux's largest process id, so that no real process is ever meant. */
 const FIRST_PID = 5_000_000;
@@ -23,7 +24,7 @@ export interface ChildRecord {
 /** A write that hangs stops the whole process, since Node.js writes on its main thread. */
 export type DiskFault = 'fsync hangs' | 'write hangs' | 'fsync EIO' | 'write EIO' | 'write ENOSPC';
 
-const diskError = (code: string): Error =>
+export const diskError = (code: string): Error =>
   Object.assign(new Error(code), { code, syscall: 'write' });
 
 /** What the processes of one world share. */
@@ -39,6 +40,7 @@ export class Kernel {
   readonly reboots = new Map<string, number>();
   /** By machine: after how many more reads and writes its index is damaged. */
   readonly indexUsesLeft = new Map<string, number>();
+  readonly disks = new SimDisks();
   #nextPid = FIRST_PID;
 
   newPid(): number {

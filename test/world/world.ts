@@ -23,6 +23,7 @@ import { Seeded, SimRng } from '../sim/random.js';
 import { SimNetwork } from './network.js';
 import { CopyObserver, readAnchorState, type CopyState } from './observer.js';
 import { Kernel, SimProcess, stopFollowingProcesses } from './process.js';
+import type { SimDisk } from './disks.js';
 
 export interface WorldOptions {
   readonly seed?: number;
@@ -182,6 +183,11 @@ export class SimMachine extends Machine {
     for (const process of processes) if (process.machine === this.name) await process.end();
     this.#observer = null;
     kernel.reboots.set(this.name, (kernel.reboots.get(this.name) ?? 0) + 1);
+  }
+
+  /** Puts this machine's folder on a disk of its own. The home stays on a large one. */
+  useSmallDisk(bytes: number): SimDisk {
+    return this.world.kernel.disks.mount(this.folder, bytes);
   }
 
   emptyFolder(): void {

@@ -35,6 +35,9 @@ export interface CarrierOptions {
 }
 
 export class CommitCarrier {
+  /** Set if the last push has left files that its remote has no room for. Says how to go on. */
+  noRoomText: string | null = null;
+
   constructor(
     private readonly context: Context,
     private readonly copy: LedgerCopy,
@@ -158,6 +161,9 @@ export class CommitCarrier {
     const settings = { shared, connectMs: idleMs, idleMs, backOffAfterRefusedLogin: true };
     const exchange = new ExchangeContext(unattended, copy.repository, { ...settings, ...more });
     const outcome = await exchangeOne(exchange, remote, mode);
+    if (mode !== 'pull')
+      this.noRoomText =
+        exchange.gaps.get(remote.name)?.find(({ kind }) => kind === 'room')?.message ?? null;
     if (outcome.received > 0) {
       shared.announce();
       await this.options.onFetched?.();

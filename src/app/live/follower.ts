@@ -2,7 +2,7 @@
  * Stays connected to one remote. Sends new commits at once, and writes received changes to disk.
  * Reconnects after a lost connection.
  */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { messageAndHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
@@ -59,6 +59,8 @@ import {
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { omitsFolders } from '../../repo/omittedFolders.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
+import type { PeerRoom } from '../../sync/session/roomNotices.js';
+import { noRoomError } from '../remotes/noRoom.js';
 
 export const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**
@@ -130,6 +132,9 @@ export class RemoteFollower {
   private unreportedFiles: FileTrouble | null = null;
   private savingPeerFiles = Promise.resolve();
   private unreportedRefusal: string | null = null;
+  /** Set while the remote has no room for files from here. */
+  private noRoom: WnError | null = null;
+  private notingRoom = Promise.resolve();
   /** The last time when both sides had the same commits. Null once `saveState` has stored it. */
   private inSyncMs: number | null = null;
   private peerHolds: () => readonly AdvertisedLogHead[] = () => [];
@@ -205,7 +210,7 @@ export class RemoteFollower {
     for (const { name } of [this.remote, ...vouchedFor]) {
       const isAssumed = name !== this.remote.name;
       await saveRemoteState(ports, name, have, { lastOkMs: inSyncMs, isAssumed });
-      await saveSyncFailure(repository.replica, name, null);
+      await saveSyncFailure(repository.replica, name, isAssumed ? null : this.noRoom);
     }
     const device = this.endpoint.mailbox?.device;
     if (device !== undefined) await saveRelayPeerVector(ports.storage, device, have);
@@ -302,8 +307,10 @@ export class RemoteFollower {
               this.countChanges(received, sent, blobsReceived);
               session = this.sessionWith(outcome.peer);
               this.notePeerFiles(session, outcome.peerFiles ?? null);
+              this.notePeerRoom(outcome.peerRoom ?? null);
               live.sessions.update(session);
             },
+            peerRoom: (room) => this.notePeerRoom(room),
             peerFiles: (trouble) => this.notePeerFiles(session, trouble),
             moved: (received, sent, chunks) => {
               this.inSyncMs = clock.wallMs();
@@ -429,6 +436,21 @@ export class RemoteFollower {
     if (text === null || !this.problems.isChange('refused', text)) return;
     this.unreportedRefusal = text;
     this.reporter.schedule();
+  }
+
+  private notePeerRoom(room: PeerRoom | null): void {
+    const { live, remote } = this;
+    const note = async (): Promise<void> => {
+      const before = this.noRoom;
+      const error =
+        room && (await live.read(() => noRoomError(live.repository, remote.name, room)));
+      this.noRoom = error && new WnError(error.code, messageAndHint(error));
+      if (before?.message === this.noRoom?.message) return;
+      await saveSyncFailure(live.repository.replica, remote.name, this.noRoom);
+      this.unreportedRefusal = this.noRoom?.message ?? this.unreportedRefusal;
+      if (this.noRoom !== null) this.reporter.schedule();
+    };
+    this.notingRoom = this.notingRoom.then(note).catch((error: unknown) => live.fail(error));
   }
 
   private notePeerFiles(session: FollowSession | null, trouble: FileTrouble | null): void {

@@ -154,6 +154,7 @@ export async function exchangeWithRemotes(
   const files = await updater.flush();
   excuseLaggingRemotes(state, ends);
   if (withFailover) excuseSlowClocks(state, ends);
+  if (withFailover) excuseFullRemotes(state, ends);
   const allSucceeded = ends.every(
     ({ error, coveredBy }) => error === null || coveredBy !== undefined,
   );
@@ -232,6 +233,23 @@ function excuseSlowClocks(
     warnings.push(
       `${name} holds back commits that other anchors have taken; to check its clock: wn doctor`,
     );
+  }
+}
+
+/** A remote without room is only worth a warning if another one that makes up for it has the files. */
+function excuseFullRemotes(
+  { here, gaps, warnings }: ExchangeContext,
+  ends: readonly RemoteOutcome[],
+): void {
+  const whole = ends
+    .filter(({ name, error, mailbox }) => error === null && !mailbox && !gaps.get(name)?.length)
+    .map(({ name }) => name);
+  for (const [name, all] of gaps) {
+    const remote = { name, wasEverReached: true, isRefusal: false };
+    const gap = all.find(({ kind }) => kind === 'room');
+    if (!gap || coveringRemote(here.replica.config, remote, whole) === undefined) continue;
+    gaps.set(name, all.toSpliced(all.indexOf(gap), 1));
+    warnings.push(gap.message);
   }
 }
 

@@ -3,7 +3,7 @@
  * retries end, and leaves mail if the device is offline. `exchangeAll.ts` does this for several
  * remotes, and writes the files here.
  */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { messageAndHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   backOffMs,
   isTransient,
@@ -35,6 +35,7 @@ import { savePeerFileTrouble } from './fileTrouble.js';
 import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox.js';
 import { explainDenial, isRefusedByRemote } from './refusals.js';
 import {
+  loadSyncFailure,
   saveRelayPeerVector,
   saveRefusedByRemote,
   saveRemoteState,
@@ -43,6 +44,8 @@ import {
 import { updateSeedingState } from './seedingState.js';
 import { exchangeAndRepairForks } from './forkRounds.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
+import { noRoomError, saysNoRoom, withUnsentTexts } from './noRoom.js';
+import { isNoRoomThere } from '../../sync/session/refusal.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: { firstMs: 500, maxMs: 30_000 },
@@ -67,6 +70,10 @@ export async function exchangeOne(
 ): Promise<RemoteOutcome> {
   const outcome = await exchangeWithRetries(exchange, remote, mode);
   const failure = outcome.error ?? undoneIn(exchange, outcome);
+  const { storage } = exchange.here.replica.ports;
+  // A pull doesn't show whether the remote has room by now.
+  if (mode === 'pull' && !failure && saysNoRoom(await loadSyncFailure(storage, remote.name)))
+    return outcome;
   const judged = failure && (await judgeFailure(exchange.here, remote, failure));
   await saveSyncFailure(exchange.here.replica, remote.name, failure, judged?.isRefusal);
   return outcome;
@@ -171,11 +178,24 @@ async function trySession(
     const [strongIndex, files] = [report.peerStrongIndex ?? 0, report.peerFiles];
     const counts = { sent, received, bytes, ms: Math.round(ms), strongIndex, files };
     const outcome = { name, ...counts, error, holds, mailbox: false, rejected, rejectedByPeer };
+    await noteRoomThere(exchange, name, report);
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;
     return sumRemoteOutcomes(outcome, await trySession(exchange, endpoint, mode, round + 1));
   } catch (error) {
     return failed(name, rethrowIfBug(error));
   }
+}
+
+/** Files that don't fit are a gap and no error, because decisions and purges must still get through. */
+async function noteRoomThere(
+  { here, shared, gaps }: ExchangeContext,
+  remote: string,
+  { ok, peerRoom }: SyncReport,
+): Promise<void> {
+  if (!ok || peerRoom === undefined) return;
+  const others = (gaps.get(remote) ?? []).filter(({ kind }) => kind !== 'room');
+  const error = await shared.read(() => noRoomError(here, remote, peerRoom));
+  gaps.set(remote, [...others, { kind: 'room', remote, message: messageAndHint(error) }]);
 }
 
 /** Waits for the chunks that a session has left to others. False if it must be repeated for them. */
@@ -214,7 +234,10 @@ export async function runSession(
   const have = report.peerHave ?? [];
   await Promise.all([
     report.ok && saveRemoteState(ports, remote.name, have),
-    report.ok && mode !== 'pull' && updateSeedingState(exchange.here.replica, remote.name, report),
+    report.ok &&
+      mode !== 'pull' &&
+      !report.peerRoom &&
+      updateSeedingState(exchange.here.replica, remote.name, report),
     report.ok &&
       report.peer !== null &&
       savePeerFileTrouble(
@@ -225,6 +248,11 @@ export async function runSession(
     checksRights && isRefusedByRemote(report.error) && saveRefusedByRemote(ports, remote.name),
     report.ok && mailbox !== null && saveRelayPeerVector(ports.storage, mailbox.device, have),
   ]);
+  const { error } = report;
+  if (mode !== 'pull' && isNoRoomThere(error)) {
+    const explained = exchange.shared.read(() => withUnsentTexts(exchange.here, error, have));
+    return { ...report, error: await explained };
+  }
   return { ...report, error: explainDenial(exchange.here, remote, report.error) };
 }
 

@@ -28,6 +28,8 @@ export type GapKind =
   | 'commits'
   /** The content of commits or files hasn't arrived. */
   | 'content'
+  /** A remote has no room for files from here. */
+  | 'room'
   /** Commits wait for their time, here or at a remote. */
   | 'clock'
   /** Commits from here wait at a remote for a decision of the group. */
@@ -86,7 +88,7 @@ export function mayCloseByItself(gap: Gap): boolean {
 }
 
 function concernsOwnWork({ kind }: Gap): boolean {
-  return kind === 'right' || kind === 'void';
+  return kind === 'right' || kind === 'void' || kind === 'room';
 }
 
 const SYNC_ELSEWHERE = 'run wn sync on the other devices, then here';

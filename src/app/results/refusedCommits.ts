@@ -16,6 +16,7 @@ import type { Replica } from '../../repo/replica.js';
 import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun, firstFew } from './counted.js';
+import { chunkPlanOf } from '../../repo/upkeep/api.js';
 
 /** The refused commits of one log. */
 export interface RefusedCommits {
@@ -173,8 +174,12 @@ export function missingContentNotes(
 ): readonly string[] {
   const commits = incompleteCommitsText(incompleteCommitIds(replica));
 
-  const files = `the newest content of ${firstFew(paths, 1)} is not here yet; run wn sync with a copy that has it`;
-  return [commits ?? [], paths.length > 0 ? files : []].flat();
+  if (paths.length === 0) return [commits ?? []].flat();
+  const files =
+    chunkPlanOf(replica) === null
+      ? `the newest content of ${firstFew(paths, 1)} is not here yet; run wn sync with a copy that has it`
+      : `this disk is too full for ${firstFew(paths)}; free some space and sync again, or leave a folder out of this copy: wn config receive.without FOLDER`;
+  return [commits ?? [], files].flat();
 }
 
 /** Gives a bundle or backup the exit code 3 if incomplete commits kept a part of the history out. */

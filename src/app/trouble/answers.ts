@@ -1,5 +1,4 @@
 /** Carries out the answer to one of `questions.ts`. No answer lifts a guard for other paths. */
-import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import {
   bytesAsSaved,
@@ -11,8 +10,7 @@ import {
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { discardEdits } from '../../tree/history/restore.js';
-import { patternOfPath } from '../../tree/scan/ignore.js';
-import { readRuleFile, WN_IGNORE } from '../../tree/scan/ruleFiles.js';
+import { addIgnoreRules } from '../../tree/scan/ruleFiles.js';
 import { compareWithDisk } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { holdOf, type ChangeHold, type FileHold } from '../workspace/heldBack.js';
@@ -104,12 +102,7 @@ async function decideFile(
   answer: QuestionAnswer,
 ): Promise<void> {
   const { dir } = repository.own;
-  if (answer === 'keep') {
-    const rules = readRuleFile(dir, WN_IGNORE).text ?? '';
-    const eol = rules.includes('\r\n') ? '\r\n' : '\n';
-    const gap = rules === '' || rules.endsWith('\n') ? '' : eol;
-    dir.write(WN_IGNORE, utf8(rules + gap + patternOfPath(path) + eol));
-  }
+  if (answer === 'keep') addIgnoreRules(dir, [path]);
   // Scans everything, because the path may be the new name of a tracked file.
   const allowed = new Set(answer === 'other' ? [path] : []);
   const { refused } = await commitUnlessBranchSwitched(repository, { ...AUTOMATIC, allowed });

@@ -120,8 +120,8 @@ export function toFileError(error: unknown, path: string, options: WnErrorOption
 export const ROOM_BYTES_MIN = 1024 * 1024;
 
 /** Zero if the disk can't take another file. Infinite for virtual disks that report no size. */
-export function freeDiskBytes(folder: string): number {
-  const { bavail, bsize, blocks, files, ffree } = statfsSync(folder);
+export function freeDiskBytes(folder: string, stats = statfsSync(folder)): number {
+  const { bavail, bsize, blocks, files, ffree } = stats;
   if (blocks === 0) return Infinity;
   return files > 0 && ffree === 0 ? 0 : bavail * bsize;
 }

@@ -8,4 +8,4 @@ export {
   encodeBlobRef,
 } from './blobs.js';
 export { decodeChunkList, hashesInList } from './chunkLists.js';
-export { blobRefsInOps, missingChunkHashes, type BlobWrite } from './wanted.js';
+export { blobRefsInOps, chunkHashesOfBlobs, missingChunkHashes, type BlobWrite } from './wanted.js';

@@ -40,6 +40,7 @@ import {
 } from './chunkLists.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
+import { checkRoom, hasRoomFor, takeRoom, type RoomPort } from '../../core/room.js';
 
 /** Size of one pack when committing a file. Chunks from a peer are stored in smaller packs. */
 const PACK_BYTES_TARGET = 4 * 1024 * 1024;
@@ -108,6 +109,7 @@ export class Blobs {
     private readonly boundaries: (bytes: Uint8Array) => Iterable<readonly [number, number]>,
     private readonly onDamage: (file: Path) => void,
     private readonly rng: Rng,
+    private readonly room?: RoomPort,
   ) {}
 
   holds(hash: string): boolean {
@@ -154,9 +156,12 @@ export class Blobs {
 
   /**
    * Writes a single chunk to its own file, and several to a pack. Another process that writes the
-   * same file writes the same bytes.
+   * same file writes the same bytes. Throws `disk_full` before the reserve.
    */
   private async keep(chunks: readonly Chunk[]): Promise<Omit<StoredChunks, 'hashes'>> {
+    // Callers have checked large files as a whole, so this is only the last limit.
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk.bytes.byteLength, 0);
+    takeRoom(this.room, bytes, 0);
     const [first, second] = chunks;
     if (second !== undefined) return { packed: await writePack(this.storage, chunks) };
     if (first === undefined) return { packed: [] };
@@ -207,7 +212,7 @@ export class Blobs {
   }
 
   /** Hashes and cuts a content like `store`, but stores nothing. */
-  outline(pieces: Iterable<Uint8Array>, size: number, earlier: BlobRef): BlobOutline {
+  outline(pieces: Iterable<Uint8Array>, size: number, earlier: BlobRef | null): BlobOutline {
     const whole = hasher('wn/file/1');
     const cut = this.cut(pieces, size, earlier, whole);
     const chunks = Array.from(cut, ({ hash, start, length, fingerprint }) => ({
@@ -219,12 +224,26 @@ export class Blobs {
     return { size, hash: whole.hex(), chunks };
   }
 
-  /** Like `store`, but reads only the chunks that aren't here. `read` must check their hashes. */
+  /** True if a content of this size fits even if all of its chunks are new. */
+  hasRoomFor(size: number): boolean {
+    return this.room === undefined || hasRoomFor(this.room.read(), size);
+  }
+
+  /**
+   * Like `store`, but reads only the chunks that aren't here. `read` must check their hashes. Throws
+   * `disk_full` before it stores anything, if those chunks don't fit.
+   */
   async storeOutlined(
     { size, hash, chunks }: BlobOutline,
     progress: ProgressPort,
     read: (chunk: ChunkSpan) => Uint8Array,
   ): Promise<BlobRef> {
+    if (this.room !== undefined && !this.hasRoomFor(size)) {
+      const lengths = new Map(chunks.map((chunk) => [chunk.hash, chunk.length]));
+      let newBytes = 0;
+      for (const [chunk, length] of lengths) if (!this.holds(chunk)) newBytes += length;
+      checkRoom(this.room.read(), newBytes);
+    }
     return { ...(await this.storeChunks(chunks, size, progress, read)), hash };
   }
 

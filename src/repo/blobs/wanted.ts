@@ -58,6 +58,10 @@ interface Source {
 }
 
 export class MissingChunkTracker {
+  /** The sizes of all blobs that this process has noted, whether they were missing or not. */
+  notedBytes = 0;
+  /** Grows whenever more chunks may be wanted. */
+  changes = 0;
   private readonly requests = new Set<ChunkRequest>();
   /** Wanted chunks of small files that this process has seen, each with its file's number of chunks. */
   private readonly small = new Map<string, number>();
@@ -71,6 +75,8 @@ export class MissingChunkTracker {
   /** Marks the missing chunks of blobs that were written at `timeMs` as wanted. */
   note(writes: Iterable<BlobWrite>, timeMs: number): void {
     for (const { node, ref } of writes) {
+      this.notedBytes += ref.size;
+      this.changes += 1;
       if (this.isLarge(ref)) this.tables.setFlag(key.largeFile(node));
       if (!this.mayLeaveOut(ref, timeMs)) this.want(ref);
     }
@@ -106,6 +112,7 @@ export class MissingChunkTracker {
 
   private mark(hash: string, kind: Uint8Array, fileChunks: number): void {
     this.tables.put(key.blob(hash), kind);
+    this.changes += 1;
     if (fileChunks <= SMALL_FILE_CHUNKS_MAX && this.small.size < SMALL_CHUNKS_REMEMBERED_MAX)
       this.small.set(hash, fileChunks);
   }
@@ -136,8 +143,13 @@ export class MissingChunkTracker {
     return [...wanted];
   }
 
-  private *all(): Generator<string> {
+  /** The chunks that commands of this process ask for. */
+  *requested(): Generator<string> {
     for (const request of this.requests) yield* request.hashes();
+  }
+
+  private *all(): Generator<string> {
+    yield* this.requested();
     yield* this.listSmall();
     for (const [at] of this.tables.prefix(key.table('blob'))) yield at.slice(2);
     yield* missingChunkHashes(this.blobs, this.oldBlobsThatShow());

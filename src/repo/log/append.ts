@@ -114,6 +114,10 @@ export class AppendBuffer {
     return spooled ?? room.subarray(at, at + length);
   }
 
+  get bytes(): number {
+    return this.parts.reduce((sum, { used }) => sum + used, 0);
+  }
+
   get isEmpty(): boolean {
     return this.parts.length === 0;
   }

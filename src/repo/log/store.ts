@@ -146,6 +146,10 @@ export class LogStore {
     }
   }
 
+  get waitingBytes(): number {
+    return [...this.appending.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
   /** The logs with waiting records. */
   get waiting(): readonly LogKey[] {
     const waiting = [...this.appending.values()].filter((each) => !each.isEmpty);

@@ -3,6 +3,7 @@ export { acceptLoss } from './acceptLoss.js';
 export { applyOmissions } from './applyOmissions.js';
 export { fsck, gc, type CompactionResult } from './checkAndRepair.js';
 export { checkOwnSignature } from '../badSignatures.js';
+export { chunkPlanOf, type DeclinedChunks } from './chunkPlan.js';
 export { dropChunks } from './dropChunks.js';
 export { finishPurges, hasUnfinishedPurges, isLedgerDue } from './erasePurged.js';
 export { examineDamage, ingestAndHeal, takeChunksAndHeal } from './heal.js';

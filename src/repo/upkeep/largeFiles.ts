@@ -65,7 +65,7 @@ export async function largeFiles(replica: ReplicaState): Promise<readonly LargeF
   });
 }
 
-function* bodyChanges(replica: ReplicaState, node: NodeId): Generator<BodyChange> {
+export function* bodyChanges(replica: ReplicaState, node: NodeId): Generator<BodyChange> {
   for (const { op, at } of liveOpsExceptText(replica, node)) {
     if (op.op !== 'field' || op.path[0] !== ATTRIBUTE.body) continue;
     yield { timeMs: hlcMs(stampTime(at)), ref: blobOfBodyOp(op) };

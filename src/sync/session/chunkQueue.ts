@@ -18,6 +18,8 @@ export class ChunkQueue {
 
   constructor(
     private readonly store: Pick<SyncStoreQueries, 'readBlob' | 'holdsBlob'>,
+    /** True for a chunk that the peer has no room for. */
+    private readonly isDeclined: (hash: string) => boolean,
     /** Set if the peer is an anchor, which needs no chunk that goes to another anchor. */
     private readonly share?: ChunkShare,
   ) {}
@@ -37,7 +39,7 @@ export class ChunkQueue {
     if (hash === undefined) return null;
     if (this.wants[0]?.length === 0) this.wants.shift();
     this.length -= 1;
-    const isLeft = this.share?.leaves(hash) === true;
+    const isLeft = this.isDeclined(hash) || this.share?.leaves(hash) === true;
     const [packed = null] = packBlobs(isLeft ? NO_CHUNKS : this.store, [hash]);
     if (packed?.blobs === 0 && !isLeft) this.absent += 1;
     return packed;

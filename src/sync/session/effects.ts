@@ -19,6 +19,7 @@ import type {
 import type { PeerDamage } from './damageNotices.js';
 import type { FileTrouble } from './fileNotices.js';
 import type { Confirmation, Vouch } from './vouching.js';
+import type { PeerRoom } from './roomNotices.js';
 
 /** Events of the strong log's part of a session (`strong.ts`). */
 export type StrongEvent =
@@ -106,6 +107,8 @@ export type SyncEffect =
     }
   /** The peer's trouble with its files has changed since `settled`. */
   | { readonly do: 'peerFiles'; readonly trouble: FileTrouble | null }
+  /** The same for the files that the peer has no room for. */
+  | { readonly do: 'peerRoom'; readonly room: PeerRoom | null }
   /** Always the last effect: send the remaining frames, then close. */
   | { readonly do: 'end'; readonly outcome: SyncOutcome };
 
@@ -150,6 +153,10 @@ export interface SyncOutcome {
   readonly peerDamage?: PeerDamage;
   /** What the peer has last said that it couldn't write. */
   readonly peerFiles?: FileTrouble | undefined;
+  /** Set if this side has no room for some files. */
+  readonly hasDeclinedChunks?: true;
+  /** Set if the peer has no room for files that this side holds. */
+  readonly peerRoom?: PeerRoom;
   /** The peer's commits as far as known; null if it hasn't sent its vector. */
   readonly peerHave: readonly AdvertisedLogHead[] | null;
   /** The last entry of the peer's strong log, if it has said. */

@@ -38,6 +38,7 @@
  * 150 VOUCH   [device…], index       those anchors are in step with the sender
  * 151 CONFIRM id, with chunks?, [pending…]    between anchors: say when all before this is stored
  * 152 CONFIRMED id, whole?, [device…]    with the devices that the sender refuses
+ * 153 NO_ROOM [hash…], quota | null    the sender won't fetch these files (`roomNotices.ts`)
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -353,7 +354,18 @@ const ROUTING_MESSAGES = {
   confirm: { id: uint('id'), withChunks: YES_NO, pending: LOGS },
   confirmed: { id: uint('id'), isWhole: YES_NO, refused: DEVICES },
 };
-const MESSAGE = union('message', 'type', { ...MESSAGES, ...ADVISORIES, ...ROUTING_MESSAGES }, 0, {
+
+export const NO_ROOM_SAMPLES_MAX = 1_024;
+
+const ROOM_MESSAGES = {
+  noRoom: {
+    hashes: list('declined chunks', hex('hash'), NO_ROOM_SAMPLES_MAX),
+    quotaBytes: nullable(uint('quota')),
+  },
+};
+
+const ALL_MESSAGES = { ...MESSAGES, ...ADVISORIES, ...ROUTING_MESSAGES, ...ROOM_MESSAGES };
+const MESSAGE = union('message', 'type', ALL_MESSAGES, 0, {
   ledger: FIRST_IGNORABLE_TYPE,
   announce: 146,
 });

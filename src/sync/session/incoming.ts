@@ -26,13 +26,18 @@ import type { Chunk, IngestResult, RejectedRun, CommitRun, SyncStoreQueries } fr
 import type { StrongLogTransfer } from './strong.js';
 import { FEW_CHUNKS, type ChunkShare } from './chunkReservations.js';
 import { OPEN_WANTS_MAX } from './chunkQueue.js';
+import type { RoomNotices } from './roomNotices.js';
 
 export interface IncomingConfig {
-  readonly store: Pick<SyncStoreQueries, 'blobsWanted' | 'smallBlobsWanted' | 'pendingCommits'>;
+  readonly store: Pick<
+    SyncStoreQueries,
+    'blobsWanted' | 'smallBlobsWanted' | 'blobsThatFit' | 'pendingCommits'
+  >;
+  readonly room?: RoomNotices;
   /** Set if chunks may be left to other exchanges. */
   readonly share?: ChunkShare | undefined;
-  /** True if the peer should learn which chunks were left so. */
-  readonly namesAwaited?: boolean;
+  /** True if the peer takes the end of the session for the sign that its chunks are stored here. */
+  readonly isReliedOn?: boolean;
   /** True if the session will follow, and the peer can then send commits and chunks side by side. */
   readonly interleaves?: boolean;
   /** False if the session's mode excludes this direction. */
@@ -148,6 +153,7 @@ export class IncomingStream {
       this.owed += bytes;
       return;
     }
+    if (this.config.room?.isProbed(blob.hash) === true) throw this.config.room.refusal();
     this.chunks.push({ hash: blob.hash, bytes: blob.bytes });
     this.chunksWaiting += bytes;
   }
@@ -258,7 +264,7 @@ export class IncomingStream {
   /** Switches to receiving commits as they are made (see `live.ts`). */
   follow(): void {
     this.live = true;
-    this.unasked = this.hasPostponed || this.awaited.length > 0;
+    this.unasked = this.hasPostponed || this.awaited.length > 0 || this.isDeclining;
     this.rejectedBefore = this.rejected.length;
   }
 
@@ -267,13 +273,15 @@ export class IncomingStream {
     const effects: SyncEffect[] = [...this.store(), ...this.giveCredit()];
     if (!this.quiet || !this.unasked) return effects;
     this.unasked = false;
-    return [...effects, ...this.ask(this.wants())];
+    // The notice comes first, because the peer sends no chunk that the last one has named.
+    return [...effects, ...this.noteRoom(), ...this.ask(this.wants())];
   }
 
   /** Requests the chunks of small files, even while a large one arrives. Call it between writes. */
   askForSmallFiles(): readonly SyncEffect[] {
     const { store, share, interleaves, wantsBlobs } = this.config;
     if (!this.live || interleaves !== true || !wantsBlobs || this.asked.size === 0) return [];
+    if (this.isDeclining) return [];
     const arrived = new Set(this.chunks.map(({ hash }) => hash));
     const isOpen = (hash: string): boolean =>
       ![this.asked, this.absent, arrived].some((set) => set.has(hash)) && !share?.leaves(hash);
@@ -296,7 +304,7 @@ export class IncomingStream {
     }
     const again = [...this.absent].slice(0, SYNC_BLOBS_REQUESTED_AGAIN_MAX);
     for (const hash of again) this.absent.delete(hash);
-    this.unasked ||= again.length > 0;
+    this.unasked ||= again.length > 0 || this.isDeclining;
   }
 
   private giveCredit(): readonly SyncEffect[] {
@@ -331,9 +339,14 @@ export class IncomingStream {
     const wanted = nothingDue ? [] : this.wants();
     // No new commit can travel until the exchange is over.
     this.hasPostponed = this.config.interleaves === true && wanted.length > FEW_CHUNKS;
-    if (wanted.length > 0 && !this.hasPostponed) return this.ask(wanted);
+    const { room, isReliedOn, isDryRun } = this.config;
+    const isThrough = wanted.length === 0 || this.hasPostponed;
+    const notice = nothingDue || !(isThrough || this.isDeclining) ? [] : this.noteRoom();
+    const probe = isThrough && isReliedOn === true ? room?.takeProbe() : undefined;
+    const next = isThrough ? (probe ?? []) : wanted;
+    if (next.length > 0) return [...notice, ...this.ask(next)];
     this.done = true;
-    if (nothingDue || this.config.isDryRun === true) return [];
+    if (nothingDue || isDryRun === true) return [];
     const done = sendMessage({
       type: 'done',
       commits: this.commits,
@@ -341,12 +354,22 @@ export class IncomingStream {
       heldBack: this.heldBack,
       digest: digestWithGreetings(greetings, this.digest),
     });
-    return [...this.nameRefused(), ...this.nameAwaited(), done];
+    return [...notice, ...this.nameRefused(), ...this.nameAwaited(), done];
+  }
+
+  /** True if this side does without chunks, for lack of room. */
+  get isDeclining(): boolean {
+    return this.config.room?.isDeclining === true;
+  }
+
+  private noteRoom(): readonly SyncEffect[] {
+    const { receiving, wantsBlobs, room } = this.config;
+    return receiving && wantsBlobs && room ? room.due() : [];
   }
 
   /** The other session may still fail, so a peer that holds these chunks must not go away yet. */
   private nameAwaited(): readonly SyncEffect[] {
-    const pages = this.config.namesAwaited ? slicesOf(this.awaited, SYNC_WANTS_PER_PAGE) : [];
+    const pages = this.config.isReliedOn ? slicesOf(this.awaited, SYNC_WANTS_PER_PAGE) : [];
     return pages.map((hashes) => sendMessage({ type: 'awaited', hashes }));
   }
 
@@ -396,9 +419,10 @@ export class IncomingStream {
     const { receiving, wantsBlobs, store, share } = this.config;
     if (!receiving || !wantsBlobs) return [];
     const skipped = this.absent.size + (share?.reservedByOthers ?? 0);
+    const limit = SYNC_WANTS_PER_PAGE + skipped;
     const all =
       this.absent.size < SYNC_ABSENT_BLOBS_MAX
-        ? store.blobsWanted(SYNC_WANTS_PER_PAGE + skipped)
+        ? (store.blobsThatFit?.(limit) ?? store.blobsWanted(limit))
         : (store.smallBlobsWanted?.() ?? []);
     const wanted = new Set(all.filter((hash) => !this.absent.has(hash)));
     this.awaited = [...wanted].filter((hash) => share?.leaves(hash));

@@ -14,6 +14,7 @@ import type { FollowPhase } from './live.js';
 import type { OutgoingStream } from './outgoing.js';
 import type { AdvertisedLogHead, RejectedRun } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
+import type { RoomNotices } from './roomNotices.js';
 
 /** What the peer has said in DONE, REFUSED, KEEPS, AWAITED and ABOUT. */
 export class PeerStatements {
@@ -34,6 +35,7 @@ export interface SessionFacts {
   readonly strong: StrongLogTransfer;
   readonly damage: DamageNotices;
   readonly files: FileNotices;
+  readonly room: RoomNotices;
   readonly said: PeerStatements;
 }
 
@@ -72,6 +74,8 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     wentBack: forks === 0 && compared?.wentBack === true && damage.ofPeer === null,
     ...(damage.ofPeer !== null && { peerDamage: damage.ofPeer }),
     ...(files.ofPeer !== null && { peerFiles: files.ofPeer }),
+    ...(facts.room.isDeclining && { hasDeclinedChunks: true }),
+    ...(facts.room.ofPeer !== null && { peerRoom: facts.room.ofPeer }),
     peerHave: compared === null ? null : peerHave(facts, compared, error),
     peerStrongIndex: facts.strong.peerIndex,
   };

@@ -2,7 +2,7 @@
  * Errors for sessions that end early, for the caller and for the peer. `details.refusal` has the
  * kind. The exit code is 12 for a denial, 130 for an interruption and 15 otherwise.
  */
-import { isDamagedIndexError, WnError, type ErrorCode } from '../../core/errors.js';
+import { hasReason, isDamagedIndexError, WnError, type ErrorCode } from '../../core/errors.js';
 import type { MessageOf, RefusalCode } from './frames.js';
 
 export const RESUME_HINT = 'wn keeps what has arrived; to continue, run the command again';
@@ -38,9 +38,19 @@ export const DISK_HANGS_TEXT = 'its disk hangs';
 /** What an anchor tells a caller for whose session it has no room. */
 export const TOO_MANY_SESSIONS_TEXT = 'too many sessions';
 
+export function noRoomThereText(isQuota: boolean): string {
+  return isQuota ? 'the workspace has reached its quota there' : 'its disk is full';
+}
+
+/** True if the peer has ended the session because it had no room for what this side sent. */
+export function isNoRoomThere(error: unknown): error is WnError {
+  const texts = [true, false].map(noRoomThereText);
+  return error instanceof WnError && texts.some((text) => error.message.includes(text));
+}
+
 /** Messages for the store errors whose cause the peer may learn. Others get a generic text. */
 const STORE_FAULTS: Partial<Record<ErrorCode, string>> = {
-  disk_full: 'its disk is full',
+  disk_full: noRoomThereText(false),
   read_only: 'its disk is read-only',
   busy: 'another program is writing there',
 };
@@ -50,6 +60,7 @@ const INDEX_FAULT = 'its index was damaged';
 /** Returns the error to send when this side's store has failed. */
 export function storeFailedError(error: WnError): WnError {
   if (isDamagedIndexError(error)) return refusalError('failed', INDEX_FAULT);
+  if (hasReason(error, 'quota')) return refusalError('failed', noRoomThereText(true));
   return refusalError('failed', STORE_FAULTS[error.code] ?? 'its store failed');
 }
 

@@ -63,6 +63,7 @@ import { FileNotices } from './fileNotices.js';
 import { checkProvenByNow } from './hello.js';
 import { CommitRouting } from './routing.js';
 import type { SessionConfig } from './sessionConfig.js';
+import { RoomNotices } from './roomNotices.js';
 
 /** State that exists once the peer is admitted. */
 interface Halves {
@@ -93,6 +94,7 @@ export class SyncSession {
   private readonly repairStage: string | undefined;
   private readonly damage: DamageNotices;
   private files: FileNotices;
+  private readonly room: RoomNotices;
   readonly routing: CommitRouting;
 
   constructor(private readonly config: SessionConfig) {
@@ -100,6 +102,7 @@ export class SyncSession {
     this.repairStage = config.store.forks?.stage;
     this.damage = new DamageNotices(config.store);
     this.files = new FileNotices(config.ownFiles);
+    this.room = new RoomNotices(config.store);
     this.opening = new Handshake(config);
     this.routing = new CommitRouting(config);
     this.first = new FirstExchange(config.store);
@@ -237,6 +240,10 @@ export class SyncSession {
       const answer = this.files.take(message, this.halves.peer.hello.mode === 'follow');
       return this.following ? [...answer, { do: 'peerFiles', trouble: this.files.ofPeer }] : answer;
     }
+    if (message?.type === 'noRoom') {
+      this.room.take(message);
+      return this.following ? [{ do: 'peerRoom', room: this.room.ofPeer }] : [];
+    }
     if (message !== null && isStrongLogMessage(message)) {
       this.strong.take(message);
       return this.advance();
@@ -272,11 +279,16 @@ export class SyncSession {
     }
     this.halves = {
       peer,
-      chunks: new ChunkQueue(store, sharesUploads ? uploads : undefined),
+      chunks: new ChunkQueue(
+        store,
+        this.room.isDeclinedByPeer,
+        sharesUploads ? uploads : undefined,
+      ),
       incoming: new IncomingStream({
         store,
         share: isReliedOn && !isPaced ? undefined : downloads,
-        namesAwaited: isReliedOn,
+        isReliedOn,
+        room: this.room,
         interleaves: follows && isPaced,
         receiving: peer.receiving,
         wantsBlobs,
@@ -564,7 +576,7 @@ export class SyncSession {
   }
 
   private get facts(): SessionFacts {
-    const { opening, out, live, strong, damage, files, said } = this;
-    return { opening, out, live, strong, damage, files, said, ...this.halves };
+    const { opening, out, live, strong, damage, files, room, said } = this;
+    return { opening, out, live, strong, damage, files, room, said, ...this.halves };
   }
 }

@@ -23,6 +23,7 @@ import type { HeadsVector } from './headsVector.js';
 import type { ChunkReservations } from './chunkReservations.js';
 import type { CommitSources } from './commitSources.js';
 import type { KnownDamage } from '../../repo/damage/record.js';
+import type { DeclinedChunks } from '../../repo/upkeep/api.js';
 
 export type {
   StrongBranch,
@@ -139,6 +140,10 @@ export interface SyncStoreQueries {
   blobsWanted(limit: number): readonly string[];
   /** Those of the wanted chunks that shouldn't wait for a large file. */
   smallBlobsWanted?(): readonly string[];
+  /** Like `blobsWanted`, without the chunks for which there is no room. Null if all fit. */
+  blobsThatFit?(limit: number): readonly string[] | null;
+  /** The wanted chunks for which there is no room, with a few of their files. Null if all fit. */
+  declinedBlobs?(): (DeclinedChunks & { readonly paths: readonly string[] }) | null;
   readBlob(hash: string): Uint8Array | null;
   holdsBlob(hash: string): boolean;
   /** True for a peer that gets all chunks from the other anchors, too. */

@@ -88,6 +88,8 @@ export class VouchExchange {
   effects(caller: DeviceId, incoming: IncomingStream): readonly SyncEffect[] {
     const { voucher, asked } = this;
     if (this.state !== 'owed' || !(incoming.done || incoming.satisfied)) return [];
+    // The other anchors get their chunks from here, so the caller must bring them these itself.
+    if (incoming.isDeclining) return this.answer([]);
     const { storedCommits, blobs } = incoming;
     const hasNews = asked?.hasUnconfirmed === true || storedCommits + blobs > 0;
     // The caller doesn't get pending commits from here, so it must call a peer that has folded them.
@@ -172,7 +174,8 @@ export class Confirmations {
 
   private answer({ id, isAhead }: OpenConfirm): Uint8Array {
     const refused = this.refusedDevices();
-    const isWhole = refused !== null && !isAhead && this.incoming.heldBack === 0;
+    const { heldBack, isDeclining } = this.incoming;
+    const isWhole = refused !== null && !isAhead && heldBack === 0 && !isDeclining;
     return encodeMessage({ type: 'confirmed', id, isWhole, refused: refused ?? [] });
   }
 }

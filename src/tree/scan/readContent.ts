@@ -146,7 +146,7 @@ async function storeLargeFile(
 ): Promise<ScannedContent | null> {
   const { dir } = reading;
   const { blobs, view, progress } = reading.replica;
-  const { path, stat, hash, outline } = item;
+  const { path, stat, hash } = item;
   const readChunk = (chunk: ChunkSpan): Uint8Array => {
     const bytes = dir.read(path, chunk.length, chunk.start);
     if (bytes !== null && hashHex('wn/blob/1', bytes) === chunk.hash) return bytes;
@@ -155,13 +155,15 @@ async function storeLargeFile(
   // Checks before, too, so that a file which is still being written doesn't fill the repository.
   if (hasChanged(dir, item)) return refuse(reading, item, CHANGED);
   try {
+    const earlier = node === null ? null : view.blobOf(node);
+    // On a disk that is nearly full, only the outline shows whether the new chunks fit.
+    const outline =
+      item.outline ??
+      (blobs.hasRoomFor(stat.size)
+        ? undefined
+        : blobs.outline(dir.readPieces(path), stat.size, earlier));
     const ref = await (outline === undefined
-      ? blobs.store(
-          dir.readPieces(path),
-          stat.size,
-          progress,
-          node === null ? null : view.blobOf(node),
-        )
+      ? blobs.store(dir.readPieces(path), stat.size, progress, earlier)
       : blobs.storeOutlined(outline, progress, readChunk));
     if (ref.hash !== hash || hasChanged(dir, item)) return refuse(reading, item, CHANGED);
     return { kind: 'whole', value: encodeBlobRef(ref), isEncoded: false };

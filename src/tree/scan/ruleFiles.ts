@@ -2,8 +2,9 @@
 import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { joinPath, linkDestination, splitPath, whyUnsafePath } from '../paths/names.js';
-import { IgnoreRules } from './ignore.js';
+import { IgnoreRules, patternOfPath } from './ignore.js';
 import { readStignore, ST_IGNORE } from './stignore.js';
+import { utf8 } from '../../core/bytes.js';
 
 export const WN_IGNORE = '.wnignore';
 export const IGNORE_FILES: readonly string[] = ['.gitignore', WN_IGNORE, ST_IGNORE];
@@ -121,4 +122,13 @@ export class RulesSeen {
       this.unreadable.set(file, why);
     });
   }
+}
+
+/** Lists exactly these paths in the `.wnignore` at the top. */
+export function addIgnoreRules(dir: WorkDir, paths: readonly string[]): void {
+  const rules = readRuleFile(dir, WN_IGNORE).text ?? '';
+  const eol = rules.includes('\r\n') ? '\r\n' : '\n';
+  const gap = rules === '' || rules.endsWith('\n') ? '' : eol;
+  const added = paths.map(patternOfPath);
+  if (added.length > 0) dir.write(WN_IGNORE, utf8(rules + gap + added.join(eol) + eol));
 }

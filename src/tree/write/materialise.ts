@@ -48,6 +48,7 @@ import { byPath, mayFoldNames, parentPath, type SkippedPath } from '../paths/nam
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
 import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batches.js';
 import { settingOf } from '../../repo/config/api.js';
+import { stepsThatFit } from './room.js';
 
 export interface MaterialiseResult {
   readonly written: number;
@@ -399,8 +400,10 @@ async function write(
     if (now === 'file') files.push(step);
     else if (now !== 'folder') made.set(step, now);
   }
-  const written = await dir.writeAll(files.map((step) => fileOf(pass, step)));
-  for (const [at, step] of files.entries()) {
+  const fitting = stepsThatFit(pass, files);
+  for (const step of files) if (faults.has(step.entry.path)) made.set(step, null);
+  const written = await dir.writeAll(fitting.map((step) => fileOf(pass, step)));
+  for (const [at, step] of fitting.entries()) {
     const now = written.made[at] ?? null;
     if (typeof now === 'string') faults.set(step.entry.path, now);
     made.set(step, typeof now === 'string' ? null : now);

@@ -4,7 +4,7 @@
  * locks end with it.
  */
 import * as fs from 'node:fs';
-import { currentProcess } from '../process.js';
+import { currentProcess, diskError } from '../process.js';
 
 export * from 'node:fs';
 
@@ -13,6 +13,7 @@ type Callback<T = void> = (error: unknown, result?: T) => void;
 export function openSync(...args: Parameters<typeof fs.openSync>): number {
   const fd = fs.openSync(...args);
   currentProcess().resources.set(fd, () => fs.closeSync(fd));
+  currentProcess().kernel.disks.noteOpened(fd, args[0]);
   return fd;
 }
 
@@ -36,7 +37,18 @@ export function close(fd: number, done: Callback): void {
 
 export function writeSync(...args: Parameters<typeof fs.writeSync>): number {
   currentProcess().beforeDiskWrite();
+  const [fd, content, ...rest] = args as unknown as [number, string | Uint8Array, ...number[]];
+  const disk = currentProcess().kernel.disks.ofOpenFile(fd);
+  if (disk !== undefined) {
+    const [length, position] = typeof content === 'string' ? [undefined, rest[0]] : rest.slice(1);
+    if (!disk.fits(fd, length ?? Buffer.byteLength(content), position ?? null))
+      throw diskError('ENOSPC');
+  }
   return fs.writeSync(...args);
+}
+
+export function statfsSync(path: string) {
+  return { ...fs.statfsSync(path), ...currentProcess().kernel.disks.statsAt(path) };
 }
 
 export function fsync(_fd: number, done: Callback): void {

@@ -40,6 +40,8 @@ export interface Proposal extends Pick<Request, 'actions' | 'expects' | 'transac
   readonly nonce: Uint8Array;
   /** Makes a renewal rest on this copy's commits, as most other requests do anyway. */
   readonly handsIn?: boolean;
+  /** True if the request rests on no commit that the group may lack. Only a purge can do without. */
+  readonly goesAhead?: boolean;
   /** Placeholders that the actions name, besides those of their own creates and marks. */
   readonly placeholders?: readonly Placeholder[];
 }
@@ -129,7 +131,7 @@ function encodeProposal(
 export function requestWithoutCaps(
   replica: Replica,
   ledger: Ledger,
-  { nonce, handsIn = false, placeholders: given = [], ...wanted }: Proposal,
+  { nonce, handsIn = false, goesAhead = false, placeholders: given = [], ...wanted }: Proposal,
   cache: CreationStepCache = new Map(),
   unfetched?: Unfetched,
 ): Omit<Request, 'cap' | 'caps'> {
@@ -150,7 +152,7 @@ export function requestWithoutCaps(
   const placeholders = placeholdersOf(replica, wanted.actions, given);
   const hlc = stampFor(replica, ledger);
   const basis =
-    handsIn || restsOnCommits(wanted.actions)
+    !goesAhead && (handsIn || restsOnCommits(wanted.actions))
       ? (unfetched?.basisFor(replica, named, hlc) ?? basisForRequest(replica, hlc))
       : null;
   return {

@@ -1,0 +1,23 @@
+/** Keeps received files from filling the disk's reserve. */
+import { hasRoomFor, noRoomForFileText } from '../../core/room.js';
+import type { Replica } from '../../repo/replica.js';
+import type { WriteStep } from './plan.js';
+
+/** Returns the steps whose files fit, in their order, and notes a fault for each of the others. */
+export function stepsThatFit(
+  { replica, faults }: { readonly replica: Replica; readonly faults: Map<string, string> },
+  steps: readonly WriteStep[],
+): readonly WriteStep[] {
+  const room = steps.length === 0 ? undefined : replica.ports.room?.read();
+  if (room === undefined) return steps;
+  let growth = 0;
+  return steps.filter(({ entry, shown, mine, over }) => {
+    const size = mine?.size ?? (shown.type === 'file' ? shown.size : 0);
+    // The old content is freed a moment later.
+    const bytes = growth + Math.max(0, size - (over?.size ?? 0));
+    const fits = bytes === growth || hasRoomFor(room, bytes);
+    if (fits) growth = bytes;
+    else faults.set(entry.path, noRoomForFileText(room, bytes));
+    return fits;
+  });
+}
