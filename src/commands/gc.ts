@@ -16,7 +16,8 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
   static override readonly description =
     'Compresses the logs and the index now; wn also does that by itself from time to time. ' +
     'It deletes saved copies of replaced files that are older than 7 ' +
-    'days, or that exceed 256 MiB together. The history stays complete.\n\n' +
+    'days, or that exceed 256 MiB together, and what failed or killed commands have left. The ' +
+    'history stays complete.\n\n' +
     'With --old-versions, wn also drops old versions of files above 1 MiB from this copy, if an ' +
     'anchor or a storage has them. To be sure of that, wn pulls, and downloads them once more. ' +
     'Other devices don’t count. If some have to stay, wn exits with 3. wn restore fetches a ' +
@@ -30,7 +31,7 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
   static override readonly examples = ['wn gc', 'wn gc --old-versions 30d'];
   static override readonly reports = true;
   static override readonly result =
-    '{sealed, bytesBefore, bytesAfter, oldVersions?: {freed, unconfirmed, failed: [{name, message}]}}';
+    '{sealed, bytesBefore, bytesAfter, freed, note?, oldVersions?: {freed, unconfirmed, failed: [{name, message}]}}';
 
   protected async execute(): Promise<Outcome<GcResult>> {
     const packed = await packRepository(this.context);
@@ -46,10 +47,12 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
   }
 
   protected render(
-    { sealed, bytesBefore, bytesAfter, oldVersions }: GcResult,
+    { sealed, bytesBefore, bytesAfter, freed, note, oldVersions }: GcResult,
     out: TextOutput,
   ): void {
     out.line`${countWithNoun(sealed, 'segment')} sealed: ${bytesBefore} bytes are ${bytesAfter} now`;
+    if (freed > 0) out.line`unused data: ${sizeText(freed)} freed`;
+    if (note !== undefined) out.line`${out.style.yellow('!')} ${note}`;
     if (oldVersions === undefined) return;
     out.line`old versions: ${sizeText(oldVersions.freed)} freed`;
     for (const { name, message } of oldVersions.failed)

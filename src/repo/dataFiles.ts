@@ -40,8 +40,8 @@ interface DataFileRules {
   readonly holds: 'nothing' | 'names' | 'content';
   readonly purge: PurgeRule;
   readonly damage: DamageRule;
-  /** Only a kill or an earlier version leaves the file, so the sweep removes it. */
-  readonly isLeftover?: true;
+  /** Only a kill or an earlier version leaves the folder. The sweep removes it, unless `lock` is held. */
+  readonly leftover?: { readonly lock?: Path };
 }
 
 export interface DataFileRow extends DataFileRules {
@@ -61,9 +61,12 @@ function rows(rules: DataFileRules, files: Readonly<Record<string, string>>): Da
 /** The first row that matches a path counts. */
 export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
-    { holds: 'content', purge: 'remove', damage: 'harmless', isLeftover: true },
+    { holds: 'content', purge: 'remove', damage: 'harmless', leftover: { lock: 'dry-run.lock' } },
+    { 'dry-run/': 'the copy into which a dry run pulls' },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'remove', damage: 'harmless', leftover: {} },
     {
-      'dry-run/': 'the copy into which a dry run pulls',
       'mending/': 'the copy in which earlier versions made a repair',
     },
   ),
@@ -197,6 +200,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'what each remote held at the last sync, and at a dry run since; in `peers/`, the same for devices that called, and in `bases/` the vectors that those share; `NAME.storage` has the known files and keys of a storage',
       'damage/ strong/unreadable':
         'what is [damaged and not healed yet](healing.md): `suspects` has one path on each line, `known` and `scrub` are JSON, `ledger-read` has a time, and `ledger-sound` a digest',
+      'pins/': 'the large files of commits that running processes are about to make',
       'index-writes': 'the number of writes to the index',
       'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',
       'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',

@@ -40,13 +40,7 @@ import { damageText, dataLosses } from '../results/damage.js';
 import { lossFindings } from '../findings/historyFindings.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { SharedReplica } from '../../sync/shared.js';
-import {
-  acceptLossInStorages,
-  anchorOf,
-  healFromRemotes,
-  pullFromAll,
-  removeAbandonedRepair,
-} from './repair.js';
+import { acceptLossInStorages, anchorOf, healFromRemotes, pullFromAll } from './repair.js';
 import { openReplica, reindexReplica } from '../../repo/openReplica.js';
 
 interface RepairResult {
@@ -278,11 +272,13 @@ async function unlockedPorts(
 const SEAL_BYTES_MIN = 16 * 1024;
 
 export async function packRepository(context: Context): Promise<CompactionResult> {
-  const repository = await openCurrentRepository(context);
-  const { replica, work } = repository;
-  removeAbandonedRepair(repository.location);
+  const { replica, work } = await openCurrentRepository(context);
+  await work.flushGroup();
+  const pack = () => gc(replica, SEAL_BYTES_MIN, OVERWRITTEN_FILES_KEPT_MS);
+  // First, because the update of the files may need the space that this frees.
+  const packed = await replica.transact(pack, context.lockTimeoutMs);
   await work.compact();
-  return gc(replica, SEAL_BYTES_MIN, OVERWRITTEN_FILES_KEPT_MS);
+  return packed;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Fetches what damage has destroyed, for `wn fsck --repair`. It is a pull that writes no files. */
-import { existsSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { incompleteCommits } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -118,9 +118,4 @@ async function anchorsOf({ context, shared }: ExchangeContext): Promise<readonly
       return result instanceof WnError ? result : null;
     },
   }));
-}
-
-/** Earlier versions repaired through a temporary copy of the whole workspace, which a kill left. */
-export function removeAbandonedRepair({ data }: RepositoryLocation): void {
-  rmSync(join(data, 'mending'), { recursive: true, force: true });
 }

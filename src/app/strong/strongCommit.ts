@@ -76,14 +76,19 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
 
   /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
   change(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
-    return retryLostRaces(this.group.repository.replica, () => this.put(message, fill));
+    const { replica } = this.group.repository;
+    return replica.blobs.pins.during(() => retryLostRaces(replica, () => this.put(message, fill)));
   }
 
   /**
    * Commits changes on disk, with those that an autosave or a sync has committed for the user. Throws
    * the same errors, or `usage` if the user must name the files.
    */
-  async commit(options: CommitOptions): Promise<CommitOutcome> {
+  commit(options: CommitOptions): Promise<CommitOutcome> {
+    return this.group.repository.replica.blobs.pins.during(() => this.commitFiles(options));
+  }
+
+  private async commitFiles(options: CommitOptions): Promise<CommitOutcome> {
     const { own, replica } = this.group.repository;
     const draft = await this.newDraft();
     let [saves, lastSeq] = [NO_SAVES, -1];

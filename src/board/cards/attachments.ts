@@ -98,7 +98,9 @@ export async function addAttachment(
     refuseSecret(attachment.name, received.read(0, SECRET_SCAN_BYTES));
     const wasDeleted = await reviveIfDeleted(session, id);
     const commit = await session.live.commit(() =>
-      commitAttachment(session, id, attachment, received),
+      session.repository.replica.blobs.pins.during(() =>
+        commitAttachment(session, id, attachment, received),
+      ),
     );
     return { commit, ...(wasDeleted && { wasDeleted }) };
   } finally {

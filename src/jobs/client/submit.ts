@@ -183,17 +183,27 @@ export async function submitJobFile(
     await submitJobsInOneCommit(context, repository, [submission]);
     return true;
   }
-  const stored = await prepareSubmission(context, repository, submission);
-  // Publishes this device's capabilities in a commit, where workers look for its `execute` right.
-  await commitDeviceIntroduction(repository.replica, repository.signer, context.lockTimeoutMs);
-  return submitByGroup(context, repository, stored);
+  return repository.replica.blobs.pins.during(async () => {
+    const stored = await prepareSubmission(context, repository, submission);
+    // Publishes this device's capabilities in a commit, where workers look for its `execute` right.
+    await commitDeviceIntroduction(repository.replica, repository.signer, context.lockTimeoutMs);
+    return submitByGroup(context, repository, stored);
+  });
 }
 
 /** Few, because a worker gets and checks a whole part even if it runs only one of its jobs. */
 const JOBS_PER_PART = 8;
 
 /** Submits jobs without keys in one commit. Throws `exists` or `denied`. */
-export async function submitJobsInOneCommit(
+export function submitJobsInOneCommit(
+  context: Context,
+  repository: Repository,
+  submissions: readonly JobSubmission[],
+): Promise<void> {
+  return repository.replica.blobs.pins.during(() => commitJobs(context, repository, submissions));
+}
+
+async function commitJobs(
   context: Context,
   repository: Repository,
   submissions: readonly JobSubmission[],
@@ -265,8 +275,11 @@ async function prepareSubmission(
   }
   const blobs = new Map<AttachmentKind, BlobRef>();
   for (const [kind, content] of program?.attachments ?? []) {
-    const store = (): Promise<BlobRef> =>
-      replica.blobs.store(piecesOf(content), content.byteLength);
+    const store = async (): Promise<BlobRef> => {
+      const ref = await replica.blobs.store(piecesOf(content), content.byteLength);
+      await replica.flush(null);
+      return ref;
+    };
     blobs.set(kind, await replica.transact(store, context.lockTimeoutMs));
   }
   return { ...submission, blobs };

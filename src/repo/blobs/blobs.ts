@@ -38,6 +38,7 @@ import {
   encodeChunkList,
   type ChunkList,
 } from './chunkLists.js';
+import { ChunkPins } from './pins.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
 import { checkRoom, hasRoomFor, takeRoom, type RoomPort } from '../../core/room.js';
@@ -102,6 +103,7 @@ export interface StoredChunks {
 export class Blobs {
   /** Chunks that this process couldn't read. They count as missing until they are examined. */
   private readonly damaged = new Set<string>();
+  readonly pins: ChunkPins;
 
   constructor(
     private readonly storage: Storage,
@@ -110,7 +112,13 @@ export class Blobs {
     private readonly onDamage: (file: Path) => void,
     private readonly rng: Rng,
     private readonly room?: RoomPort,
-  ) {}
+  ) {
+    this.pins = new ChunkPins(storage);
+  }
+
+  get hasMetDamage(): boolean {
+    return this.damaged.size > 0;
+  }
 
   holds(hash: string): boolean {
     if (this.damaged.has(hash)) return false;
@@ -133,6 +141,12 @@ export class Blobs {
       packed === null ? this.storage.readSync(file) : readPackRange(this.storage, packed),
     );
     if (bytes !== null && hashHex('wn/blob/1', bytes) === hash) return bytes;
+    if (bytes === null && this.tables.has(key.packed(hash))) {
+      // A sweep in another process may have just moved the chunk to a new pack, or freed it.
+      this.tables.renew();
+      const moved = findPackedChunk(this.tables, hash);
+      if (moved !== null && moved.file !== file) return this.read(hash);
+    }
     if (bytes === null && !this.tables.has(key.packed(hash))) return null;
     this.damaged.add(hash);
     this.onDamage(file);
@@ -208,7 +222,7 @@ export class Blobs {
     const whole = hasher('wn/file/1');
     const cut = this.cut(pieces, size, earlier, whole);
     const stored = await this.storeChunks(cut, size, progress, ({ bytes }) => bytes);
-    return { ...stored, hash: whole.hex() };
+    return this.pinned({ ...stored, hash: whole.hex() });
   }
 
   /** Hashes and cuts a content like `store`, but stores nothing. */
@@ -244,7 +258,12 @@ export class Blobs {
       for (const [chunk, length] of lengths) if (!this.holds(chunk)) newBytes += length;
       checkRoom(this.room.read(), newBytes);
     }
-    return { ...(await this.storeChunks(chunks, size, progress, read)), hash };
+    return this.pinned({ ...(await this.storeChunks(chunks, size, progress, read)), hash });
+  }
+
+  private async pinned(ref: BlobRef): Promise<BlobRef> {
+    await this.pins.add(encodeBlobRef(ref));
+    return ref;
   }
 
   private async storeChunks<Span extends ChunkSpan>(

@@ -15,6 +15,7 @@ import type { Replica } from '../replica.js';
 import { incompleteCommits, whyIncomplete } from '../history/incomplete.js';
 import { verifyIndex } from '../openIndex.js';
 import { sealLogs } from '../sealLogs.js';
+import { sweep } from './sweep.js';
 
 export interface FsckResult {
   readonly ok: boolean;
@@ -277,9 +278,17 @@ export interface CompactionResult {
   readonly sealed: number;
   readonly bytesBefore: number;
   readonly bytesAfter: number;
+  /** The bytes that nothing referred to. */
+  readonly freed: number;
+  readonly note?: string;
 }
 
-/** Compresses ("seals") every tail of at least `bytesMin` and the index, and deletes old saved files. */
+const CHUNKS_STAY = 'unused chunks stay while a part of the history can’t be read; run: wn fsck';
+
+/**
+ * Sweeps, deletes old saved files, and compresses ("seals") the index and every tail of at least
+ * `bytesMin`. Compressing needs space, so it comes last.
+ */
 export async function gc(
   replica: Replica,
   bytesMin: number,
@@ -287,6 +296,8 @@ export async function gc(
   savedBytesMax = OVERWRITTEN_FILES_BYTES_MAX,
 ): Promise<CompactionResult> {
   return replica.transact(async () => {
+    await dropSaved(replica, savedOlderThanMs, savedBytesMax);
+    const { freedBytes: freed, hasSweptChunks } = await sweep(replica);
     let [sealed, before, after] = [0, 0, 0];
     for (const result of await sealLogs(replica, bytesMin)) {
       if (result.kind === 'kept') continue;
@@ -295,8 +306,8 @@ export async function gc(
       after += result.after;
     }
     if (replica.damage === null) await replica.indexCopy.save();
-    await dropSaved(replica, savedOlderThanMs, savedBytesMax);
-    return { sealed, bytesBefore: before, bytesAfter: after };
+    const result = { sealed, bytesBefore: before, bytesAfter: after, freed };
+    return hasSweptChunks ? result : { ...result, note: CHUNKS_STAY };
   });
 }
 

@@ -9,6 +9,7 @@ import type { Path } from '../../core/ports.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
 import { findDamagedCommits } from './healSegments.js';
+import { sweep } from './sweep.js';
 import { damage } from '../log/records.js';
 import {
   installStagedSegments,
@@ -90,10 +91,10 @@ async function eraseChunks(replica: Replica, ofLost: readonly BlobRef[]): Promis
     ...(await strongBlobRefs(replica, (node) => purges.scope.nodes.has(node))),
   ];
   for (const commit of storedCommits(history)) refs.push(...purgedBlobRefs(purges, commit));
-  await dropChunks(
-    replica,
-    await withoutSharedChunks(replica, await notePurgedChunks(replica, refs)),
-  );
+  const purged = await notePurgedChunks(replica, refs);
+  // The sweep also finds what a failed commit of the same file has left.
+  if ((await sweep(replica)).hasSweptChunks) return;
+  await dropChunks(replica, await withoutSharedChunks(replica, purged));
 }
 
 /** Reads the logs without the index, whose positions are wrong after the first new segment. */
@@ -150,11 +151,8 @@ async function removeCopies({ ports: { storage }, purges }: Replica): Promise<vo
   const files = [
     ...(await storage.list('tree/saved')).filter(isOfPurged),
     ...(await storage.list('remotes')).filter((file) => file.endsWith('.segments')),
-    ...(await storage.list('mending')),
     ...(await storage.list(SET_ASIDE_FOLDER)),
     ...(await storage.list(REFUSED_FOLDER)),
   ];
   for (const file of files) await storage.remove(file);
-  // A voter writes in `strong/` without this lock.
-  await storage.sweep?.((path) => !path.startsWith('strong/'));
 }

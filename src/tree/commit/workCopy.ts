@@ -468,6 +468,8 @@ export class WorkCopy {
       const { put, refused } = await this.record(state, draft, change);
       await finish?.();
       await noteStrongSentFiles(this.replica, state, put);
+      // The request may outlive this process, and the next one must find its chunks.
+      await this.replica.flush(null);
       return refused;
     });
   }
