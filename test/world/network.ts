@@ -1,8 +1,12 @@
 /**
  * A network in memory. A machine's name is its host name. It has connections between devices
- * (`wn://`), DHTs, storages, and on request a local network. SSH and relays need real sockets: the
- * system tier tests those.
+ * (`wn://`), DHTs, storages, and on request a local network and hosts with SSH, whose logins always
+ * succeed. The system tier tests the real `ssh`, and relays.
  */
+import { join } from 'node:path';
+import { WorkingCopyHost } from '../../src/app/servers/copyHost.js';
+import { repositoryLocationAt } from '../../src/app/workspace/location.js';
+import { splitWords } from '../../src/core/text/shellWords.js';
 import { WnError } from '../../src/core/errors.js';
 import { signerFromSeed } from '../../src/core/model/crypto.js';
 import type { Clock, FileStorage, SecureChannel } from '../../src/core/ports.js';
@@ -15,6 +19,7 @@ import { SimBucket } from '../sim/filestorage.js';
 import { SimLan } from '../sim/lan.js';
 import { SimDhts } from './dht.js';
 import type { SimProcess } from './process.js';
+import type { SimMachine } from './world.js';
 import { otherDevice } from '../../src/node/ssh/secureSsh.js';
 
 const CONNECT_MS = 10_000;
@@ -113,6 +118,7 @@ export class SimNetwork {
       dial: (...args) => this.#dial(process, ...args),
       listen: (options) => this.#listen(process, options),
       ...(this.#lan && this.#lanOf(process, this.#lan)),
+      ...(this.sshHosts.size > 0 && this.#sshOf(process)),
       dialLoopback: (port, seed, options) => {
         const device = signerFromSeed(seed).publicKey;
         return this.#dial(process, { host: '127.0.0.1', port, device }, seed, options);
@@ -144,6 +150,9 @@ export class SimNetwork {
     return this.#statusPages.get(machine)!(path);
   }
 
+  /** By name, the machines that SSH reaches. A path there begins in the world's root. */
+  readonly sshHosts = new Map<string, SimMachine>();
+
   /** An address that contains one of these texts leads to its bucket. */
   readonly aliases = new Map<string, SimBucket>();
 
@@ -167,6 +176,37 @@ export class SimNetwork {
       }),
       dialLan: ({ device, ...place }, { seed }, { connectMs }) =>
         this.#dial(process, { ...place, device: device ?? '' }, seed, { connectMs }),
+    };
+  }
+
+  #sshOf(process: SimProcess): Pick<Network, 'dialSystemSsh' | 'runBySystemSsh'> {
+    const logIn = (host: string) => {
+      const machine = this.sshHosts.get(host);
+      if (machine === undefined || this.#cuts.has(pairOf(process.machine, host)))
+        throw noConnectionError({ host, port: 22 }, 'ENETUNREACH');
+      return { machine, shell: { cwd: machine.world.root, env: {} } };
+    };
+    return {
+      runBySystemSsh: async (_command, { host }, line) => {
+        const { machine, shell } = logIn(host);
+        const command = machine.startWith(shell, splitWords(line).slice(1));
+        while (command.isRunning) await process.sleep(this.latencyMs);
+        return { stdout: command.stdout, stderr: command.stderr };
+      },
+      dialSystemSsh: async (_command, { host }, { path }) => {
+        const { machine, shell } = logIn(host);
+        const { process: server, context } = machine.newProcess(process.random, shell);
+        const { machineClock: clock, random } = process;
+        const line = new SimLine({ clock, random: random.fork(), windowBytes: WINDOW_BYTES });
+        const served = server
+          .enter(async () => {
+            const copy = new WorkingCopyHost(context, repositoryLocationAt(join(shell.cwd, path))!);
+            await copy.answer(ownedBy(server, line.b), 'standard input');
+          })
+          .finally(() => server.end());
+        const channel = ownedBy(process, line.a);
+        return { channel, fault: async () => null, gone: () => process.receive(served) };
+      },
     };
   }
 
@@ -228,7 +268,7 @@ export class SimNetwork {
     const server = findServer();
     if (server === undefined) throw noConnectionError(address, 'ECONNREFUSED');
     if (this.full.has(host)) throw busyListenerError('too many connections');
-    if (server.device !== address.device) throw otherDevice(server.device);
+    if (address.device !== '' && server.device !== address.device) throw otherDevice(server.device);
     const line = new SimLine({
       clock: process.machineClock,
       random: process.random.fork(),
@@ -275,7 +315,7 @@ export class SimNetwork {
 function ownedBy(
   process: SimProcess,
   end: SecureChannel,
-  onSend: (frame: Uint8Array) => void,
+  onSend: (frame: Uint8Array) => void = () => undefined,
 ): SecureChannel {
   process.resources.set(end, () => end.close());
   return {
