@@ -36,6 +36,13 @@ export const RIGHTS: ChecksByTest = {
     ['repo/rights/authority.ts', 'isEndedByRoster(chain))', 'false)'],
     ['repo/rights/revocations.ts', 'whyMayNotRevoke(by, of, cut !== null)', 'null'],
   ],
+  'world/members/moreRights: more rights': [
+    ['app/group/roster/moreRights.ts', 'isAdmin && unattended !== null', 'false'],
+    ['app/group/roster/moreRights.ts', "giver !== 'owner'", 'false'],
+    ['app/group/roster/moreRights.ts', 'managesRole(giver, member.terms.role)'],
+    ['app/group/roster/moreRights.ts', 'key.endedMs !== null', 'false'],
+    ['app/group/roster/moreRights.ts', '!exceedsTerms(cap, member.terms)'],
+  ],
   'repo/startingPoint': [
     ['repo/startingPoint/load.ts', /trustedSigners\(.*includes\(signer\)/],
     ['sync/startingPointCall.ts', 'hasAllRights(replica, caller)'],

@@ -14,6 +14,7 @@ import { whyNotInForce } from '../results/capabilities.js';
 import { capResult, type CapResult } from '../rights/chains.js';
 import { endRights, type RevokeResult } from '../rights/endRights.js';
 import { CapHolderLookup } from '../rights/holders.js';
+import { isUnknown, otherRights } from '../rights/otherRights.js';
 import { allCapsOfDevice, type Ending } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -110,8 +111,12 @@ async function endRightsBeyondRole(
     };
   };
   return endRights(context, repository, ending, options).catch((error: unknown) => {
-    if (error instanceof NothingToEnd) return nothing;
-    throw error;
+    if (!(error instanceof NothingToEnd)) throw error;
+    // A device may have joined with a ticket, and not have sent that yet.
+    return {
+      ...nothing,
+      ...nonEmpty({ unknown: otherRights(repository.replica).filter(isUnknown) }),
+    };
   });
 }
 

@@ -16,7 +16,7 @@ import {
   type StrongCommitOfRevokedDevice,
 } from './effectsOnGroup.js';
 import { CapHolderLookup, type CapHolder } from './holders.js';
-import { otherRights, type OtherRight } from './otherRights.js';
+import { isUnknown, otherRights, type OtherRight } from './otherRights.js';
 import type { RevocationPlan } from './revocationPlan.js';
 import { unrevocableExpired, type Ending } from './revoke.js';
 
@@ -108,10 +108,6 @@ export async function previewEnding(
     ...(fetched > 0 && { fetched }),
     ...(voids > 0 && { voids }),
   };
-}
-
-function isUnknown({ heldBy }: OtherRight): boolean {
-  return heldBy === 'unknown';
 }
 
 const LOGIN_OF_STORAGE = {

@@ -54,6 +54,10 @@ export function otherRights(
   return withoutRepeats(found).sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
 }
 
+export function isUnknown({ heldBy }: OtherRight): boolean {
+  return heldBy === 'unknown';
+}
+
 /** Of one key's capabilities in force, those that allow something which its member's line doesn't show. */
 function beyondRole({ authority }: Replica, caps: readonly SignedCap[]): readonly SignedCap[] {
   const { roster } = authority;

@@ -74,7 +74,10 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     const { before, member, changed, vote, dryRun } = result;
     const { bold, time } = out.style;
     const terms = termsText(member, time);
-    if (!changed) return out.prose`${bold(member.name)}: ${terms}; nothing had to change`;
+    if (!changed) {
+      out.prose`${bold(member.name)}: ${terms}; nothing had to change`;
+      return renderEnded(result, out);
+    }
     const is = vote === undefined && dryRun !== true ? 'is now' : 'would be';
     if (member.name !== before.name) out.prose`${before.name} ${is} called ${bold(member.name)}`;
     if (terms !== termsText(before, time))

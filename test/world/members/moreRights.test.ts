@@ -45,7 +45,7 @@ describe('more rights', () => {
       assert.deepEqual(unfit.toSorted(), ['a1', 'bot', 'phone']);
       assert.deepEqual(
         members.map(({ name, role, devices }: Json) => `${name} ${role} ${devices.length}`),
-        ['ann owner 1', 'a1 reader 1', 'server writer 1'],
+        ['ann owner 1', 'server writer 1', 'a1 reader 1'],
       );
       const [key, why] = [await team.keyOf(phone), /can’t get the rights of an admin/];
       await assertDenied(ann, why, 'member', 'invite', 'ann', '--key', key);
@@ -71,6 +71,8 @@ describe('more rights', () => {
       assert.equal(promotion, 'wn member set rita --role writer');
       await assertDenied(will, /role allows less/, 'cap', 'grant', request);
       await ann.ok('member', 'remove', 'rita');
+      await will.ok('sync');
+      await assertDenied(will, /was removed/, 'cap', 'grant', request, '--act', 'read');
       rita.emptyFolder();
       const { exit } = await rita.run('clone', SERVER, '.', '--grant');
       assert.deepEqual([exit, rita.has('plan.md')], [12, false]);
@@ -84,8 +86,11 @@ describe('more rights', () => {
       const { warnings } = await ann.ok('cap', 'grant', (await rita.ok('request')).request);
       assert.match(warnings.join(), /more than the role of rita/);
       assert.match(await ann.text('member', 'list', 'rita'), /reader, and more[^]*rita: write/);
-      // Ann's copy hears of this right only in the command's own fetch.
       await team.admit('rita', ann, 'invite');
+      await ann.ok('member', 'set', 'rita', '--role', 'reader');
+      assert.match(await ann.text('member', 'set', 'rita', '--role', 'reader'), /tickets stay/);
+      // Ann's copy hears that Rita has used the ticket only in the command's own fetch.
+      await rita.ok('sync');
       assert.equal((await ann.ok('member', 'set', 'rita', '--name', 'rita')).changed, false);
       assert.equal((await ann.ok('member', 'set', 'rita', '--role', 'reader')).changed, true);
       assert.deepEqual((await ann.ok('member', 'list')).otherRights, []);
