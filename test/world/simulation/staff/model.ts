@@ -18,7 +18,7 @@ export interface Member {
 
 export interface Device {
   readonly machine: SimMachine;
-  /** Null for a guest, who has joined with a classic ticket of `sponsor`. */
+  /** Null for a guest, whom `sponsor` has let in, or else the server. */
   readonly member: Member | null;
   readonly sponsor?: Device;
   /** The shut-out device whose old secret this one has joined with. */

@@ -13,6 +13,8 @@ export interface OfficeShape {
   readonly hasBucket: boolean;
   /** Ben runs `wn serve`, even after his removal. */
   readonly hasPeer: boolean;
+  /** An admin or owner makes a copy on a server that SSH reaches. */
+  readonly hasServer: boolean;
   readonly hasBundles: boolean;
   /** The history begins with classic tickets, and `wn member init` comes later. */
   readonly movesOver: boolean;
@@ -34,6 +36,7 @@ export interface StaffRemote {
 export type StepCounts = Map<string, number>;
 
 export const BUCKET_URL = 's3://bucket/work';
+export const SERVER_URL = 'server:server';
 export const ANCHORS = ['a1', 'a2', 'a3'];
 const TRIES_MAX = 6;
 const RETRY_MS = 1_000;
@@ -116,6 +119,15 @@ export class Office {
     this.remotes.push({ name, host: name, url: address, device });
   }
 
+  async cloneToServer(by: Device): Promise<void> {
+    this.world.network.sshHosts.set('server', this.machine('server'));
+    await this.sync(by, this.hub, { insists: true });
+    const { result } = await this.insist(by.machine, 'clone', '.', SERVER_URL);
+    assert.match(result.note, /is now the member/, 'property 1: the server is no member');
+    await this.sync(by, this.hub, { insists: true });
+    this.remotes.push({ name: 'server', host: 'server', url: SERVER_URL });
+  }
+
   cut(a: string, b: string): void {
     this.record.note(`cut ${a} from ${b}`);
     this.world.network.cut(a, b);
@@ -173,7 +185,7 @@ export class Office {
   }
 
   /** The device's name for a remote, which it adds at the first use. */
-  async nameOf({ machine }: Device, { name, url }: StaffRemote): Promise<string> {
+  async nameOf({ machine }: Pick<Device, 'machine'>, { name, url }: StaffRemote): Promise<string> {
     const known = machine.remotes.find((one) => one.url === url);
     if (known === undefined) await machine.ok('remote', 'add', `to-${name}`, url);
     return known?.name ?? `to-${name}`;

@@ -1,10 +1,10 @@
 /**
- * The three properties of a run with staff.
+ * The three properties of a run with staff. `docs/design/threats.md` states each exception as a limit.
  *
  * 1. Each command that changes the roster is done, counted as a vote, or refused, as the model says.
  *    Once the network is whole and all have synced, each device with a right lists the model's
- *    members, roles, devices and votes, may commit exactly if its role allows that, and has the same
- *    notes as all others.
+ *    members, roles, devices, guests and votes, may commit exactly if its role allows that, and has
+ *    the same notes as all others.
  * 2. A device whose right has ended gets no byte of a note whose author had heard of that end, and
  *    its keys open no such note in the bucket. That also holds for a new device that joins with its
  *    secrets. A copy that hasn't heard of the end may still serve it, and show its later notes. But
@@ -94,7 +94,13 @@ export async function checkSettled(office: Office): Promise<void> {
 }
 
 async function checkRoster(model: StaffModel, { machine }: Device): Promise<void> {
-  const { items, votes } = await machine.ok('member', 'list', '--removed', '--limit', '0');
+  const { items, votes, otherRights } = await machine.ok(
+    'member',
+    'list',
+    '--removed',
+    '--limit',
+    '0',
+  );
   const listed = (items as Json[])
     .filter(({ kind, state }) => kind !== 'anchor' || state !== 'active')
     .map(({ name, role, state, devices }) => `${name} ${role} ${state} ${devices.length}`);
@@ -102,6 +108,15 @@ async function checkRoster(model: StaffModel, { machine }: Device): Promise<void
     const { name, kind, role, state } = member;
     return `${name} ${role} ${state} ${kind === 'ci' ? 0 : model.devicesOf(member).length}`;
   });
+  const guests = model.present.filter(({ member }) => member === null);
+  assert.deepEqual(
+    (otherRights as Json[])
+      .filter(({ kind }) => kind === 'device')
+      .map(({ deviceName, member }) => `${deviceName} of ${member}`)
+      .sort(),
+    guests.map((one) => `${one.machine.name} of ${one.sponsor?.member!.name ?? 'server'}`).sort(),
+    `property 1: ${machine.name} lists other guests`,
+  );
   const voters = [...model.votes.values()].map((all) => all.map(({ member }) => member!.name));
   const textOf = (members: string[], voted: string[][]): string =>
     [...members.sort(), ...voted.map((names) => `vote of ${names.sort().join()}`).sort()].join(

@@ -33,11 +33,13 @@ export async function runStaff(seed: number, options: StaffRunOptions = {}): Pro
     decider: DECIDERS[seed % DECIDERS.length]!,
     owners: 1 + (seed % 3),
     ...{ hasBucket: random.bool(), hasPeer: random.bool(), hasBundles: random.bool() },
+    hasServer: random.bool(),
     movesOver: random.chance(0.4),
   };
   record.note(JSON.stringify(shape));
   const story = (): string => storyOf(world, record.events).replaceAll(world.root, '');
   try {
+    world.network.openLan(world.clock);
     const office = new Office(world, shape, record, options.counts ?? new Map());
     const staff = new Staff(office);
     await staff.setUp();

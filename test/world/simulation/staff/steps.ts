@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Seeded } from '../../../sim/random.js';
 import { pickWeighted } from '../workload.js';
 import { Administration, orderOf, type Order } from './administration.js';
+import { admitGuest, guestWaysOf } from './guests.js';
 import { rankOf, type Device, type Member, type Role, type StaffModel } from './model.js';
 import type { Office } from './office.js';
 import { checkNothingLeaked } from './properties.js';
@@ -39,6 +40,9 @@ export class Staff {
     if (hasPeer) await office.serve(this.#model.devicesOf(ben)[0]!);
     for (const member of [ben, cy].slice(0, owners - 1)) await this.#setRole(member, 'owner');
     if (owners === 1) await this.#setRole(ben, 'admin');
+    if (office.shape.hasServer) await office.cloneToServer(this.#deviceOf(ben));
+    // So that the few steps of a run have a guest to end.
+    await this.#inviteGuest();
   }
 
   async step(): Promise<void> {
@@ -61,7 +65,7 @@ export class Staff {
       [member ? 5 : 0, () => this.#remove(member!)],
       [isActive ? 1 : 0, async () => void (await this.#addDevice(person!))],
       [isActive ? 2 : 0, () => this.#steal(person!)],
-      [2, () => this.#inviteGuest()],
+      [3, () => this.#inviteGuest()],
       [ci ? 8 : 2, () => (ci ? this.#replaceSecret(ci) : this.#hireCi())],
       [junior ? 4 : 0, () => this.#limit(junior!)],
       [temporary ? 10 : 0, () => this.#beginNextDay()],
@@ -216,14 +220,9 @@ export class Staff {
 
   async #inviteGuest(): Promise<void> {
     const { office } = this;
-    const [sponsor, ticket] = [this.#manager('writer'), office.newFile('ticket')];
-    // Otherwise the sponsor may not know of its role yet.
-    await office.sync(sponsor, office.hub, { insists: true });
-    await office.insist(sponsor.machine, 'invite', '--expires', '0', ...this.#secretFlags(ticket));
-    sponsor.secrets.push(ticket);
-    const machine = await office.join(office.newName('guest'), ticket);
-    await this.#work(office.addDevice(machine, null, { sponsor, secrets: [ticket] }));
-    office.count('guest with a classic ticket');
+    const way = this.#random.pick(guestWaysOf(office));
+    await this.#work(await admitGuest(office, this.#manager('writer'), way));
+    office.count(`guest by ${way}`);
   }
 
   /** Owners are demoted to writers, since a former admin's guests would outlast a smaller step. */
