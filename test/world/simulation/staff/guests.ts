@@ -4,6 +4,7 @@ import type { SimMachine } from '../../world.js';
 import type { Device } from './model.js';
 import { SERVER_URL, type Office } from './office.js';
 
+const PARTLY = 3;
 const FOR_EVER = ['--expires', '0'];
 
 /** Each returns the files of the secrets that it has made. */
@@ -24,7 +25,12 @@ const WAYS = {
     const words = office.newFile('words');
     const pairing = by.start('pair', '--act', 'write', '--via', office.hub.url, '--out', words);
     await office.world.until(() => pairing.output.includes('wn join') || !pairing.isRunning);
-    await guest.ok('join', words, '.');
+    const { exit } = await guest.run('join', words, '.');
+    // Only the storage itself has its decisions, so the copy is whole after its first sync there.
+    assert.ok(
+      exit === 0 || (exit === PARTLY && office.shape.decider === 'bucket'),
+      `join: ${exit}`,
+    );
     assert.equal((await pairing.wait()).exit, 0, pairing.output);
     return [];
   },
@@ -69,5 +75,6 @@ export async function admitGuest(office: Office, sponsor: Device, way: GuestWay)
   // The others know the right only once its giver has sent it.
   if (way === 'login') await office.sync(sponsor, office.remotes.at(-1)!, { insists: true });
   await office.sync(sponsor, office.hub, { insists: true });
+  if (way === 'pairing') await office.sync(guest, office.hub, { insists: true });
   return guest;
 }
