@@ -92,15 +92,26 @@ export async function claimPath(
 }
 
 /** Shows the earlier holders' work in the files. If that fails, releases the new claim and throws. */
-export async function withEarlierWork(
+export function withEarlierWork(
   group: ConsensusClient,
   claimed: ClaimResult,
   { timeoutMs, warn = SILENT }: Omit<ClaimOptions, 'leaseMs'>,
 ): Promise<ClaimResult> {
+  return releasingOnFailure(group, claimed, timeoutMs, (node) =>
+    showEarlierWork(group, node, timeoutMs, warn),
+  );
+}
+
+/** Runs a step that a new claim needs. If that fails, releases the claim and throws. */
+export async function releasingOnFailure(
+  group: ConsensusClient,
+  claimed: ClaimResult,
+  timeoutMs: number,
+  step: (node: NodeId) => Promise<void>,
+): Promise<ClaimResult> {
   const { path, token } = claimed;
   try {
-    const node = await requireClaimedNode(group, token, timeoutMs);
-    await showEarlierWork(group, node, timeoutMs, warn);
+    await step(await requireClaimedNode(group, token, timeoutMs));
     return claimed;
   } catch (cause) {
     const { code, message, hint = 'claim again', details } = toWnError(cause);

@@ -104,7 +104,7 @@ function changeOf(ledger: Ledger, index: number, effect: Effect): FileEventKind 
   }
 }
 
-function hasExpired(ledger: Ledger, index: number): boolean {
+export function hasExpired(ledger: Ledger, index: number): boolean {
   const [entry] = ledger.entries(index, index + 1, Infinity);
   const actions = (entry && requestOfEntry(entry)?.actions) ?? [];
   return actions.some(({ action }) => action === 'expire');

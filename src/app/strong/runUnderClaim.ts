@@ -12,7 +12,7 @@ import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { notice, type Context } from '../workspace/context.js';
 import { interruptedError, toWnError } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
-import { renewClaim, type ClaimResult } from '../claims/claims.js';
+import { releasingOnFailure, renewClaim, type ClaimResult } from '../claims/claims.js';
 import type { Repository } from '../workspace/repository.js';
 import { GuardedCommand } from '../workspace/guardedCommand.js';
 import {
@@ -21,6 +21,7 @@ import {
   uncommittedWork,
   uncommittedWorkText,
 } from '../claims/handIn.js';
+import { checkHoldersFiles } from '../claims/holdersFiles.js';
 import { LeaseKeeper, type ClaimWithLease, type KeptClaim } from '../claims/keeper.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
 
@@ -45,7 +46,11 @@ export async function runUnderClaim(
   const { context, repository } = group;
   const { replica } = repository;
   const { path, token } = held.claimed;
-  const ending = new ClaimEnding(group, held, await fingerprintsOfUncommitted(repository));
+  const uncommitted = await fingerprintsOfUncommitted(repository);
+  await releasingOnFailure(group, held.claimed, held.timeoutMs, (node) =>
+    checkHoldersFiles(group, node, [...uncommitted.keys()]),
+  );
+  const ending = new ClaimEnding(group, held, uncommitted);
   const entry = entryOfToken(replica, token);
   const kept: KeptClaim = {
     async renew(timeoutMs) {
