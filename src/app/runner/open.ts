@@ -4,6 +4,8 @@ import { notice, type Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
 import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
 import type { Runner } from './identity.js';
+import { removeFoldersOfKilledJobs } from './jobFolder.js';
+import { markingOwnRelease } from './ownRelease.js';
 import { StorageAccess } from './storageAccess.js';
 import { TemporaryCopy } from './temporaryCopy.js';
 
@@ -13,6 +15,7 @@ export async function withRunnerAccess<T>(
   runner: Runner,
   work: (access: RunnerAccess) => Promise<T>,
 ): Promise<T> {
+  await removeFoldersOfKilledJobs();
   const access = new AnchorsOrCopy(context, runner);
   try {
     return await work(access);
@@ -43,7 +46,10 @@ class AnchorsOrCopy implements RunnerAccess {
   create: RunnerAccess['create'] = (...asked) => this.ask((access) => access.create(...asked));
   claim: RunnerAccess['claim'] = (...asked) => this.ask((access) => access.claim(...asked));
   renew: RunnerAccess['renew'] = (...asked) => this.ask((access) => access.renew(...asked));
-  release: RunnerAccess['release'] = (...asked) => this.ask((access) => access.release(...asked));
+  release: RunnerAccess['release'] = (token, timeoutMs) =>
+    markingOwnRelease(this.context, token, () =>
+      this.ask((access) => access.release(token, timeoutMs)),
+    );
 
   async close(): Promise<void> {
     await Promise.all([this.anchors.close(), this.copy?.close()]);

@@ -7,6 +7,7 @@ import type { Context } from '../workspace/context.js';
 import type { ResultWithExitCode } from '../workspace/outcome.js';
 import type { RunnerAccess } from './access.js';
 import type { Runner } from './identity.js';
+import { OwnReleaseMark } from './ownRelease.js';
 
 /** Returns the command's own exit code. Throws `fenced` if the claim was lost. */
 export async function runUnderRunnersClaim(
@@ -17,6 +18,7 @@ export async function runUnderRunnersClaim(
   command: readonly string[],
 ): Promise<ResultWithExitCode<ClaimResult>> {
   const { path, token } = held.claimed;
+  const released = new OwnReleaseMark(context, token);
   const kept: KeptClaim = {
     async renew(timeoutMs) {
       const sinceMs = context.clock.monotonicMs();
@@ -24,10 +26,16 @@ export async function runUnderRunnersClaim(
       return sinceMs;
     },
     giveUp: async (timeoutMs) => void (await access.release(token, timeoutMs)),
-    // Other jobs are the same device, so a release by this device may not be the command's.
-    wasEndedHere: () => Promise.resolve(false),
+    wasEndedHere: () => Promise.resolve(released.isSet),
   };
-  const variables = { ...variablesOfClaim(ticket.ws, token), WN_TASK: path, WN_RUNNER: name };
-  const { exit } = await runWhileKept(context, kept, held, { command, variables });
+  const variables = {
+    ...variablesOfClaim(ticket.ws, token),
+    ...released.variables,
+    WN_TASK: path,
+    WN_RUNNER: name,
+  };
+  const { exit } = await runWhileKept(context, kept, held, { command, variables }).finally(() =>
+    released.remove(),
+  );
   return commandEnding(held, command, exit);
 }

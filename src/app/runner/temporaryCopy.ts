@@ -2,16 +2,11 @@
  * Serves a job from a copy in a temporary folder, where no anchor answers for it: with a storage, an
  * SSH host, or an anchor of an earlier version. The copy writes no files, and is removed afterwards.
  */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { withHint, WnError } from '../../core/errors.js';
 import { DEVICE_LOGS_MAX } from '../../core/limits.js';
 import type { Commit } from '../../core/model/commit.js';
 import { forEachPiece } from '../../core/progress.js';
-import { toFileError } from '../../node/disk/faults.js';
 import { loadOrCreateDeviceKey } from '../../node/home.js';
-import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
@@ -50,6 +45,7 @@ import type {
   RunnerRead,
 } from './access.js';
 import type { Runner } from './identity.js';
+import { makeJobFolder } from './jobFolder.js';
 import { fileForRunner, nodeForRunner, showForRunner } from '../runnerHost/reading.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
@@ -68,12 +64,10 @@ export class TemporaryCopy implements RunnerAccess {
 
   /** Throws as `wn join` does, and also if the copy isn't whole. */
   static async open(caller: Context, runner: Runner): Promise<TemporaryCopy> {
-    const folder = makeTemporaryFolder();
-    const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 2 });
+    const { home, root, remove } = await makeJobFolder();
     const forget = caller.interruption.onInterrupt(remove);
     const removeFolder = (): void => (forget(), remove());
     try {
-      const [home, root] = [join(folder, 'home'), join(folder, 'copy')];
       // A new home takes its key from `rng`.
       const rng = { bytes: (count: number) => runner.seed.slice(0, count) };
       await loadOrCreateDeviceKey(home, { name: runner.name, rng });
@@ -226,17 +220,6 @@ function checkRoomForLog({ history, device }: Replica): void {
 
 function levelFlagsOf({ strong, token, timeoutMs, expect }: RunnerChange): CommitLevelFlags {
   return { strong, token, timeout: timeoutMs, expect };
-}
-
-function makeTemporaryFolder(): string {
-  try {
-    const folder = mkdtempSync(join(tmpdir(), 'wn-runner-'));
-    // Within a Git checkout, the copy's data would otherwise go into that checkout's Git folder.
-    if (gitWorkTreeRoot(folder) !== null) mkdirSync(join(folder, '.git'));
-    return folder;
-  } catch (error) {
-    throw toFileError(error, tmpdir());
-  }
 }
 
 async function joinAsRunner(
