@@ -8,6 +8,7 @@ import { startEarlySshLogin } from '../app/remotes/connect/earlyLogin.js';
 import { closeRepositorySession, type InterruptReason } from '../app/workspace/context.js';
 import { prepareExit, untilDiskAnswers } from '../node/beforeExit.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
+import { SYSTEM } from '../node/system/current.js';
 import type { CommandContext } from './context.js';
 import { interruptedError, toWnError } from '../app/workspace/failure.js';
 import type { ProcessInterruption } from './interrupt.js';
@@ -53,8 +54,7 @@ export async function main(
     context.interruption.commandGraceMs = prepared.class.graceMs;
     context.progress.stopsSynchronousWork = !isEndless(prepared.class, argv);
     context.progress.makesCopy = prepared.id === 'clone' || prepared.id === 'join';
-    // A claim must be released. For other commands, Ctrl-\ stays the way to end them at once.
-    if (prepared.id === 'claim') listenToSignals(context.interruption, ['SIGQUIT']);
+    if (prepared.id === 'claim') listenAsClaim(context.interruption);
     ending = await untilInterrupted(prepared.command.run(), context.interruption);
   } catch (error) {
     ending = endingOfError(toWnError(error));
@@ -127,6 +127,25 @@ async function untilInterrupted(
       }),
   );
   return Promise.race([running, expired]);
+}
+
+const CALLER_CHECK_MS = 100;
+
+/** A CI system may cancel a job by killing only its shell. The claim must then end with that shell. */
+function listenAsClaim(interruption: ProcessInterruption): void {
+  // A claim must be released. For other commands, Ctrl-\ stays the way to end them at once.
+  listenToSignals(interruption, ['SIGQUIT']);
+  // With a second listener, the first ignores SIGHUP.
+  if (SYSTEM.programs.isUnderNohup()) process.on('SIGHUP', () => undefined);
+  const wasCallerKilled = SYSTEM.programs.watchCallers();
+  if (wasCallerKilled === null) return;
+  let isOrphan = wasCallerKilled();
+  const timer = setInterval(() => {
+    if (interruption.reason !== undefined) clearInterval(timer);
+    // One check later, so that a signal to the whole job doesn't count as the second one.
+    else if (isOrphan) process.emit('SIGTERM', 'SIGTERM');
+    else isOrphan = wasCallerKilled();
+  }, CALLER_CHECK_MS).unref();
 }
 
 /**

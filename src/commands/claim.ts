@@ -9,13 +9,14 @@ import {
   type ResultWithExitCode,
   type TextOutput,
 } from '../cli/command.js';
-import type { ClaimResult } from '../app/claims/claims.js';
+import { releaseClaim, type ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { runUnderClaim } from '../app/strong/runUnderClaim.js';
 import { taskDetails, taskPath, type TaskDetails } from '../app/tasks/findTasks.js';
 import { renderFields } from '../cli/render/fields.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
+import { interruptedError } from '../app/workspace/failure.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
 
@@ -32,12 +33,15 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'writes with that token.\n\n' +
     'wn returns only when your files show all that earlier holders handed in. If it can’t fetch ' +
     'or write that work, it releases the claim and fails.\n\n' +
-    'With --wait, wn waits for a task that is taken, or for a match of --next.\n\n' +
+    'With --wait, wn waits for a task that is taken, or for a match of --next. Waiters for a path ' +
+    'get it in the order in which they asked, unless a storage decides.\n\n' +
     'With --next, wn fetches from remotes, then claims the free match of the query that has the most urgent priority. If ' +
     'there is none, wn exits with 4.\n\n' +
     'With -- COMMAND, the claim lasts as long as the command runs. The command gets the token as ' +
     'WN_TOKEN and the path as WN_TASK. wn exits with the command’s exit code. With --json, the ' +
     'error code of a failed command is always failed.\n\n' +
+    'The command doesn’t start if an uncommitted change or a conflict hides the work of an earlier ' +
+    'holder. wn then releases the claim, and exits with 14.\n\n' +
     'When the command ends, wn sends its commits and then releases the claim. If they can’t be ' +
     'sent, the claim stays until it expires, and wn exits with 13 even if the command succeeded. ' +
     'wn warns about uncommitted changes, which aren’t sent.\n\n' +
@@ -49,7 +53,8 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'command gets SIGTERM, and SIGKILL 10 s later. For a claim shorter than 40 s, SIGKILL comes ' +
     'after a quarter of its time. So the command ends before somebody else can claim the task. If ' +
     'wn gets SIGINT, SIGTERM, SIGHUP or SIGQUIT, it stops the command in the same way, releases ' +
-    'the claim, and exits with 130.\n\n' +
+    'the claim, and exits with 130. On Linux, it also does that if the shell that waits for it is ' +
+    'killed. A claim that you start with nohup goes on.\n\n' +
     'wn also ends processes that the command started, except on a terminal. In scripts for a ' +
     'terminal, start the last program with exec.';
   static override readonly args = {
@@ -115,6 +120,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     const options = { ...terms, waitMs, byPath: this.flags['by-path'], warn: this.notice };
     const { claimed, sinceMs } = await claimTask(group, task, options);
     if (this.trailing.length === 0) {
+      await this.releaseIfInterrupted(() => releaseClaim(group, claimed.token, timeoutMs));
       const shown = this.flags.show ? repository.replica.view.entry(claimed.path) : null;
       return { ...claimed, ...(shown && taskDetails(repository, shown)) };
     }
@@ -134,11 +140,21 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     const options = { leaseMs, timeoutMs, waitMs, warn: this.notice };
     return withTicket(context, flags, ['next', 'commit', 'show'], async ({ runner, access }) => {
       const { claimed, sinceMs } = await access.claim(pathFromTop(word), options);
-      if (trailing.length === 0) return claimed;
+      if (trailing.length === 0) {
+        await this.releaseIfInterrupted(() => access.release(claimed.token, timeoutMs));
+        return claimed;
+      }
       await this.notice(`${claimed.path} token ${claimed.token}`);
       const held = { leaseMs, timeoutMs, claimed, sinceMs };
       return runUnderRunnersClaim(context, runner, access, held, trailing);
     });
+  }
+
+  /** The claim was granted while wn was being cancelled, so nobody would release it later. */
+  private async releaseIfInterrupted(release: () => Promise<unknown>): Promise<void> {
+    if (!this.context.interruption.signal.aborted) return;
+    await release();
+    throw interruptedError();
   }
 
   protected render({ path, token, until, fields = {}, body }: ShownClaim, out: TextOutput): void {

@@ -43,8 +43,10 @@ export class GuardedCommand {
     /** If given, the command doesn't get wn's input, and this receives its output. */
     private readonly onOutput?: (output: Buffer) => void,
   ) {
-    this.hasProcessGroup =
-      SYSTEM.programs.hasProcessGroups && (onOutput !== undefined || !hasTerminal());
+    const { programs } = SYSTEM;
+    // Under nohup, a terminal that closes must not reach the command.
+    const usesTerminal = onOutput === undefined && hasTerminal() && !programs.isUnderNohup();
+    this.hasProcessGroup = programs.hasProcessGroups && !usesTerminal;
     this.exit = new Promise((resolve, reject) => {
       this.child = this.start(extraEnv);
       this.child.once('error', reject);

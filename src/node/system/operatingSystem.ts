@@ -112,6 +112,13 @@ export interface ProgramRules {
   signal(pid: number, signal: NodeJS.Signals | 0): void;
   /** Whether a process group that still takes signals has a process that isn't a zombie. */
   hasLiveProcess(group: number): boolean;
+  /** Whether `nohup` has started this process, or the script that runs it. False if unknown. */
+  isUnderNohup(): boolean;
+  /**
+   * Returns a check, to be called a few times a second. It is true once a process that was waiting
+   * for this one has been killed. Null if the system doesn't show that.
+   */
+  watchCallers(): (() => boolean) | null;
   /** Whether any user runs a program of this name. Null if the system doesn't show that. */
   isRunning(name: string): boolean | null;
   /**

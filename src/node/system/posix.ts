@@ -79,6 +79,9 @@ export const POSIX: OperatingSystem = {
     signal: (pid, signal) => void process.kill(pid, signal),
     hasLiveProcess: () => true,
     isRunning: () => null,
+    // bash and zsh set this variable to the program that they start.
+    isUnderNohup: () => process.env['_']?.endsWith('/nohup') === true,
+    watchCallers: () => null,
     watchdogCommand: (pid) => ['/bin/sh', '-c', 'read line || kill -KILL "$0"', String(pid)],
   },
 };

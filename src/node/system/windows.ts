@@ -71,6 +71,8 @@ export const WINDOWS: OperatingSystem = {
     signal: endProcessTree,
     hasLiveProcess: () => true,
     isRunning: () => null,
+    isUnderNohup: () => false,
+    watchCallers: () => null,
     watchdogCommand: () => null,
   },
 };
