@@ -96,4 +96,7 @@ export const RIGHTS: ChecksByTest = {
   'runner/proofs': [
     ['app/runner/anchorCalls.ts', 'hasRights(leafOf(right.chain).cap.act, RIGHT_BITS.vote)'],
   ],
+  'world/lockQueue: no place': [
+    ['app/group/waiterQueues.ts', 'hasRights(cap.act, RIGHT_BITS.strong)'],
+  ],
 };

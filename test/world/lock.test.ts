@@ -108,7 +108,7 @@ describe('a claim as a lock', function () {
       other.env['WN_LOG'] = 'debug';
       const waiter = other.start('claim', 'lock.md', '--wait', '10m');
       await world.advance(25_000);
-      assert.equal(waiter.stderr.match(/decision/g)?.length, 1, waiter.stderr);
+      assert.doesNotMatch(waiter.stderr, /decision/);
       assert.ok(waiter.stderr.match(/dialing/g)!.length < 8, waiter.stderr);
       await holder.ok('release', 'lock.md');
       assert.equal((await waiter.wait(1_000)).exit, 0);

@@ -1,8 +1,11 @@
 /**
- * `wn claim --wait`: sleeps until the group decides something, then tries again. The group keeps no
- * queue. Instead, a waiter that has lost more turns is a little quicker than the others.
+ * `wn claim --wait`: waits in the group's queue, and claims at its turn. A storage and an earlier
+ * version of wn keep no queue, and a query has none. The waiter then tries again after each decision,
+ * and is a little quicker for each turn that it has lost.
  */
-import { hasCode, WnError } from '../../core/errors.js';
+import type { ClaimWaiter, QueuePlace } from '../../consensus/driver/decider.js';
+import { toHex } from '../../core/bytes.js';
+import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
 import { isRetryable, requestedPauseMs, sleep } from '../../core/retry.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -24,6 +27,8 @@ const FIRST_PAUSE_MS = 200;
 const PAUSE_STEP_MS = 15;
 /** The pause after the group couldn't be reached. */
 const RETRY_MS = 1_000;
+/** The pause after a turn that somebody outside the queue has taken. */
+const OVERTAKEN_MS = 100;
 
 /**
  * Claims a file, or the next match of a query, and waits up to `waitMs` for it. `sinceMs` is the
@@ -46,6 +51,10 @@ export function claimTask(
     get isPolled() {
       return replica.strong.storage !== null;
     },
+    waitInQueue: async (waiter, waitMs, signal) =>
+      node === null
+        ? null
+        : group.waitInQueue({ node, ...waiter }, waitMs, signal).catch(nullIfNoQueue),
     waitForEntry: (waitMs, signal) => group.waitForEntry(waitMs, signal),
     refresh: () => group.refresh(options.timeoutMs),
   };
@@ -71,6 +80,12 @@ export interface ClaimWatch {
   readonly holder: (() => number | undefined) | null;
   /** True if a storage decides. */
   readonly isPolled: boolean;
+  /** See `Decider.waitInQueue`. */
+  waitInQueue(
+    waiter: Omit<ClaimWaiter, 'node'>,
+    waitMs: number,
+    signal: AbortSignal,
+  ): Promise<QueuePlace | null>;
   waitForEntry(waitMs: number, signal: AbortSignal): Promise<void>;
   /** Brings `holder` up to date. */
   refresh(): Promise<void>;
@@ -81,7 +96,7 @@ export interface ClaimWatch {
  * gets the time that is left. Throws its last error when the time is over, or `interrupted`.
  */
 export async function claimWhenFree<T>(
-  { clock, interruption: { signal } }: Context,
+  { clock, rng, interruption: { signal } }: Context,
   watch: ClaimWatch,
   waitMs: number,
   claim: (leftMs: number) => Promise<T>,
@@ -90,6 +105,22 @@ export async function claimWhenFree<T>(
   const untilMs = clock.monotonicMs() + waitMs;
   const leftMs = (): number => Math.max(0, untilMs - clock.monotonicMs());
   const pause = (ms: number): Promise<void> => sleep(clock, Math.min(leftMs(), ms), signal);
+  const waiter = { id: waitMs > 0 ? toHex(rng.bytes(8)) : '', rank: null as number | null };
+  /** Returns false if there is no queue. */
+  const waitInQueue = async (): Promise<boolean> => {
+    for (let hasMissed = false; leftMs() > 0 && !signal.aborted;) {
+      if (holder === null || watch.isPolled) return false;
+      const callMs = Math.min(leftMs(), ASK_AGAIN_MS);
+      const place = await watch.waitInQueue({ ...waiter, leftMs: leftMs() }, callMs, signal);
+      if (place === null && (hasMissed || signal.aborted || leftMs() === 0)) return false;
+      hasMissed = place === null;
+      waiter.rank = place?.rank ?? waiter.rank;
+      if (place?.isTurn === true) break;
+      // A voter that fails looks like one without a queue. A refresh waits for a working leader.
+      if (hasMissed) await watch.refresh().catch(rethrowIfGroupAway);
+    }
+    return true;
+  };
   let turnsLost = 0;
   const sleepUntilNews = async (): Promise<void> => {
     const before = holder?.();
@@ -103,7 +134,10 @@ export async function claimWhenFree<T>(
   };
   const waitForTurn = async (): Promise<void> => {
     if (holder === null) return sleepUntilNews();
-    while (holder() !== undefined && leftMs() > 0 && !signal.aborted) await sleepUntilNews();
+    while (holder() !== undefined && leftMs() > 0 && !signal.aborted) {
+      await sleepUntilNews();
+      if (waiter.rank !== null && (await waitInQueue())) return;
+    }
   };
   const waitAfterFailure = (error: unknown): Promise<void> => {
     const requestedMs = requestedPauseMs(error);
@@ -111,14 +145,28 @@ export async function claimWhenFree<T>(
     return pause(Math.max(RETRY_MS, requestedMs));
   };
   for (;;) {
+    let isQueued = false;
     try {
+      isQueued = await waitInQueue();
+      if (signal.aborted) throw interruptedError();
       return await claim(leftMs());
     } catch (error) {
       if (leftMs() === 0 || !(isTaken(error) || isGroupAway(error))) throw error;
-      await (isTaken(error) ? waitForTurn().catch(waitAfterFailure) : waitAfterFailure(error));
+      if (!isTaken(error)) await waitAfterFailure(error);
+      else await (isQueued ? pause(OVERTAKEN_MS) : waitForTurn().catch(waitAfterFailure));
     }
     if (signal.aborted) throw interruptedError();
   }
+}
+
+/** The claim itself reports a failure that lasts. */
+export function nullIfNoQueue(error: unknown): null {
+  rethrowIfBug(error);
+  return null;
+}
+
+function rethrowIfGroupAway(error: unknown): void {
+  if (isGroupAway(rethrowIfBug(error))) throw error;
 }
 
 function isTaken(error: unknown): boolean {

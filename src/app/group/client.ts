@@ -5,6 +5,8 @@
  */
 import type {
   CallOptions,
+  ClaimWaiter,
+  QueuePlace,
   Decider,
   GroupStatus,
   RefreshOptions,
@@ -105,6 +107,15 @@ export class ConsensusClient {
   waitForEntry(timeoutMs: number, signal: AbortSignal): Promise<void> {
     const { index } = this.repository.replica.strong;
     return this.decider.waitForEntry(index, { ...within(timeoutMs), signal });
+  }
+
+  /** See `Decider.waitInQueue`. */
+  waitInQueue(
+    waiter: ClaimWaiter,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Promise<QueuePlace | null> {
+    return this.decider.waitInQueue(waiter, { ...within(timeoutMs), signal });
   }
 
   /**

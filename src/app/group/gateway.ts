@@ -7,6 +7,8 @@ import {
   type CallOptions,
   type DeciderConnection,
   type GroupStatus,
+  type ClaimWaiter,
+  type QueuePlace,
   type WaitForEntryOptions,
 } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
@@ -48,6 +50,13 @@ export class Gateway extends DeciderWrapper {
 
   override waitForEntry(after: number, options: WaitForEntryOptions): Promise<void> {
     return this.next.waitForEntry(after, { ...options, ...passedOn(options) });
+  }
+
+  override waitInQueue(
+    waiter: ClaimWaiter,
+    options: WaitForEntryOptions,
+  ): Promise<QueuePlace | null> {
+    return this.next.waitInQueue(waiter, { ...options, ...passedOn(options) });
   }
 
   override status(options: CallOptions): Promise<GroupStatus> {

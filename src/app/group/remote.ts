@@ -11,6 +11,8 @@ import type {
   Decider,
   GroupStatus,
   RefreshOptions,
+  ClaimWaiter,
+  QueuePlace,
   WaitForEntryOptions,
 } from '../../consensus/driver/decider.js';
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
@@ -128,6 +130,16 @@ export class RemoteDecider implements Decider {
           AbortSignal.any([signal, unwanted]),
         );
       },
+    );
+  }
+
+  /** An earlier version of wn hangs up, so only a contact without a leader makes it ask another. */
+  waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null> {
+    return this.ask({ ...options, timeoutMs: STRONG_TIMEOUT_MS }, (member, { hops }) =>
+      member.waitInQueue(waiter, { ...options, hops }).catch((error: unknown) => {
+        if (rethrowIfBug(error).code === 'no_quorum') throw error;
+        return null;
+      }),
     );
   }
 

@@ -11,7 +11,7 @@ import { sleep } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
-import { connectAtAnyAddress, probeMember } from './callMember.js';
+import { connectAtAnyAddress, connectToMember, probeMember } from './callMember.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 import { ownGroupMember } from './membership.js';
 import type { RemoteDecider } from './remote.js';
@@ -98,6 +98,7 @@ export class TemporaryVoter extends DeciderWrapper {
       signer: key,
       lockTimeoutMs: context.lockTimeoutMs,
       dial: (to) => connectAtAnyAddress(context, replica, to),
+      dialGroup: (to, signal) => connectToMember(context, replica, to, 'group', { signal }),
       left: () => undefined,
       failed: (error) =>
         fail(error instanceof WnError ? error : new WnError('internal', String(error))),

@@ -18,6 +18,8 @@ import type {
   MemberStatus,
   CallOptions,
   SubmitOptions,
+  ClaimWaiter,
+  QueuePlace,
   WaitForEntryOptions,
 } from '../../consensus/driver/decider.js';
 import { MemberLinks, type IncomingMemberConnection } from '../../consensus/driver/links.js';
@@ -55,6 +57,7 @@ import { commitsToHandIn } from './requests/basisHere.js';
 import { expiryRequests } from './requests/requests.js';
 import { checkReceivedRequests, usesRevokedCapability } from './requests/rights.js';
 import type { VoterCommits } from './voterCommits.js';
+import { VoterQueue } from './waiterQueues.js';
 
 export interface VoterOptions {
   readonly replica: Replica;
@@ -66,6 +69,8 @@ export interface VoterOptions {
   readonly lockTimeoutMs: number;
   /** Opens a channel to another member. Throws `WnError`. */
   readonly dial: (to: GroupMember) => Promise<SecureChannel>;
+  /** Opens a channel for questions to the leader. Throws `WnError`. */
+  readonly dialGroup: (to: GroupMember, signal: AbortSignal) => Promise<SecureChannel>;
   /**
    * Called when the group has removed this member. The voter keeps running, because the other
    * members may not know of the change yet.
@@ -97,6 +102,7 @@ export class Voter implements Decider {
   /** Callers that wait for new entries in the ledger. */
   private readonly writeWaiters = new Set<() => void>();
   private readonly applier: LedgerApplier;
+  private readonly queue: VoterQueue;
 
   private constructor(
     private readonly options: VoterOptions,
@@ -106,6 +112,7 @@ export class Voter implements Decider {
     private readonly release: () => void,
   ) {
     this.applier = new LedgerApplier(options, ledger, (error) => void this.fail(error));
+    this.queue = new VoterQueue(this, options.replica.ports.clock, options.dialGroup);
     this.wasInGroup = this.isInGroup;
   }
 
@@ -190,6 +197,10 @@ export class Voter implements Decider {
   /** The newest configuration that has arrived, committed or not. */
   get configuration(): Configuration {
     return this.member?.configuration ?? this.ledger.state.configuration;
+  }
+
+  get term(): number {
+    return this.member?.term ?? 0;
   }
 
   get isLeading(): boolean {
@@ -327,6 +338,10 @@ export class Voter implements Decider {
     }
   }
 
+  waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null> {
+    return this.queue.serve(waiter, options);
+  }
+
   async records(after: number): Promise<readonly Uint8Array[]> {
     await this.untilWritten(this.promisedIndex);
     // A purge may have replaced the files of this ledger since.
@@ -351,7 +366,7 @@ export class Voter implements Decider {
   gauges(): Omit<GroupGauges, 'workspace'> {
     const { leader, member } = this;
     return {
-      term: member?.term ?? 0,
+      term: this.term,
       commit: this.ledger.head().index,
       leads: member?.isLeader === true,
       led: leader !== null,
@@ -439,6 +454,7 @@ export class Voter implements Decider {
     const { ports } = this.options.replica;
     // A device has such a note in its home (`rollback.ts`).
     if (settled.length > 0 && ports.isBare === true) noteEntriesReached(ports, this.ledger.state);
+    this.queue.noteTerm();
     this.wakeWriteWaiters();
     if (settled.length === 0) return;
     this.applier.schedule();

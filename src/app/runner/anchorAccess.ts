@@ -21,7 +21,7 @@ import { firstFieldOps } from '../../tree/fields/fieldOps.js';
 import { taskFileIn } from '../../tree/tasks/newTask.js';
 import { firstTextOps } from '../../tree/text/textOps.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
-import { claimWhenFree, type ClaimWatch } from '../claims/wait.js';
+import { claimWhenFree, nullIfNoQueue, type ClaimWatch } from '../claims/wait.js';
 import { refusalFor } from '../group/requests/refusals.js';
 import { commitCommandResult } from '../results/committed.js';
 import type { WorknodeResult } from '../results/worknode.js';
@@ -157,6 +157,11 @@ export class AnchorAccess implements RunnerAccess {
     const watch: ClaimWatch = {
       holder: () => seen.holder ?? undefined,
       isPolled: false,
+      waitInQueue: async (waiter, waitMs, signal) => {
+        await this.reach(true, timeoutMs);
+        const limits = { timeoutMs, waitMs: Math.max(1, waitMs), signal };
+        return anchors.call('queue', { path, ...waiter }, limits).catch(nullIfNoQueue);
+      },
       async waitForEntry(waitMs, signal) {
         const limits = { timeoutMs, waitMs: Math.max(1, waitMs), signal };
         await anchors.call('watchClaim', { path, after: seen.index }, limits);

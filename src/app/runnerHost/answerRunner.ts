@@ -74,12 +74,18 @@ export interface RunnerHost {
 export async function answerRunner(host: RunnerHost, opened: SecureChannel): Promise<void> {
   const { clock } = host.shared.replica.ports;
   const channel = new CallChannel(opened, clock, CBOR_BYTES_MAX);
-  const session = new RunnerSession(host);
+  let upcoming: Promise<Canonical> | null = null;
+  const session = new RunnerSession(host, () => {
+    const hungUp = new AbortController();
+    (upcoming = channel.receive(STRONG_RPC_IDLE_MS)).catch(() => hungUp.abort());
+    return hungUp.signal;
+  });
   try {
     await channel.send(HOST_FACTS.encode(await session.facts()), STRONG_RPC_IDLE_MS);
     for (;;) {
       host.setIdle(true);
-      const message = await channel.receive(STRONG_RPC_IDLE_MS);
+      const message = await (upcoming ?? channel.receive(STRONG_RPC_IDLE_MS));
+      upcoming = null;
       host.setIdle(false);
       await channel.send(await session.answer(message), STRONG_RPC_IDLE_MS);
     }
@@ -103,7 +109,11 @@ class RunnerSession implements Handlers {
   /** The file that the job reads, so that the next piece needn't begin at its start. */
   private reading: FileCursor | null = null;
 
-  constructor(private readonly host: RunnerHost) {
+  constructor(
+    private readonly host: RunnerHost,
+    /** Reads ahead, so that a long call notices when the job hangs up. */
+    private readonly watchHangUp: () => AbortSignal,
+  ) {
     this.replica = host.shared.replica;
     this.planner = new RunnerPlanner(this.replica, host.device);
   }
@@ -212,6 +222,14 @@ class RunnerSession implements Handlers {
       holder: claimOn(replica, nodeForRunner(replica, path))?.entry ?? null,
       index: replica.strong.index,
     }));
+  };
+
+  queue: Handlers['queue'] = async ({ path, ...waiter }, limits) => {
+    const { host, replica } = this;
+    const node = await host.shared.read(() => nodeForRunner(replica, path));
+    const signal = AbortSignal.any([host.signal, this.watchHangUp()]);
+    host.setIdle(true);
+    return (await host.decider()).waitInQueue({ node, ...waiter }, { ...limits, signal });
   };
 
   planFile: Handlers['planFile'] = async (question) => {

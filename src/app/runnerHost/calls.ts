@@ -3,6 +3,7 @@
  * the table is its number on the wire, so the table only grows at its end.
  */
 import { parseJson } from '../../core/encoding/json.js';
+import { QUEUE_PLACE_CODEC, WAITER_FIELD_CODECS } from '../../consensus/driver/rpcMessages.js';
 import { NODE_ID_CODEC } from '../../consensus/strong/actions.js';
 import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/request.js';
 import { asArray, type Canonical } from '../../core/encoding/canonical.js';
@@ -178,6 +179,8 @@ const CALLS = {
     }),
     NOTHING,
   ],
+  /** See `Decider.waitInQueue`. */
+  queue: [record('queue', { path: PATH, ...WAITER_FIELD_CODECS }), nullable(QUEUE_PLACE_CODEC)],
 } as const;
 
 export type RunnerCall = keyof typeof CALLS;

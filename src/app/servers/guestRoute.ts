@@ -7,6 +7,8 @@ import type {
   Decider,
   GroupStatus,
   SubmitOptions,
+  ClaimWaiter,
+  QueuePlace,
   WaitForEntryOptions,
 } from '../../consensus/driver/decider.js';
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
@@ -63,6 +65,10 @@ export class AnchorGuestRoute implements Decider {
 
   async waitForEntry(after: number, options: WaitForEntryOptions): Promise<void> {
     return (await this.decider()).waitForEntry(after, options);
+  }
+
+  async waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null> {
+    return (await this.decider()).waitInQueue(waiter, options);
   }
 
   async records(after: number, options: CallOptions): Promise<readonly Uint8Array[]> {

@@ -33,6 +33,7 @@ import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { every } from '../../core/retry.js';
 import { serveLink } from '../../node/net/serveLink.js';
 import { EarlyRequestGate } from '../group/earlyRequests.js';
+import { QueueGate } from '../group/waiterQueues.js';
 import { serveRpc } from '../../consensus/driver/rpcServer.js';
 import { answerSeatCall } from '../anchors/seatCall.js';
 import { ConsensusClient } from '../group/client.js';
@@ -206,7 +207,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       case 'group':
         return async (channel) => {
           const decider = new EarlyRequestGate(
-            await host.deciderFor(workspace, greeting, caller),
+            await this.deciderFor(workspace, greeting, caller),
             shared,
           );
           await serveRpc(channel, decider, context.clock, admissionCheck(shared, greeting));
@@ -227,6 +228,15 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       default:
         return undefined;
     }
+  }
+
+  private async deciderFor(
+    workspace: Workspace,
+    greeting: Greeting,
+    caller: Caller,
+  ): Promise<Decider> {
+    const decider = await this.host.deciderFor(workspace, greeting, caller);
+    return new QueueGate(decider, workspace.shared, greeting.hello);
   }
 
   private async answerLink(
@@ -272,7 +282,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const { rateLimiter, signal } = caller;
     const runnerHost: RunnerHost = {
       ...{ shared, signal, device: greeting.hello.device, logs: this.runnerLogs },
-      decider: () => host.deciderFor(workspace, greeting, caller),
+      decider: () => this.deciderFor(workspace, greeting, caller),
       mayAsk: admissionCheck(shared, greeting),
       applyEntries: async () => host.beforeExchange?.(workspace),
       ingest: async (runs) => {

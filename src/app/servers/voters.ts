@@ -167,7 +167,8 @@ export class AnchorVoters {
         commits: new VoterCommits(context, shared, (report) =>
           peers.noteSession(workspace, report),
         ),
-        dial: (to) => this.call(shared.replica, to),
+        dial: (to) => this.call(shared.replica, to, 'member'),
+        dialGroup: (to, signal) => this.call(shared.replica, to, 'group', { signal }),
         left: () => void this.leave(workspace, hosted),
         failed: (error) => void this.onVoterFailed(workspace, hosted, error),
         recalling: (isDone) => this.reportRecall(workspace, isDone),
@@ -258,9 +259,14 @@ export class AnchorVoters {
     });
   }
 
-  private async call(replica: Replica, to: Member): Promise<SecureChannel> {
+  private async call(
+    replica: Replica,
+    to: Member,
+    purpose: 'member' | 'group',
+    options: { readonly signal?: AbortSignal } = {},
+  ): Promise<SecureChannel> {
     try {
-      return await connectToMember(this.options.context, replica, to, 'member');
+      return await connectToMember(this.options.context, replica, to, purpose, options);
     } catch (error) {
       // The replica may be closed already if the anchor is stopping.
       if (!this.stopping.signal.aborted) throw error;

@@ -5,9 +5,9 @@
 import type { WnError } from '../../core/errors.js';
 import type { SettledEntry } from '../ledger/ledgerIndex.js';
 import type { Attestation, FreshnessInquiry, SignedRequest } from '../strong/types.js';
-import type { GroupStatus, MemberStatus } from './rpcMessages.js';
+import type { ClaimWaiter, GroupStatus, MemberStatus, QueuePlace } from './rpcMessages.js';
 
-export type { GroupStatus, MemberStatus };
+export type { ClaimWaiter, GroupStatus, MemberStatus, QueuePlace };
 
 export interface CallOptions {
   readonly timeoutMs: number;
@@ -75,6 +75,11 @@ export interface Decider {
    * nothing: the caller calls `refresh` next.
    */
   waitForEntry(after: number, options: WaitForEntryOptions): Promise<void>;
+  /**
+   * Keeps a waiter's place in the queue for a claim (`claimQueue.ts`). Resolves at its turn, or when
+   * the time is over. A waiter without a rank gets one at once. Null if no queue can be reached.
+   */
+  waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null>;
   /** The ledger's next records after an entry, for `Ledger.take`. Empty at the ledger's end. */
   records(after: number, options: CallOptions): Promise<readonly Uint8Array[]>;
   status(options: CallOptions): Promise<GroupStatus>;
@@ -106,6 +111,10 @@ export abstract class DeciderWrapper implements Decider {
     return this.next.waitForEntry(after, options);
   }
 
+  waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null> {
+    return this.next.waitInQueue(waiter, options);
+  }
+
   records(after: number, options: CallOptions): Promise<readonly Uint8Array[]> {
     return this.next.records(after, options);
   }
@@ -126,6 +135,7 @@ export function refusingDecider(reason: () => WnError): Decider {
     submit: refuse,
     refresh: refuse,
     waitForEntry: refuse,
+    waitInQueue: refuse,
     records: refuse,
     status: refuse,
     attest: refuse,

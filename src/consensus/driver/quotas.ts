@@ -20,6 +20,7 @@ export class RequestQuotas {
     return {
       refresh: (options) => decider.refresh(options),
       waitForEntry: (after, options) => decider.waitForEntry(after, options),
+      waitInQueue: (waiter, options) => decider.waitInQueue(waiter, options),
       records: (after, options) => decider.records(after, options),
       status: (options) => decider.status(options),
       attest: (inquiry, options) => decider.attest(inquiry, options),

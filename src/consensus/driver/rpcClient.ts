@@ -15,7 +15,9 @@ import {
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import type { Attestation, FreshnessInquiry, SignedRequest } from '../strong/types.js';
 import type {
+  ClaimWaiter,
   DeciderConnection,
+  QueuePlace,
   GroupStatus,
   CallOptions,
   SubmitOptions,
@@ -76,12 +78,26 @@ export class RpcClient implements DeciderConnection {
 
   /** Earlier versions don't know this call, and hang up. */
   async waitForEntry(after: number, options: WaitForEntryOptions): Promise<void> {
-    const { signal, timeoutMs, hops } = options;
-    if (signal.aborted) return;
-    // The callee usually uses all of its time, so its reply gets time of its own.
-    const call = { ask: 'wait', timeoutMs, hops, index: after } as const;
+    const { timeoutMs, hops } = options;
+    await this.longCall({ ask: 'wait', timeoutMs, hops, index: after }, 'woken', options);
+  }
+
+  /** Earlier versions don't know this call, and hang up. */
+  async waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null> {
+    const { timeoutMs, hops } = options;
+    const call = { ask: 'queue', timeoutMs, hops, waiter } as const;
+    return (await this.longCall(call, 'placed', options))?.place ?? null;
+  }
+
+  /** The callee usually uses all of its time, so its reply gets time of its own. */
+  private async longCall<Say extends RpcReply['say']>(
+    call: RpcCall,
+    say: Say,
+    { signal, timeoutMs }: WaitForEntryOptions,
+  ): Promise<ReplyOf<Say> | null> {
+    if (signal.aborted) return null;
     const stopListening = onAbort(signal, () => void this.close());
-    await this.call(call, 'woken', timeoutMs + STRONG_SILENCE_TIMEOUT_MS).finally(stopListening);
+    return this.call(call, say, timeoutMs + STRONG_SILENCE_TIMEOUT_MS).finally(stopListening);
   }
 
   async records(after: number, { timeoutMs }: CallOptions): Promise<readonly Uint8Array[]> {

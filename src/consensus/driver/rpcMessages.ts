@@ -10,6 +10,7 @@
  *   4 ATTEST   timeoutMs, hops, nonce, worknode     → 12 ATTESTED
  *   5 WAIT     timeoutMs, hops, index               → 13 WOKEN
  *   6 SUBMIT_EARLY, like SUBMIT, while the requests' commits are still on their way
+ *   7 QUEUE    timeoutMs, hops, waiter              → 14 PLACED
  *
  * Any of them may be answered by 11 REFUSED. `hops` limits how many more members may forward the
  * call. Unknown types are refused.
@@ -24,6 +25,7 @@ import {
 import {
   bytes,
   flag,
+  hex,
   id,
   list,
   enumByName,
@@ -44,6 +46,7 @@ import {
   STRONG_RPC_CBOR_ITEMS_MAX,
   STRONG_MEMBERS_MAX,
 } from '../limits.js';
+import { NODE_ID_CODEC } from '../strong/actions.js';
 import { SIGNED_REQUEST_CODEC } from '../strong/request.js';
 import { ATTESTATIONS_CODEC, INQUIRY_FIELD_CODECS } from '../strong/fresh.js';
 
@@ -57,6 +60,20 @@ const SUBMISSION = {
   requests: list('requests', SIGNED_REQUEST_CODEC, STRONG_FORWARDED_TOGETHER_MAX, 1),
 };
 
+export const WAITER_FIELD_CODECS = {
+  /** Random, and the same in all calls of one `wn claim`. */
+  id: hex('waiter', 8),
+  /** From the answer to its first call. */
+  rank: nullable(uint('rank')),
+  /** The time until it gives up. */
+  leftMs: CALL_OPTIONS.timeoutMs,
+};
+const WAITER = record('waiter', { node: NODE_ID_CODEC, ...WAITER_FIELD_CODECS });
+export type ClaimWaiter = Decoded<typeof WAITER>;
+
+export const QUEUE_PLACE_CODEC = record('place in a queue', { rank: uint('rank'), isTurn: flag });
+export type QueuePlace = Decoded<typeof QUEUE_PLACE_CODEC>;
+
 const CALL = union('question', 'ask', {
   submit: SUBMISSION,
   refresh: CALL_OPTIONS,
@@ -65,6 +82,7 @@ const CALL = union('question', 'ask', {
   attest: { ...CALL_OPTIONS, ...INQUIRY_FIELD_CODECS },
   wait: { ...CALL_OPTIONS, index: uint('index') },
   submitEarly: SUBMISSION,
+  queue: { ...CALL_OPTIONS, waiter: WAITER },
 });
 export type RpcCall = Decoded<typeof CALL>;
 
@@ -106,6 +124,7 @@ const REPLY = union(
     refused: { code: text('code'), text: printable('reason', SYNC_REASON_CHARS_MAX) },
     attested: { attestations: ATTESTATIONS_CODEC },
     woken: {},
+    placed: { place: nullable(QUEUE_PLACE_CODEC) },
   },
   8,
 );

@@ -58,7 +58,7 @@ export async function serveRpc(
       );
       for await (const reply of repliesTo(call, decider, hungUp.signal, upTo)) {
         if (reply.say === 'reached' && call.ask !== 'refresh') submitted = reply.index;
-        if (call.ask === 'wait' && hungUp.signal.aborted) return;
+        if ((call.ask === 'wait' || call.ask === 'queue') && hungUp.signal.aborted) return;
         await channel.send(encodeReply(reply));
       }
       cancel = hangUpLater();
@@ -107,6 +107,11 @@ async function replyTo(
     case 'wait':
       await decider.waitForEntry(call.index, { ...options, signal });
       return { say: 'woken' };
+    case 'queue':
+      return {
+        say: 'placed',
+        place: await decider.waitInQueue(call.waiter, { ...options, signal }),
+      };
     case 'status':
       return { say: 'state', ...(await decider.status(options)) };
     case 'attest': {

@@ -16,12 +16,12 @@ const PAGE = fs.readFileSync(join(ROOT, 'docs/guide/ci.md'), 'utf8');
 const blocks = (language: string): string[] =>
   PAGE.match(new RegExp(`(?<=^\`\`\`${language}\n).*?(?=^\`\`\`$)`, 'gms')) ?? [];
 const [SET_UP = ''] = blocks('sh');
+const GUARD = blocks('sh').find((block) => block.includes('fields.deployed')) ?? '';
 const [GITHUB = '', GITLAB = ''] = blocks('yaml');
 const TOKEN = 's3cret';
 
 /** Fails if another job deploys at the same time. */
-const DEPLOY = `#!/bin/sh -e
-mkdir ../deploying
+const DEPLOY = `${GUARD}mkdir ../deploying
 sleep 0.5
 echo "$BUILD" >> ../deployed
 rmdir ../deploying
@@ -109,7 +109,11 @@ describe('the recipes for CI', function () {
         assert.ok(!offersToken(join(top, 'one'), 'https://other.invalid'));
         assert.deepEqual(fs.readdirSync(join(top, 'one')), ['.gitconfig']);
         const deployed = fs.readFileSync(join(top, 'deployed'), 'utf8');
-        assert.deepEqual(deployed.trim().split('\n').sort(), ['1', '2']);
+        // Build 1 is skipped if build 2 has asked for the lock first.
+        assert.match(deployed, /^(1\n)?2\n$/);
+        const late = `wn claim deploy.md --ticket env:WN_TICKET -- ./deploy.sh`;
+        await bash(late, checkout, { ...own, BUILD: '1', WN_TICKET: ticket });
+        assert.equal(fs.readFileSync(join(top, 'deployed'), 'utf8'), deployed);
         await bash('wn sync', desk, own);
         for (const file of ['builds/1.txt', 'builds/2.txt']) {
           assert.equal(fs.readFileSync(join(desk, file), 'utf8'), 'c0ffee\n');

@@ -11,6 +11,8 @@ import {
   type GroupStatus,
   type RefreshOptions,
   type SubmitOptions,
+  type ClaimWaiter,
+  type QueuePlace,
   type WaitForEntryOptions,
 } from '../../../consensus/driver/decider.js';
 import { recordsOfRun, runForStorage, type Appender } from '../../../consensus/ledger/appender.js';
@@ -146,6 +148,14 @@ export class StorageDecider extends DeciderWrapper {
     if (this.remote() === null) return this.next.waitForEntry(after, options);
     const ms = await this.pace.waiterPauseMs(await this.copy.open());
     await sleep(this.context.clock, Math.min(options.timeoutMs, ms), options.signal);
+  }
+
+  /** A storage runs no program that could keep a queue. */
+  override async waitInQueue(
+    waiter: ClaimWaiter,
+    options: WaitForEntryOptions,
+  ): Promise<QueuePlace | null> {
+    return this.remote() === null ? this.next.waitInQueue(waiter, options) : null;
   }
 
   override async status(options: CallOptions): Promise<GroupStatus> {
