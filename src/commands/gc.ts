@@ -4,6 +4,7 @@ import { packRepository } from '../app/copies/maintenance.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { CompactionResult } from '../repo/upkeep/api.js';
 import { dropOldVersions, type DroppedVersions } from '../app/remotes/oldVersions.js';
+import { ANCHOR_KEEPS_ALL } from '../app/results/oldVersions.js';
 import { sizeText } from '../core/text/sizes.js';
 
 interface GcResult extends CompactionResult {
@@ -37,11 +38,15 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
     const packed = await packRepository(this.context);
     const ageMs = this.flags['old-versions'];
     if (ageMs === undefined) return packed;
-    const oldVersions = await dropOldVersions(this.context, await this.repository(), ageMs);
+    const repository = await this.repository();
+    const oldVersions = await dropOldVersions(this.context, repository, ageMs);
     const result = { ...packed, oldVersions };
     if (oldVersions.unconfirmed === 0) return result;
+    const stay = `${sizeText(oldVersions.unconfirmed)} of old versions stay`;
+    if (repository.replica.ports.isBare === true)
+      return partlyIf(result, `${stay}: ${ANCHOR_KEEPS_ALL}`);
     const message =
-      `${sizeText(oldVersions.unconfirmed)} of old versions stay, because no anchor or storage has ` +
+      `${stay}, because no anchor or storage has ` +
       'confirmed them; add one with wn remote add if there is none, run wn sync, then repeat the command';
     return partlyIf(result, message);
   }

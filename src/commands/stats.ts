@@ -6,7 +6,11 @@ import { listFindings } from '../app/findings/listFindings.js';
 import { collectAdvice, type Advice } from '../app/stats/advice.js';
 import { collectStats, type Stats as Counts } from '../app/stats/statistics.js';
 import { renderAdvice } from '../cli/render/advice.js';
-import { FETCH_OLD_VERSIONS, oldVersionsText } from '../app/results/oldVersions.js';
+import {
+  ANCHOR_KEEPS_ALL,
+  FETCH_OLD_VERSIONS,
+  oldVersionsText,
+} from '../app/results/oldVersions.js';
 import { measureSpace, SUGGESTED_AGE, type SpaceByVersions } from '../app/stats/space.js';
 import { sizeText } from '../core/text/sizes.js';
 
@@ -106,6 +110,8 @@ function renderSpace(space: SpaceByVersions, out: TextOutput): void {
       ['all together', sizeText(current), sizeText(oldVersions)],
     ]);
   }
+  if (space.keepsAll)
+    return out.line`${ANCHOR_KEEPS_ALL}; to erase a file in all copies, run on a device: wn purge PATH`;
   if (olderThan30Days > 0)
     out.line`to free ${sizeText(olderThan30Days)}: wn gc --old-versions ${SUGGESTED_AGE.text}`;
   if (oldVersions > olderThan30Days)

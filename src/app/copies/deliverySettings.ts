@@ -33,6 +33,7 @@ export async function storeSettings(
   changes: Partial<Record<SettingName, SettingValue | null>>,
 ): Promise<void> {
   const { storage } = replica.ports;
+  if (replica.ports.isBare === true) checkFitsAnchor(changes);
   const tag = changes['receive.tag'];
   await replica.transact(async () => {
     if (tag != null) await markFollowing(storage, true);
@@ -46,6 +47,15 @@ export async function storeSettings(
       return { ...config, settings };
     });
     if (tag === null) await markFollowing(storage, false);
+  });
+}
+
+function checkFitsAnchor(changes: Partial<Record<SettingName, SettingValue | null>>): void {
+  const ofFiles = ['receive.without', 'receive.tag', 'publish.link'] as const;
+  const writesFiles = 'receive.materialise' in changes && changes['receive.materialise'] !== false;
+  if (!writesFiles && ofFiles.every((name) => changes[name] == null)) return;
+  throw new WnError('usage', 'an anchor’s copy keeps all contents, and has no files', {
+    hint: 'nothing was changed; use that setting in a copy of your own: wn clone',
   });
 }
 

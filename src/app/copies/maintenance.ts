@@ -23,7 +23,7 @@ import { openWorkDir } from '../../node/workDir/workDir.js';
 import { removeTreeState, TreeState } from '../../tree/snapshot/state.js';
 import type { RemoteFailure } from '../remotes/oldVersions.js';
 import { closeRepositorySession, type Context } from '../workspace/context.js';
-import { findRepository, type RepositoryLocation } from '../workspace/location.js';
+import { anchorHomeOf, findRepository, type RepositoryLocation } from '../workspace/location.js';
 import {
   openCurrentRepository,
   createDiskPorts,
@@ -40,7 +40,7 @@ import { damageText, dataLosses } from '../results/damage.js';
 import { lossFindings } from '../findings/historyFindings.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { SharedReplica } from '../../sync/shared.js';
-import { acceptLossInStorages, anchorOf, healFromRemotes, pullFromAll } from './repair.js';
+import { acceptLossInStorages, healFromRemotes, pullFromAll } from './repair.js';
 import { openReplica, reindexReplica } from '../../repo/openReplica.js';
 
 interface RepairResult {
@@ -76,12 +76,11 @@ export interface CheckRepositoryOptions {
 }
 
 export async function checkRepository(
-  given: Context,
+  context: Context,
   options: CheckRepositoryOptions,
 ): Promise<RepositoryCheckResult> {
-  const location = findRepository(given.cwd, given.env);
-  const anchor = anchorOf(location);
-  const context = anchor ? { ...given, env: { ...given.env, WN_HOME: anchor.home } } : given;
+  const location = findRepository(context.cwd, context.env);
+  const anchor = anchorHomeOf(location);
   const restored = options.repair ? await repairBeforeOpening(context, location) : [];
   const checked = await checkAndRepairCopy(context, location, options);
   const result = { ...checked, mended: [...restored, ...checked.mended] };
@@ -139,7 +138,7 @@ async function checkAndRepairCopy(
   location: RepositoryLocation,
   { full, repair, acceptsLoss }: CheckRepositoryOptions,
 ): Promise<RepositoryCheckResult> {
-  const anchor = anchorOf(location);
+  const anchor = anchorHomeOf(location);
   const first = await check(context, location, full);
   if (first.ok || !repair) return { ...first, mended: [], failed: [] };
   const { hasLostHistory, ...repaired } = await withRepositoryAt(context, location, (repository) =>
@@ -177,7 +176,7 @@ async function heal(
   if (!acceptsLoss || !knownDamage.lacksData) return { failed, hasLostHistory: false };
   const lost = dataLosses(replica).map(({ message }) => message);
   const hasLostHistory = await acceptLoss(replica, async () => {
-    if (anchorOf(repository.location) === null) await forgetTreeRecord(replica);
+    if (replica.ports.isBare !== true) await forgetTreeRecord(replica);
   });
   return { failed, lost, hasLostHistory };
 }

@@ -1,6 +1,4 @@
 /** Fetches what damage has destroyed, for `wn fsck --repair`. It is a pull that writes no files. */
-import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { incompleteCommits } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -11,12 +9,10 @@ import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { exchangeWithLan, noMemberFound } from '../remotes/lan.js';
 import type { RemoteFailure } from '../remotes/oldVersions.js';
-import { AnchorFolder } from '../servers/anchorFolder.js';
 import { otherAnchors } from '../servers/anchorPeers.js';
 import type { Context } from '../workspace/context.js';
 import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { checkForDamage } from '../workspace/healing.js';
-import type { RepositoryLocation } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
 
 interface Source {
@@ -24,21 +20,14 @@ interface Source {
   readonly pull: () => Promise<WnError | null>;
 }
 
-/** The anchor whose folder has this copy. Null for any other copy. */
-export function anchorOf({ root }: RepositoryLocation): AnchorFolder | null {
-  const folder = new AnchorFolder(dirname(root));
-  const isHosted = (workspace: string): boolean => folder.locate(workspace).root === root;
-  return existsSync(folder.home) && folder.hosted().some(isHosted) ? folder : null;
-}
-
 /** Asks one remote after the other, until nothing is missing. An anchor asks the other anchors. */
 export async function healFromRemotes(
   context: Context,
   repository: Repository,
 ): Promise<readonly RemoteFailure[]> {
-  const { replica, location, work } = repository;
+  const { replica, work } = repository;
   const exchange = new ExchangeContext(context, repository, { searchesAll: true });
-  const isAnchor = anchorOf(location) !== null;
+  const isAnchor = replica.ports.isBare === true;
   await checkForDamage(exchange.shared, { bytesMax: 0, dir: isAnchor ? undefined : work.dir });
   if (!lacksData(replica)) return [];
   const failed: RemoteFailure[] = [];
@@ -86,7 +75,7 @@ function lacksData({ knownDamage, history }: Replica): boolean {
 }
 
 async function sourcesOf(exchange: ExchangeContext): Promise<readonly Source[]> {
-  if (anchorOf(exchange.here.location) !== null) return anchorsOf(exchange);
+  if (exchange.here.replica.ports.isBare === true) return anchorsOf(exchange);
   return exchange.here.replica.config.remotes.map((remote) => ({
     name: remote.name,
     async pull() {

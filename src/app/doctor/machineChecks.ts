@@ -16,12 +16,14 @@ export async function checkService({ replica }: Repository): Promise<readonly Fi
 }
 
 export function checkDisk(
-  { location }: Repository,
+  { location, replica }: Repository,
   probes: readonly RemoteProbe[],
 ): readonly Finding[] {
   const freeBytes = Math.min(freeDiskBytes(location.root), freeDiskBytes(location.data));
   const repair =
-    'free some space; to drop old versions that a remote keeps: wn gc --old-versions 30d';
+    replica.ports.isBare === true
+      ? 'free some space, or give the anchor a larger disk'
+      : 'free some space; to drop old versions that a remote keeps: wn gc --old-versions 30d';
   const findings = probes
     .filter(({ isDiskFull }) => isDiskFull)
     .map(({ name }) =>

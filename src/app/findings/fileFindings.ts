@@ -49,7 +49,9 @@ export async function readFilesStatus(
   // After a rebuild of the index, every file must be compared.
   const isLong = replica.dirtyNodes().length > ITEMS_PER_STEP;
   const unwritten = isLong ? await replica.progress.interruptible(findUnwritten) : findUnwritten();
-  const waiting = unwritten.filter((path) => matchesPathFilter(path, under));
+  // An anchor writes no files, so it only waits for their content.
+  const waits = (path: string): boolean => !replica.ports.isBare || lacksChunks(replica, path);
+  const waiting = unwritten.filter((path) => matchesPathFilter(path, under) && waits(path));
   const inUse = pathsInUse(replica, state, work.dir, waiting);
   const blocked = blockedByIgnored(repository, state, waiting);
   const clean = tree.changes.length === 0;

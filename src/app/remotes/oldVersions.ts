@@ -20,9 +20,11 @@ import type { Repository } from '../workspace/repository.js';
 import { endpointOf } from './endpoint.js';
 import { ExchangeContext, type ExchangeSettings } from './exchangeContext.js';
 import { runSession } from './exchangeOne.js';
+import { remoteStatuses } from './remotes.js';
+import { loadSeedingState, saveSeedingState } from './seedingState.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
-import { omitsFolders, OmittedFolders } from '../../repo/omittedFolders.js';
+import { omitsFolders, OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 
 export interface RemoteFailure {
   readonly name: string;
@@ -158,7 +160,7 @@ async function pullChunks(
 }
 
 /** Makes this copy keep all versions, except in omitted folders. The next pull fetches the missing ones. */
-export async function keepAllVersions({ replica }: Repository): Promise<void> {
+export async function keepAllVersions({ replica }: Pick<Repository, 'replica'>): Promise<void> {
   if (replica.config.oldVersionsUpToMs === undefined) return;
   await replica.transact(async () => {
     const omitted = new OmittedFolders(replica);
@@ -168,6 +170,19 @@ export async function keepAllVersions({ replica }: Repository): Promise<void> {
     if (omitted.paths.length > 0) return;
     await replica.configure(({ oldVersionsUpToMs: _, ...config }) => config);
   });
+}
+
+/** Like `keepAllVersions`, and also ends the omission of folders. For a copy without files. */
+export async function keepAllContents(replica: Replica): Promise<void> {
+  if (omitsFolders(replica.config)) {
+    await replica.transact(() =>
+      replica.configure(({ omittedFolders: _, ...config }) => {
+        const { [WITHOUT]: _folders, ...settings } = config.settings;
+        return { ...config, settings, oldVersionsUpToMs: config.oldVersionsUpToMs ?? 0 };
+      }),
+    );
+  }
+  await keepAllVersions({ replica });
 }
 
 export interface DroppedVersions {
@@ -180,7 +195,7 @@ export interface DroppedVersions {
 /**
  * Drops the chunks of versions that ended at least `ageMs` ago. A remote confirms a chunk by sending
  * it, so a damaged or lost one there doesn't count. Nor do other devices count: two of them could
- * confirm each other, and both drop the chunk.
+ * confirm each other, and both drop the chunk. An anchor's copy drops nothing, because others rely on it.
  */
 export async function dropOldVersions(
   context: Context,
@@ -191,11 +206,13 @@ export async function dropOldVersions(
   const endedByMs = context.clock.wallMs() - ageMs;
   let unconfirmed = await chunksOfOldVersionsOnly(replica, endedByMs);
   const candidates = new Set(unconfirmed);
+  const keepers: Remote[] = [];
   const failed: RemoteFailure[] = [];
-  for (const remote of replica.config.remotes) {
+  for (const remote of replica.ports.isBare === true ? [] : replica.config.remotes) {
     if (unconfirmed.size === 0) break;
     const answer = await confirmAt(context, repository, remote, unconfirmed);
     if (answer.error !== null) failed.push({ name: remote.name, message: answer.error.message });
+    if (answer.left.size < unconfirmed.size) keepers.push(remote);
     unconfirmed = answer.left;
   }
   const sizeOf = (hashes: Iterable<string>): number =>
@@ -213,9 +230,21 @@ export async function dropOldVersions(
       ...config,
       oldVersionsUpToMs: Math.max(endedByMs, config.oldVersionsUpToMs ?? 0),
     }));
+    await markLaggingRemotes(replica, keepers);
     await dropChunks(replica, dropped, replica.progress);
     return { ...result, freed };
   }, context.lockTimeoutMs);
+}
+
+/** `wn up` only follows a remote, which doesn't show what that remote lacks. Anchors fill each other. */
+async function markLaggingRemotes(replica: Replica, keepers: readonly Remote[]): Promise<void> {
+  const { knownAnchors = [] } = replica.config;
+  const isAnchor = ({ url }: { readonly url: string }): boolean => knownAnchors.includes(url);
+  for (const remote of await remoteStatuses(replica)) {
+    if (remote.ahead === 0 || (isAnchor(remote) && keepers.some(isAnchor))) continue;
+    if ((await loadSeedingState(replica, remote.name)) === null && remote.lacks === undefined)
+      await saveSeedingState(replica, remote.name, { versions: [] });
+  }
 }
 
 /** Returns the chunks that the remote hasn't confirmed. */

@@ -165,7 +165,7 @@ async function exchangeInTurn(
       ...{ blobsSent: 0, blobsReceived: chunks.size, blobsAbsent: 0, forksProven: forks },
       ...{ wentBack: false, peerHave: have, ok: error === null, forks: [], rejectedByPeer: [] },
       ...{ keepsAllVersions: true, isPartial, downloads },
-      ...(memory.absent.length > 0 && { peerLacksChunks: true }),
+      ...(memory.absent.length > 0 && { peerLacksChunks: memory.absent }),
       ...{ bytes: traffic.bytes, frames: traffic.requests, ms: clock.monotonicMs() - startedMs },
     };
   } finally {

@@ -25,7 +25,7 @@ import {
 import { isOrderLog } from '../../repo/purge/api.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import type { ReplicaStatePorts } from '../../repo/replicaState.js';
-import { saveSeedingState } from './seedingState.js';
+import { loadRemoteLack, saveSeedingState } from './seedingState.js';
 
 export interface RemoteStatus {
   readonly name: string;
@@ -47,6 +47,8 @@ export interface RemoteStatus {
   readonly lockedAt?: string;
   /** Present if the last exchange failed. */
   readonly failure?: SyncFailure;
+  /** Present if the remote lacks old versions that this copy couldn't give it. Names the repair. */
+  readonly lacks?: string;
 }
 
 export { loadRemoteState, type SavedRemoteState };
@@ -176,6 +178,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
     const refusedAt = await readFirstTime(replica.ports.storage, remoteStatePath(name, 'refused'));
     const lockedAt = await loadMissingKeySince(replica.ports.storage, name);
     const failure = await loadSyncFailure(replica.ports.storage, name);
+    const lacks = await loadRemoteLack(replica, name);
     statuses.push({
       name,
       url,
@@ -186,6 +189,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
       ...(refusedAt !== null && { refusedAt }),
       ...(lockedAt !== null && { lockedAt }),
       ...(failure !== null && { failure }),
+      ...(lacks !== null && { lacks }),
     });
   }
   return statuses;

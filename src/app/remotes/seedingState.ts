@@ -1,27 +1,42 @@
 /**
- * Remembers which remotes this copy seeds, if it leaves out old versions. Such a remote stays marked
+ * Remembers which remotes lack old versions that this copy has left out. Such a remote stays marked
  * until it has them all, so that neither a pull nor a broken transfer lets it pass for whole.
  */
 import { EXIT } from '../../core/errors.js';
+import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
+import { isRunner } from '../../repo/introduction.js';
 import type { Replica } from '../../repo/replica.js';
+import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 
 export interface SeedingState {
+  /** The hashes of the versions that the remote has missed. Absent for a new remote, which gets all. */
+  readonly versions?: readonly string[];
   /** Why the last attempt left the remote incomplete. */
   readonly problem?: string;
   /** True if every remote has answered, so that another attempt is of no use. */
   readonly isFinal?: boolean;
 }
 
-/** Null unless the remote is being seeded. */
-export async function loadSeedingState(
-  { config, ports }: Replica,
-  name: string,
-): Promise<SeedingState | null> {
+async function loadState({ config, ports }: Replica, name: string): Promise<SeedingState | null> {
   if (config.oldVersionsUpToMs === undefined) return null;
   return readJsonCache(ports.storage, remoteStatePath(name, 'seeding'));
+}
+
+/** Null unless the remote is being seeded. */
+export async function loadSeedingState(
+  replica: Replica,
+  name: string,
+): Promise<SeedingState | null> {
+  const state = await loadState(replica, name);
+  return state?.isFinal === true && state.versions !== undefined ? null : state;
+}
+
+/** What the remote is known to lack, with the repair. Stays after the seeding has given up. */
+export async function loadRemoteLack(replica: Replica, name: string): Promise<string | null> {
+  return (await loadState(replica, name))?.problem ?? null;
 }
 
 /** Null ends the seeding. */
@@ -39,15 +54,31 @@ export async function saveSeedingState(
 export async function updateSeedingState(
   replica: Replica,
   name: string,
-  report: SyncReport,
+  { peerLacksChunks, sent }: SyncReport,
 ): Promise<void> {
-  if (report.peerLacksChunks !== true) await saveSeedingState(replica, name, null);
-  else if (report.sent >= replica.history.commitCount()) await saveSeedingState(replica, name, {});
+  if (replica.config.oldVersionsUpToMs === undefined) return;
+  if (peerLacksChunks === undefined) return saveSeedingState(replica, name, null);
+  if (sent >= replica.history.commitCount()) return saveSeedingState(replica, name, {});
+  const state = await loadState(replica, name);
+  // A pipeline shouldn't pay for the downloads, and its copy is gone after the job.
+  if (state === null ? isRunner(replica) : state.versions === undefined) return;
+  const lacking = new Set(peerLacksChunks);
+  const versions = (await leftOutHere(replica))
+    .filter((ref) => [...missingChunkHashes(replica.blobs, [ref])].some((one) => lacking.has(one)))
+    .map(({ hash }) => hash);
+  const known = new Set(state?.versions);
+  if (versions.length === 0) await saveSeedingState(replica, name, null);
+  else if (!versions.every((hash) => known.has(hash)))
+    await saveSeedingState(replica, name, { versions });
+}
+
+async function leftOutHere(replica: Replica): Promise<readonly BlobRef[]> {
+  return [...(await oldVersionsNotHere(replica)), ...(await omittedContents(replica))];
 }
 
 /**
- * The reason to exit with 3, or null. Reports versions that no remote has only once, since otherwise
- * no later sync could succeed.
+ * The reason to exit with 3, or null. Only a new remote gives one. Versions that no remote has count
+ * only once, since otherwise no later sync could succeed; the findings go on listing them.
  */
 export async function takeSeedingProblem(
   replica: Replica,
@@ -55,9 +86,12 @@ export async function takeSeedingProblem(
 ): Promise<string | null> {
   const problems: string[] = [];
   for (const name of names) {
-    const state = await loadSeedingState(replica, name);
-    if (state?.problem !== undefined) problems.push(state.problem);
-    if (state?.isFinal === true) await saveSeedingState(replica, name, null);
+    const state = await loadState(replica, name);
+    if (state?.problem === undefined || state.versions !== undefined) continue;
+    problems.push(state.problem);
+    if (state.isFinal !== true) continue;
+    const versions = (await leftOutHere(replica)).map(({ hash }) => hash);
+    await saveSeedingState(replica, name, { ...state, versions });
   }
   return problems.length === 0 ? null : problems.join('; ');
 }

@@ -6,6 +6,8 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 export const FETCH_OLD_VERSIONS = 'wn pull --old-versions';
 
+export const ANCHOR_KEEPS_ALL = 'this is an anchor’s copy, and devices rely on it for old versions';
+
 export function oldVersionsText(count: number): string {
   return countWithNoun(count, 'old version of a large file', 'old versions of large files');
 }

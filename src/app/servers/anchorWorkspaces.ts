@@ -1,10 +1,12 @@
 /** Opens an anchor's workspaces for its sessions, its voters and its board. Checks no rights. */
+import { rethrowIfBug } from '../../core/errors.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { checkRepositoryFormat } from '../../repo/config/api.js';
 import { hasUnfinishedPurges } from '../../repo/upkeep/api.js';
 import { entriesReached, giveUpSeatIfRolledBack } from '../../repo/strong/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { compressWhenIdle } from '../live/idleCompression.js';
+import { keepAllContents } from '../remotes/oldVersions.js';
 import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { createDiskPorts } from '../workspace/repository.js';
@@ -78,11 +80,13 @@ async function openHosted(
   context: Context,
   location: RepositoryLocation,
 ): Promise<PooledWorkspace> {
-  const ports = Object.assign(createDiskPorts(context, location), { isBare: true, heals: true });
+  const ports = Object.assign(createDiskPorts(context, location), { heals: true });
   await checkRepositoryFormat(ports.storage);
   const hasNotes = entriesReached(ports, { successions: [] }) >= 0;
   if (!hasNotes) await giveUpSeatIfRolledBack(ports);
   const replica = await openReplica(ports, context.lockTimeoutMs);
+  // Earlier versions let commands drop old versions here, although other copies rely on them.
+  await keepAllContents(replica).catch(rethrowIfBug);
   const shared = new SharedReplica(replica, context.clock);
   return { shared, close: () => shared.write(() => replica.close()) };
 }

@@ -16,6 +16,8 @@ export interface SpaceByVersions {
   readonly olderThan30Days: number;
   /** The number of old versions that aren't here, or not whole. */
   readonly versionsNotHere: number;
+  /** Present in an anchor's copy, which drops no old versions. */
+  readonly keepsAll?: true;
   /** The largest first. */
   readonly files: readonly FileSpace[];
 }
@@ -56,6 +58,7 @@ export async function measureSpace(replica: Replica, nowMs: number): Promise<Spa
     current: sum(files.map(({ current }) => current)),
     oldVersions: sum(files.map(({ oldVersions }) => oldVersions)),
     olderThan30Days,
+    ...(replica.ports.isBare === true && { keepsAll: true }),
     versionsNotHere: versions.filter(({ file, ref }) => !file.isOmitted && !view.holdsBlob(ref))
       .length,
     files: largest.map(({ node, current, oldVersions }) => ({

@@ -4,7 +4,7 @@ import { settingOf, type Remote } from '../../repo/config/api.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import type { LanOptions } from '../remotes/lan.js';
 import { type Repository } from '../workspace/repository.js';
-import { currentRemotes } from '../remotes/learnedRemotes.js';
+import { anchorAddresses, currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
 import type { SynchroniseOptions } from './types.js';
 
 export const NO_REMOTE = 'no remote is configured; add one: wn remote add NAME ADDRESS';
@@ -20,7 +20,10 @@ export async function chooseRemotes(
   repository: Repository,
   options: SynchroniseOptions,
 ): Promise<ChosenRemotes> {
-  const all = chosen(await currentRemotes(repository.replica), options.remotes);
+  const { replica } = repository;
+  // An anchor stores no learned remotes, since its ledger names its peers.
+  const peers = replica.ports.isBare === true ? await anchorAddresses(replica) : [];
+  const all = chosen(withLearnedRemotes(await currentRemotes(replica), peers), options.remotes);
   const remotes = all.filter(({ url }) => !meansAllLanMembers(url));
   return { remotes, lan: lanOptions(repository, options, all) };
 }

@@ -128,6 +128,15 @@ export function ownDeviceFolder({ data }: RepositoryLocation): string {
   return join(data, 'device');
 }
 
+/** The key folder of the anchor that hosts this copy (`servers/anchorFolder.ts`). Null for other copies. */
+export function anchorHomeOf({ root, data }: RepositoryLocation): string | null {
+  if (!PRINTED_WORKSPACE_ID.test(basename(root)) || data !== join(root, '.wn')) return null;
+  const home = join(dirname(root), 'device');
+  return existsSync(home) ? home : null;
+}
+
+const PRINTED_WORKSPACE_ID = /^[0-9a-z]{52}$/;
+
 /** The repository that `WN_DIR` names or that `cwd` is in. Null if there is none. */
 export function findRepositoryOrNull(cwd: string, env: Environment): RepositoryLocation | null {
   if (!env['WN_DIR']) return search(cwd);

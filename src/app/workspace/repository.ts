@@ -64,6 +64,7 @@ import { openForReading } from './readOnly.js';
 import { forbidRepeating } from './repeatAction.js';
 import { withSandboxHint } from './sandbox.js';
 import {
+  anchorHomeOf,
   findRepository,
   findRepositoryOrNull,
   migrateOutOfWorktree,
@@ -285,10 +286,10 @@ async function openHere(context: Context, heals: boolean): Promise<Repository> {
   return repository;
 }
 
-/** Goes on with a purge that was interrupted, unless another process is at work or nothing can be written. */
+/** Goes on with a purge that was interrupted. If that can't be done now, the command must still run. */
 async function resumePurges({ replica, own }: Repository): Promise<void> {
   if (!hasUnfinishedPurges(replica) && !replica.purges.isDue('files')) return;
-  await own.updateFiles().catch(nullOn('busy', 'read_only'));
+  await own.updateFiles().catch(nullOn('damage', 'busy', 'read_only'));
 }
 
 /** Opens a repository at a known location. The caller closes it. For `heals`, see `ReplicaPorts`. */
@@ -297,7 +298,7 @@ export async function openRepositoryAt(
   location: RepositoryLocation,
   heals = true,
 ): Promise<Repository> {
-  const home = (): string => deviceHomeFolder(context.env);
+  const home = (): string => anchorHomeOf(location) ?? deviceHomeFolder(context.env);
   const signer = deviceSigner(context, location);
   const ports = Object.assign(createDiskPorts(context, location, home), { heals, signer });
   await checkRepositoryFormat(ports.storage);
@@ -347,7 +348,8 @@ export function repositoryFromReplica(
     readsPrivacy: () => settingOf(replica.config, 'commit.privateBit'),
   });
   const signer = replica.ports.signer ?? deviceSigner(context, location);
-  const Copy = settingOf(replica.config, WITHOUT) === ALL_CONTENTS ? FilelessCopy : WorkCopy;
+  const hasNoFiles = replica.ports.isBare || settingOf(replica.config, WITHOUT) === ALL_CONTENTS;
+  const Copy = hasNoFiles ? FilelessCopy : WorkCopy;
   const work: WorkCopy = new Copy(replica, dir, signer, context.lockTimeoutMs, context.inBatch);
   work.guard = async (state, found, moves) => {
     if (gitWorkTreeRoot(location.root) === null) return found;
@@ -377,9 +379,10 @@ type DiskContext = Pick<Context, 'clock' | 'rng' | 'progress' | 'watchWrite'> &
 /** `home` is the device's home, for copies that write logs of their own. */
 export function createDiskPorts(
   { clock, rng, progress = NO_PROGRESS, stderr, quiet, watchWrite }: DiskContext,
-  { data }: RepositoryLocation,
+  location: RepositoryLocation,
   home?: () => string,
 ): DiskPorts {
+  const { data } = location;
   checkPrivateFolder(data);
   const index = join(data, 'index');
   const storage = openDiskStorage(data, watchWrite);
@@ -392,6 +395,7 @@ export function createDiskPorts(
     clock,
     rng,
     progress,
+    isBare: anchorHomeOf(location) !== null,
     deflate: nodeDeflate,
     diamondTypes,
     openIndex: async (wipe) => {
@@ -495,7 +499,7 @@ export async function deviceKey(
   location: RepositoryLocation | null = currentLocation(context),
 ): Promise<NamedDeviceKey> {
   const home = deviceKeyFolder(context, location);
-  const isOwn = location !== null && home === ownDeviceFolder(location);
+  const isOwn = home !== deviceHomeFolder(context.env);
   if (!isOwn && isHomeTemporary(context.env) && !hasDeviceKey(home)) {
     const known = location === null ? null : readText(join(location.data, HOME_FILE));
     if (known !== null) throw unreachableHomeError(known.trimEnd());
@@ -509,7 +513,7 @@ export function deviceKeyFolder(
   context: Context,
   location: RepositoryLocation | null = currentLocation(context),
 ): string {
-  const own = location === null ? null : ownDeviceFolder(location);
+  const own = location && (anchorHomeOf(location) ?? ownDeviceFolder(location));
   return own !== null && existsSync(own) ? own : deviceHomeFolder(context.env);
 }
 

@@ -6,6 +6,7 @@ import {
   removeAnchor,
   type RemoveAnchorResult,
 } from '../../app/anchors/addAndRemove.js';
+import { warnOfLastCopy } from '../../app/remotes/lastCopyWarning.js';
 import { fetchBeforeEnding } from '../../app/rights/endingExchange.js';
 import { withSshKeyAsId } from '../../app/workspace/deviceArgument.js';
 import { parseDevice } from '../../core/model/ids.js';
@@ -52,6 +53,8 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
     const removed = dryRun
       ? { ...(await previewAnchorRemoval(group, who)), dryRun }
       : await removeAnchor(group, who, timeout, { savesLastCopies: true });
+    if (context.quiet && removed.warning !== undefined)
+      await warnOfLastCopy(context, removed.warning);
     const { authority, device } = repository.replica;
     const anchor = parseDevice(removed.device);
     const hasRight = authority.actingCap(anchor, context.clock.wallMs()) !== null;

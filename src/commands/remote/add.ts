@@ -2,6 +2,7 @@
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
+import { withLastCopyWarning } from '../../app/remotes/lastCopyWarning.js';
 import { prepareRemote } from '../../app/remotes/newRemote.js';
 import { completeAddress } from '../../app/remotes/changeAddress.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
@@ -47,7 +48,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     'wn remote add desk ssh://me@desk/~/notes --serve-command ~/.local/bin/wn',
   ];
   static override readonly reports = true;
-  static override readonly result = '{name, url}';
+  static override readonly result = '{name, url, warning?}';
 
   protected async execute(): Promise<RemoteAddResult> {
     const repository = await openRepositoryToHeal(this.context);
@@ -56,8 +57,10 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const url = completeAddress(this.context, repository, this.args.url);
     const servePath = checkServeCommand(this.flags['serve-command'], url);
     prepareRemote(repository, url);
-    await putRemote(repository.replica, { name, url, ...servePath });
-    return { name, url };
+    return withLastCopyWarning(this.context, repository.replica, name, async () => {
+      await putRemote(repository.replica, { name, url, ...servePath });
+      return { name, url };
+    });
   }
 
   protected render({ name, url }: RemoteAddResult, out: TextOutput): void {

@@ -21,7 +21,7 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
   };
   static override readonly examples = ['wn remote list'];
   static override readonly result =
-    '{items: [{name, url, learned?, ahead, behind, lastOkAt, refusedAt?, lockedAt?}]}';
+    '{items: [{name, url, learned?, ahead, behind, lastOkAt, refusedAt?, lockedAt?, lacks?}]}';
 
   protected async execute(): Promise<RemoteListResult> {
     const { replica } = await openRepositoryToHeal(this.context);

@@ -1,6 +1,7 @@
 /** Changes the address of a remote. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { changeAddress, type AddressChange } from '../../app/remotes/changeAddress.js';
+import { withLastCopyWarning } from '../../app/remotes/lastCopyWarning.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 
 export default class RemoteSetUrl extends WnCommand<typeof RemoteSetUrl, AddressChange> {
@@ -15,14 +16,13 @@ export default class RemoteSetUrl extends WnCommand<typeof RemoteSetUrl, Address
   };
   static override readonly examples = ['wn remote set-url origin git@github.com:team/notes.git'];
   static override readonly reports = true;
-  static override readonly result = '{name, url, oldUrl, oldUrlDecides}';
+  static override readonly result = '{name, url, oldUrl, oldUrlDecides, warning?}';
 
   protected async execute(): Promise<AddressChange> {
-    return changeAddress(
-      this.context,
-      await openRepositoryToHeal(this.context),
-      this.args.name,
-      this.args.url,
+    const { context, args } = this;
+    const repository = await openRepositoryToHeal(context);
+    return withLastCopyWarning(context, repository.replica, args.name, () =>
+      changeAddress(context, repository, args.name, args.url),
     );
   }
 

@@ -1,6 +1,6 @@
 /** The chunks that the peer has asked for. The shortest WANT goes first, so a photo passes a video. */
 import { WnError } from '../../core/errors.js';
-import { SYNC_WANTS_PER_PAGE } from '../../core/limits.js';
+import { SYNC_ABSENT_BLOBS_MAX, SYNC_WANTS_PER_PAGE } from '../../core/limits.js';
 import { FEW_CHUNKS, type ChunkShare } from './chunkReservations.js';
 import { packBlobs, type PackedFrame } from './pack.js';
 import type { SyncStoreQueries } from './store.js';
@@ -13,6 +13,8 @@ const NO_CHUNKS = { readBlob: () => null };
 export class ChunkQueue {
   /** Number of requested chunks that aren't held here. */
   absent = 0;
+  /** The first of those chunks. */
+  readonly absentHashes = new Set<string>();
   length = 0;
   private readonly wants: string[][] = [];
 
@@ -41,7 +43,9 @@ export class ChunkQueue {
     this.length -= 1;
     const isLeft = this.isDeclined(hash) || this.share?.leaves(hash) === true;
     const [packed = null] = packBlobs(isLeft ? NO_CHUNKS : this.store, [hash]);
-    if (packed?.blobs === 0 && !isLeft) this.absent += 1;
+    if (packed?.blobs !== 0 || isLeft) return packed;
+    this.absent += 1;
+    if (this.absentHashes.size < SYNC_ABSENT_BLOBS_MAX) this.absentHashes.add(hash);
     return packed;
   }
 }

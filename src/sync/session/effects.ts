@@ -135,8 +135,8 @@ export interface SyncOutcome {
   readonly rejectedByPeer: readonly RejectedRun[];
   /** Set if the peer is a storage, or an anchor that was asked for chunks. */
   readonly keepsAllVersions?: true;
-  /** Set if the peer wants chunks that this side doesn't hold either. */
-  readonly peerLacksChunks?: true;
+  /** Chunks that the peer wants, and that this side doesn't hold either. At most some thousand. */
+  readonly peerLacksChunks?: readonly string[];
   /** Set if the peer still waits for chunks from another session, and this side holds some of them. */
   readonly peerAwaitsChunks?: true;
   /** The version of the peer's program, if the peer has named it. */

@@ -52,6 +52,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
   const { opening, out, incoming = NOTHING_RECEIVED, damage, files, said } = facts;
   const { compared, peer } = opening;
   const peerProgram = said.program ?? programOfHello(peer?.hello);
+  const absent = [...(facts.chunks?.absentHashes ?? [])];
   const forks = (compared?.forks.length ?? 0) + incoming.forksProven;
   return {
     peer: peer?.hello.device ?? null,
@@ -67,7 +68,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     forksProven: incoming.forksProven,
     rejectedByPeer: said.rejected,
     ...(said.keepsAll && { keepsAllVersions: true }),
-    ...((facts.chunks?.absent ?? 0) > 0 && { peerLacksChunks: true }),
+    ...(absent.length > 0 && { peerLacksChunks: absent }),
     ...(said.awaitsChunks && { peerAwaitsChunks: true }),
     ...(peerProgram !== null && { peerProgram }),
     // Forked logs are sent as missing, which doesn't mean that the peer lost commits.

@@ -116,6 +116,20 @@ describe('damage and a purge', () => {
       assert.equal(ben.read('mine.md'), 'only here\n');
     }));
 
+  it('end with a sync if the purge had arrived before the index was lost', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'folder');
+      await ann.ok('remote', 'remove', 'ben');
+      await ann.ok('purge', 'keys.md', '--yes');
+      await ben.ok('sync');
+      // As after a kill between accepting the order and erasing.
+      for (const name of ['index', 'purges/logs', 'purges/files'])
+        fs.rmSync(join(ben.folder, '.wn', name), { recursive: true });
+      flip(ben, 'candles');
+      await ben.ok('sync');
+      await assertWholeAndErased(ben);
+    }));
+
   it('name the way out if nobody can heal the copy that purges', () =>
     inWorld(async (world) => {
       const { ann, ben } = await setUp(world, 'anchor');
