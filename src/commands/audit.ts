@@ -1,10 +1,11 @@
 /** Lists grants, revocations and void commits, or who could write a path. */
-import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { withSshKeyAsId } from '../app/workspace/deviceArgument.js';
 import type { Style, StyledText } from '../cli/output.js';
 import { listAuditEvents, type AuditItem } from '../app/rights/audit.js';
 import { rightText } from '../app/results/capabilities.js';
 import { holderText } from '../app/rights/holders.js';
+import { RECOVERY_KEY_NAME } from '../app/results/memberNames.js';
 import { authorText } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { type Page } from '../app/results/paging.js';
@@ -25,7 +26,8 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
   static override readonly purpose = 'people';
   static override readonly description =
     'Lists every right and ticket with the device that granted or ended it, newest first. It also ' +
-    'lists the commits that don’t count, with the reason.\n\n' +
+    'lists each decision about members, such as a promotion, a vote or a use of the recovery key, and ' +
+    'the commits that don’t count, with the reason.\n\n' +
     'A dead commit is void, because its author lacked the right. A held commit waits for ' +
     'something that is missing here, such as a newer version of wn.\n\n' +
     'With a path, wn lists who could write it: now, on the day of --at, or between --since and ' +
@@ -39,10 +41,10 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
     at: Flags.string({
       helpValue: 'REV',
       exclusive: ['since', 'until'],
-      description: 'With a path: this moment, or this whole day, such as 2026-11-20 or tuesday.',
+      description: 'Only this moment, or this whole day, such as 2026-11-20 or tuesday.',
     }),
-    since: Flags.string({ helpValue: 'REV', description: 'With a path: from this moment on.' }),
-    until: Flags.string({ helpValue: 'REV', description: 'With a path: up to this moment.' }),
+    since: Flags.string({ helpValue: 'REV', description: 'From this moment on.' }),
+    until: Flags.string({ helpValue: 'REV', description: 'Up to this moment.' }),
     author: Flags.string({
       helpValue: 'NAME',
       description: 'Only this author, named as in wn log.',
@@ -55,23 +57,27 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
     'wn audit budget.md --at 2026-11-20',
   ];
   static override readonly result =
-    '{items: [{what: given or ended, commit, time, by, byName, byMember?, msg, right: {cap, device, deviceName, act, path, expires, …}} or {what: dead or held, commit, time, by, byName, msg, why, ops}], total, next}; with a path: {path, since, until, found, otherPath?, devices, tickets, items: [{right, memberName, may, onlyIn?, from?, until?, ended?, voidAfter?, commits}], total, next}';
+    '{items: [{what: given or ended, commit, time, by, byName, byMember?, msg, right: {cap, device, deviceName, act, path, expires, …}} or {what: dead or held, commit, time, by, byName, msg, why, ops} or {what: decided, commit, time, by, byName, byMember?, msg, decision: as in wn log}], total, next}; with a path: {path, since, until, found, otherPath?, devices, tickets, items: [{right, memberName, may, onlyIn?, from?, until?, ended?, voidAfter?, commits}], total, next}';
   static override readonly paged = true;
 
   protected async execute(): Promise<AuditResult> {
     const { at, since, until, limit, after } = this.flags;
     const author = this.flags.author && withSshKeyAsId(this.context, this.flags.author);
     const { path } = this.args;
-    if (path === undefined && (at ?? since ?? until) !== undefined) {
-      throw new WnError('usage', '--at, --since and --until need a path', {
-        hint: 'for the whole workspace, run in its top folder: wn audit . --at yesterday',
-      });
-    }
     const repository = await this.repository();
     const { replica } = repository;
     const holders = author === undefined ? null : devicesOfAuthor(replica, author, 'all');
-    if (path === undefined)
-      return listAuditEvents(replica, { limit: limit ?? LIST_LIMIT_DEFAULT, after }, holders);
+    if (path === undefined) {
+      const hasPeriod = (at ?? since ?? until) !== undefined;
+      const asked = hasPeriod ? await auditPeriod(this.context, replica, this.flags) : undefined;
+      // A decision may be dated a little ahead of this machine's clock.
+      const period = asked && (at ?? until) === undefined ? { ...asked, toMs: Infinity } : asked;
+      return listAuditEvents(
+        replica,
+        { limit: limit ?? LIST_LIMIT_DEFAULT, after, period },
+        holders,
+      );
+    }
     await repository.flush();
     return listPathWriters(replica, {
       ...(await auditPeriod(this.context, replica, this.flags)),
@@ -95,13 +101,15 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
   }
 }
 
-function authorOf({ by, byName, byMember }: AuditItem): string {
+function authorOf({ what, by, byName, byMember }: AuditItem): string {
+  // Only the giver of a right has a name that no device can take.
+  if (what === 'given' && byName === RECOVERY_KEY_NAME) return byName;
   return authorText({ device: by, deviceName: byName, member: byMember });
 }
 
 function whatText(item: AuditItem, { red, time }: Style): string | StyledText {
   const message = item.msg?.split('\n', 1)[0];
-
+  if (item.what === 'decided') return item.msg ?? '';
   if ('why' in item) {
     return red(`${item.what}: ${message ?? countWithNoun(item.ops, 'operation')}: ${item.why}`);
   }

@@ -119,7 +119,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     }),
     skip: Flags.integer({ min: 0, helpValue: 'N', description: 'Leave out the newest N.' }),
     reverse: Flags.boolean({ description: 'List the oldest first.' }),
-    all: Flags.boolean({ description: 'Also list the changes of devices and rights.' }),
+    all: Flags.boolean({ description: 'Also list the changes of members, devices and rights.' }),
     ...changeFlags,
     ...formatFlags,
     follow: idleFlag(['full-history', 'extended-regexp', 'branches', 'remotes', 'tags'], 'E'),
@@ -140,7 +140,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     'wn log --author laptop',
   ];
   static override readonly result =
-    '{items: [{commit, device, deviceName, member?, seq, hlc, time, msg, ops, level, valid, index?, wrote?, summary?, matches?: [{path, change}], files?: as in wn diff, stat?: [{path, change, from?, added, removed, fields, binary?}]}], total, next}';
+    '{items: [{commit, device, deviceName, member?, seq, hlc, time, msg, ops, level, valid, index?, wrote?, decision?: [{step, text, member?, role?, formerRole?, keys?}], decisionStands?, summary?, matches?: [{path, change}], files?: as in wn diff, stat?: [{path, change, from?, added, removed, fields, binary?}]}], total, next}';
 
   #view!: ChangeView;
   /** Null for wn's own lines. */

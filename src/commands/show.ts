@@ -384,7 +384,12 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const revision = await this.revisionNamed(repository, word);
     if (revision === null || (/^[a-z]+$/.test(word) && taskNamedOrNull(repository, word) !== null))
       return null;
-    return revision.strong ?? revision.commit ?? newestListed(repository, { until: revision });
+    return (
+      revision.strong ??
+      revision.decision ??
+      revision.commit ??
+      newestListed(repository, { until: revision })
+    );
   }
 
   protected render(result: ShowResult, out: TextOutput): void {

@@ -53,6 +53,7 @@ export async function regainRights(context: Context, file: string): Promise<Rega
         repository,
         { deviceName: device.name, caps },
         context.lockTimeoutMs,
+        replica.authority.roster.isStarted ? 'take all rights with the recovery key' : null,
       );
     }
     const name = replica.authority.deviceOf(aud).name ?? device.name;

@@ -185,6 +185,7 @@ export async function commitCapabilities(
   { replica, signer }: Repository,
   taken: JoinCredentials,
   lockTimeoutMs: number,
+  message: string | null = null,
 ): Promise<void> {
   await replica.transact(async () => {
     // If the first exchange was interrupted, there is no genesis commit yet to verify a ticket
@@ -198,7 +199,7 @@ export async function commitCapabilities(
     // Earlier capabilities may allow more, and perhaps no commit carries them yet.
     for (const given of [replica.author.given, taken]) {
       if (given !== null && !given.caps.at(-1)?.cap.isMember)
-        replica.author.commit(await replica.author.draft(null), given);
+        replica.author.commit(await replica.author.draft(given === taken ? message : null), given);
     }
     await replica.flush(await signer());
   }, lockTimeoutMs);

@@ -2,6 +2,7 @@
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
+import { isMemberDecision } from '../../repo/strong/api.js';
 import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { TextSearch, type TextMatch } from '../../tree/versions/textSearch.js';
 import { Versions } from '../../tree/versions/versions.js';
@@ -54,7 +55,7 @@ export class CommitLog {
     private readonly replica: Replica,
     private readonly options: CommitLogOptions,
   ) {
-    this.timeline = openTimeline(replica, options);
+    this.timeline = openTimeline(replica, { ...options, withDecisions: true });
     this.only = this.timeline.nodes && new Set(this.timeline.nodes);
   }
 
@@ -143,7 +144,8 @@ export function hasRightsChangeAfter(replica: Replica, since: TimelineOptions['s
 
 /** False if this device can't read all of the commit. */
 function changesOnlyRights({ history, fold }: Replica, commit: TimelineCommit): boolean {
-  if ('at' in commit || commit.autosaves !== undefined) return false;
+  if ('at' in commit) return isMemberDecision(commit);
+  if (commit.autosaves !== undefined) return false;
   if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true) return false;
   const groups = fold.groups.of(history.commit(commit));
   return (

@@ -37,6 +37,7 @@ import {
   type DecisionOptions,
   type WithVote,
 } from './decide.js';
+import { lastingDecisions, type LastingDecisions } from './lastingDecisions.js';
 import { byHolder } from './list.js';
 import { addServerCopy, serversToKeep } from './serverCopies.js';
 
@@ -59,7 +60,7 @@ export interface MemberEnding {
   readonly changesFor: (since: Ending['since']) => readonly RosterChange[];
 }
 
-export interface RosterEndingResult extends RevokeResult, WithVote {
+export interface RosterEndingResult extends RevokeResult, WithVote, LastingDecisions {
   /** Present if the group didn't answer. The rights are revoked, but the roster still lists them. */
   readonly stillListed?: true;
   /** Present if the recovery key ends, too, because its maker is no longer an owner. */
@@ -105,6 +106,7 @@ export async function endInRoster(
   const previewed = await previewEnding(repository, combined, ending, fetch.before);
   const shown = {
     ...(endsRecoveryKey && { endsRecoveryKey }),
+    ...lastingDecisions(replica, plan.after, keys, since),
     ...withKeptServers(replica, previewed, servers),
     revoked: byHolder(previewed.revoked),
     ...(fetch.unreached.length > 0 && { unreached: fetch.unreached }),

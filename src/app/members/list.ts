@@ -1,22 +1,18 @@
 /** Shows members and open votes, for `--json` and for people. */
-import { formatRights } from '../../caps/acts.js';
-import { MEMBER_ROLES, type MemberRole } from '../../caps/enrolment.js';
-import type { RosterChange } from '../../caps/roster/changes.js';
+import { MEMBER_ROLES } from '../../caps/enrolment.js';
 import type { RosterKey, RosterMember, RosterProposal } from '../../caps/roster/records.js';
 import { PROPOSAL_LIFE_MS, type Roster } from '../../caps/roster/roster.js';
-import {
-  ANCHOR_RIGHTS,
-  ROLE_RIGHTS,
-  type MemberKind,
-  type MemberTerms,
-} from '../../caps/roster/terms.js';
 import { groupBy } from '../../core/collections.js';
 import { showDevice, showId } from '../../core/model/ids.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { shortTime } from '../results/authorship.js';
-import { rightText, showTimeOrNull } from '../results/capabilities.js';
+import { showTimeOrNull } from '../results/capabilities.js';
 import { memberBehind } from '../results/memberNames.js';
+import {
+  commandOfVote,
+  memberTermsResult,
+  type MemberTermsResult,
+} from '../results/memberTerms.js';
 import {
   compareKeys,
   sortedPage,
@@ -30,15 +26,8 @@ import { otherRights, type OtherRight } from '../rights/otherRights.js';
 import { startedRoster } from './names.js';
 import { isKeyRevoked } from './revokedDevices.js';
 
-export interface MemberResult {
+export interface MemberResult extends MemberTermsResult {
   readonly name: string;
-  readonly kind: MemberKind;
-  readonly role: MemberRole;
-  readonly act: readonly string[];
-  /** The folder that it may change: `''` is the whole workspace, null a deleted folder. */
-  readonly path: string | null;
-  /** The end of the membership. */
-  readonly expires: string | null;
   readonly state: 'active' | 'expired' | 'removed';
   /** True for the member to which this device belongs. */
   readonly self: boolean;
@@ -129,7 +118,7 @@ export function memberResult(
   member: RosterMember,
   roster: Roster = replica.authority.roster,
 ): MemberResult {
-  const { name, kind, terms, removedMs } = member;
+  const { name, terms, removedMs } = member;
   const nowMs = replica.ports.clock.wallMs();
   const keys = roster.keysOf(member).filter(({ endedMs }) => endedMs === null);
   const isRevoked = (one: RosterKey): boolean => isKeyRevoked(replica, one, roster);
@@ -140,9 +129,8 @@ export function memberResult(
     .filter(({ exp }) => nowMs < (exp ?? Infinity));
   const isExpired = nowMs >= (terms.exp ?? Infinity);
   return {
-    ...{ name, kind, role: terms.role, act: formatRights(terms.act).split(',').sort() },
-    path: pathOf(replica, terms),
-    expires: showTimeOrNull(terms.exp),
+    name,
+    ...memberTermsResult(replica, member),
     state: removedMs !== null ? 'removed' : isExpired ? 'expired' : 'active',
     self: devices.some(({ key }) => key === replica.device),
     devices: devices.map(({ key, label }) => ({
@@ -166,21 +154,6 @@ export function byHolder(rights: readonly CapResult[]): readonly CapResult[] {
   return rights.toSorted((a, b) => compareKeys(key(a), key(b)));
 }
 
-function pathOf({ view, root }: Replica, { scope }: MemberTerms): string | null {
-  return view.pathOf(scope.at(-1) ?? root);
-}
-
-/** `writer`, `CI system, writer below builds`, `reader with read,execute`. Without the end. */
-export function roleText({ kind, role, act, path }: MemberResult): string {
-  const usual = kind === 'anchor' ? ANCHOR_RIGHTS : ROLE_RIGHTS[role];
-  const isUsual = formatRights(usual).split(',').sort().join() === act.join();
-  const right = { act, path: '', from: null, expires: null, valid: true };
-  const machine = act.includes('vote') ? 'anchor' : 'server';
-  const title = { person: role, ci: `CI ${role}`, anchor: machine }[kind];
-  const below = path === null ? ' in a deleted folder' : path === '' ? '' : ` below ${path}`;
-  return `${title}${isUsual ? '' : ` (${rightText(right)})`}${below}`;
-}
-
 export function endText({ expires, state }: MemberResult, time = shortTime): string {
   if (state === 'removed') return 'removed';
   if (expires === null) return 'no end';
@@ -189,57 +162,18 @@ export function endText({ expires, state }: MemberResult, time = shortTime): str
 
 export function voteResult(replica: Replica, proposal: RosterProposal): OpenVote {
   const { roster } = replica.authority;
-  const { id, changes, votes, timeMs } = proposal;
+  const { id, votes, timeMs } = proposal;
   const voters = votes.map((device) => roster.key(device)?.member);
   const owners = (roster.head?.owners ?? []).flatMap((number) => roster.member(number) ?? []);
   const namesOf = (hasVoted: boolean): string[] =>
     owners.filter(({ number }) => voters.includes(number) === hasVoted).map(({ name }) => name);
-  // Beside other changes, a removal is that of revoked devices, which each command adds by itself.
-  const typed = changes.filter(
-    ({ change }, at) => change !== 'removeKeys' || at === changes.length - 1,
-  );
   return {
     vote: showId(id).slice(0, 10),
-    command: typed.map((change) => commandFor(replica, change, timeMs)).join(' && '),
+    command: commandOfVote(replica, proposal),
     votes: votes.length,
     needed: roster.majority,
     voted: namesOf(true),
     waitingFor: namesOf(false),
     expires: showTimeOrNull(timeMs + PROPOSAL_LIFE_MS),
   };
-}
-
-function commandFor(replica: Replica, change: RosterChange, timeMs: number): string {
-  if (change.change === 'replaceRecoveryKey')
-    return `wn member recovery-key --key ${showDevice(change.key)}`;
-  if (!('name' in change)) return 'wn member list';
-  const name = shellQuoteIfNeeded(change.name);
-  switch (change.change) {
-    case 'set':
-      return `wn member set ${name}${flagsFor(replica, change.terms, timeMs)}`;
-    case 'rename':
-      return `wn member set ${name} --name ${shellQuoteIfNeeded(change.to)}`;
-    case 'remove':
-      return `wn member remove ${name}`;
-    case 'removeKeys':
-      return change.keys.map((key) => `wn device revoke ${showDevice(key)}`).join(' && ');
-    default: {
-      const keys = change.keys.map(({ key }) => ` --key ${showDevice(key)}`).join('');
-      return change.change === 'add'
-        ? `wn member add ${name}${flagsFor(replica, change.terms, timeMs)}${keys}`
-        : `wn member invite ${name}${keys}`;
-    }
-  }
-}
-
-function flagsFor(replica: Replica, terms: MemberTerms, timeMs: number): string {
-  const { role, act, exp } = terms;
-  const path = pathOf(replica, terms);
-  const hours = Math.max(1, Math.round(((exp ?? 0) - timeMs) / 3_600_000));
-  return [
-    ` --role ${role}`,
-    act === ROLE_RIGHTS[role] ? '' : ` --act ${formatRights(act)}`,
-    path ? ` --path ${pathAsShellArgument(path)}` : '',
-    exp === null ? '' : ` --expires ${hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`}`,
-  ].join('');
 }

@@ -15,6 +15,8 @@ interface Common extends DeviceAndMember {
   readonly level: 'local';
   /** False if its author lacked the right or it needs a newer wn. Such a commit has no effect. */
   readonly valid: boolean;
+  /** Present for a void commit that went before a decision about the members. That decision stands. */
+  readonly decisionStands?: true;
   /** True if the next commit of the log continues the same change. */
   readonly part?: true;
 }
@@ -58,8 +60,22 @@ function common(replica: Replica, ref: CommitRef): Common {
     msg: messageOf(replica, ref),
     level: 'local',
     valid: record?.state === 'live',
+    ...(record?.state !== 'live' &&
+      replica.strong.decisions.isCut(ref) && { decisionStands: true as const }),
     ...(record?.part === true && { part: true as const }),
   };
+}
+
+/** Empty for a valid commit. A commit without operations, as before a vote, has nothing to void. */
+export function voidMark(
+  commit: Pick<Common, 'valid' | 'decisionStands' | 'member'> & {
+    readonly ops: number | readonly unknown[];
+  },
+): string {
+  const { valid, decisionStands, member, ops } = commit;
+  if (decisionStands === true) return 'the decision stands';
+  const isEmpty = member !== undefined && (typeof ops === 'number' ? ops : ops.length) === 0;
+  return valid || isEmpty ? '' : 'void';
 }
 
 export function depsOf({ history }: Replica, ref: CommitRef): readonly CommitId[] {

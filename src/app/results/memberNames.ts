@@ -4,6 +4,9 @@ import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { memberOfDevice, memberOfGuest } from '../../repo/rights/api.js';
 
+/** The recovery key's name. No device can take it. */
+export const RECOVERY_KEY_NAME = 'recovery key';
+
 const DERIVED_NAME_CHARS_MAX = 18;
 
 /**

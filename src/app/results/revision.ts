@@ -47,6 +47,8 @@ export interface Revision extends Moment {
   readonly time: Hlc;
   /** The strong commit, if the text names one. */
   readonly strong: StrongCommit | null;
+  /** The decision about members, if the text names one. */
+  readonly decision?: StrongCommit;
   /** The move whose state is meant, if the text names a tag or a tagged state. */
   readonly tag?: TagPlace;
   /** The name of the remote, if the text names one or counts back from one. */
@@ -117,6 +119,8 @@ export async function resolveRevision(
   if (commit !== null) return atCommit(history, commit);
   const strong = findStrongCommitById(replica, text);
   if (strong !== null) return { ...atTime(history, strong.hlc), strong };
+  const decision = replica.strong.decisions.byPrefix(text);
+  if (decision !== null) return { ...atTime(history, decision.hlc), decision };
   const tagged = taggedStateByPrefix(replica, text);
   if (tagged !== null) return atTag(replica, tagged);
   throw new WnError('not_found', `no commit here begins with ${text}`, {

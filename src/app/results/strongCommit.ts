@@ -3,13 +3,15 @@
  * author's own log.
  */
 import { showHlc, showTime } from '../../core/model/hlc.js';
-import { showId } from '../../core/model/ids.js';
+import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { fieldTypeByNumber } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
-import type { StrongCommit, WriteEffect } from '../../repo/strong/api.js';
+import { isMemberDecision, type StrongCommit, type WriteEffect } from '../../repo/strong/api.js';
+import { decisionSteps, decisionText, type DecisionStep } from './decisionSteps.js';
+import { RECOVERY_KEY_NAME } from './memberNames.js';
 import { deviceAndMember, type DeviceAndMember } from './authorship.js';
 import { messageOf } from './commit.js';
 import { fieldName, fieldValueForJson, type OpResult } from './operations.js';
@@ -26,6 +28,8 @@ export interface StrongCommitDetails extends DeviceAndMember {
   readonly level: 'strong';
   readonly valid: true;
   readonly ops: readonly OpResult[];
+  /** Present for a decision about the members, which has no operations. */
+  readonly decision?: readonly DecisionStep[];
 }
 
 export interface StrongCommitSummary extends Omit<StrongCommitDetails, 'ops'> {
@@ -38,8 +42,9 @@ export interface StrongCommitSummary extends Omit<StrongCommitDetails, 'ops'> {
 /** Limits for `wrote`: the number of operations, and the characters of each value. */
 const [WROTE_MAX, VALUE_CHARS_MAX] = [8, 200];
 
-export function strongCommitMessage(replica: Replica, { index }: StrongCommit): string | null {
-  const ref = replica.strong.history.messageCommit(index);
+export function strongCommitMessage(replica: Replica, commit: StrongCommit): string | null {
+  if (isMemberDecision(commit)) return decisionText(replica, commit);
+  const ref = replica.strong.history.messageCommit(commit.index);
   return ref && messageOf(replica, ref);
 }
 
@@ -54,7 +59,7 @@ export function strongCommitDetails(replica: Replica, commit: StrongCommit): Str
   const { request, author, index, hlc, writes } = commit;
   return {
     commit: showId(request),
-    ...deviceAndMember(replica, author),
+    ...authorOfRequest(replica, author),
     seq: index,
     index,
     hlc: showHlc(hlc),
@@ -63,7 +68,14 @@ export function strongCommitDetails(replica: Replica, commit: StrongCommit): Str
     level: 'strong',
     valid: true,
     ops: writes.map((write) => writeResult(replica, write)),
+    ...(isMemberDecision(commit) && { decision: decisionSteps(replica, commit) }),
   };
+}
+
+function authorOfRequest(replica: Replica, author: DeviceId): DeviceAndMember {
+  return replica.authority.roster.key(author)?.kind === 'recovery'
+    ? { device: showDevice(author), deviceName: RECOVERY_KEY_NAME }
+    : deviceAndMember(replica, author);
 }
 
 function abbreviate(shown: OpResult): OpResult {

@@ -5,7 +5,7 @@
  */
 import { groupBy, lowerBound, mergeSorted } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
-import { stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
+import { stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import { type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
 import {
   countCommitsBeyond,
@@ -49,6 +49,8 @@ export interface TimelineOptions {
   readonly after?: string | undefined;
   /** True if a run of autosaves is one item, and so are the parts of a change. `total` still counts commits. */
   readonly foldsRuns?: boolean;
+  /** Also lists the decisions about members, unless a path or `within` selects the commits. */
+  readonly withDecisions?: boolean;
 }
 
 export type TimelineCommit = FoldedCommit | StrongCommit;
@@ -104,7 +106,21 @@ export function openTimeline(replica: Replica, options: Omit<TimelineOptions, 'l
   const after = options.after === undefined ? null : decodeCursor(options.after, isStamp);
   const nodes = options.path === undefined ? null : selectedNodes(replica, options.path);
   const selection = nodes === null ? selectAll(replica, scope) : selectOn(replica, scope, nodes);
-  return { commits: newestFirst(replica, scope, selection, after), total: selection.total, nodes };
+  const decisions = nodes === null ? selectDecisions(replica, scope, options) : [];
+  const commits = newestFirst(replica, scope, selection, decisions, after);
+  return { commits, total: selection.total + decisions.length, nodes };
+}
+
+function selectDecisions(
+  { strong }: Replica,
+  { hasStrong, since }: Scope,
+  { withDecisions, within, until }: Omit<TimelineOptions, 'limit'>,
+): readonly StrongCommitRef[] {
+  if (withDecisions !== true || within !== undefined) return [];
+  const lastTime = until?.strongIndex === undefined ? until?.time : undefined;
+  const isInPeriod = (time: Hlc): boolean =>
+    time > (since?.time ?? -1n) && time <= (lastTime ?? time);
+  return strong.decisions.refs().filter((ref) => hasStrong(ref) && isInPeriod(stampTime(ref.at)));
 }
 
 function scopeOf(replica: Replica, options: Omit<TimelineOptions, 'limit'>): Scope {
@@ -211,15 +227,22 @@ function* newestFirst(
   replica: Replica,
   scope: Scope,
   selection: Selection,
+  decisions: readonly StrongCommitRef[],
   cursor: Stamp | null,
 ): Iterable<TimelineCommit> {
   function* strong(): Generator<Candidate> {
     for (const { at, index } of selection.strongBefore(cursor))
       yield { at, read: () => replica.strong.history.commit(index) };
   }
+  const decided = decisions
+    .filter(({ at }) => cursor === null || at < cursor)
+    .map((ref): Candidate => ({ at: ref.at, read: () => replica.strong.decisions.read(ref) }));
   const from = cursor === null ? scope.now : before(replica.history, scope.now, cursor);
   const logs = [...from].map(([log, seq]) => candidatesOf(replica, scope, selection, { log, seq }));
-  for (const candidate of mergeSorted([...logs, strong()], (a, b) => a.at > b.at)) {
+  for (const candidate of mergeSorted(
+    [...logs, strong(), decided.values()],
+    (a, b) => a.at > b.at,
+  )) {
     const commit = candidate.read();
     if (commit !== null) yield commit;
   }

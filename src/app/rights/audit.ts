@@ -1,13 +1,16 @@
 /**
- * Lists changes of rights: grants, revocations, and commits without effect. Reads all commits each
- * time, because this is rarely needed.
+ * Lists changes of rights: grants, revocations, decisions about members, and commits without effect.
+ * Reads all commits each time, because this is rarely needed.
  */
 import { capId, type SignedCap } from '../../caps/cap.js';
 import { stampedOps } from '../../core/model/commit.js';
-import { showTime, stampTime, hlcToHex, type Hlc } from '../../core/model/hlc.js';
+import { hlcMs, showTime, stampTime, hlcToHex, type Hlc } from '../../core/model/hlc.js';
 import { parseDevice, showId, type CapId, type DeviceId } from '../../core/model/ids.js';
 import { commitsNewestFirst, frontierNow, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
+import type { MemberDecision } from '../../repo/strong/api.js';
+import { keysChangedBy, memberChangesOf, type DecisionStep } from '../results/decisionSteps.js';
+import { strongCommitDetails } from '../results/strongCommit.js';
 import { authorOfLog } from '../results/authorship.js';
 import { memberNameOf } from '../results/memberNames.js';
 import { messageOf } from '../results/commit.js';
@@ -48,7 +51,17 @@ export interface VoidOrHeldCommitEvent extends AuditEventBase {
   readonly ops: number;
 }
 
-export type AuditItem = RightEvent | VoidOrHeldCommitEvent;
+/** `commit` is the id of its request, and `msg` has all steps in words. */
+export interface DecisionEvent extends AuditEventBase {
+  readonly what: 'decided';
+  readonly decision: readonly DecisionStep[];
+}
+
+export type AuditItem = RightEvent | VoidOrHeldCommitEvent | DecisionEvent;
+
+export interface AuditOptions extends PageOptions {
+  readonly period?: { readonly fromMs: number; readonly toMs: number } | undefined;
+}
 
 interface Found {
   readonly key: SortKey;
@@ -61,22 +74,53 @@ interface Found {
 /** Newest first. */
 export function listAuditEvents(
   replica: Replica,
-  options: PageOptions,
+  options: AuditOptions,
   /** Only events that these devices caused, or that concern their rights. */
   devices: ReadonlySet<DeviceId> | null = null,
 ): Page<AuditItem> {
   const concerns = ({ ref, cap }: Found): boolean =>
     devices === null ||
     [replica.history.log(ref.log)?.dev, cap?.cap.aud].some((device) => devices.has(device ?? ''));
-  const found = [...findAll(replica)].filter(concerns);
+  const decided = replica.strong.decisions
+    .all()
+    .filter((one) => devices === null || devicesIn(one).some((device) => devices.has(device)))
+    .map((decision) => ({ key: [hlcToHex(decision.hlc), decision.at], decision }));
+  const { fromMs = 0, toMs = Infinity } = options.period ?? {};
+  const isInPeriod = ({ key: [time] }: { readonly key: SortKey }): boolean => {
+    const timeMs = hlcMs(BigInt(`0x${time}`));
+    return timeMs >= fromMs && timeMs <= toMs;
+  };
+  const found = [...[...findAll(replica)].filter(concerns), ...decided].filter(isInPeriod);
   const page = sortedPage(found, ({ key }) => key, options, descending);
   const holders = new CapHolderLookup(replica);
-  const items = page.items.map(({ ref, cap, isEnded }): AuditItem => {
+  const items = page.items.map((one): AuditItem => {
+    if ('decision' in one) return decisionEvent(replica, one.decision);
+    const { ref, cap, isEnded } = one;
     if (cap === null) return voidCommitEvent(replica, ref);
     const [event, right] = [auditEventBaseOf(replica, ref), capResult(replica, holders, cap)];
     return isEnded ? { what: 'ended', ...event, right } : grantEvent(replica, event, right);
   });
   return { ...page, items };
+}
+
+function devicesIn(decision: MemberDecision): readonly DeviceId[] {
+  const ofMembers = memberChangesOf(decision).flatMap(({ after }) => after.keys);
+  const ended = keysChangedBy(decision, true).map(({ key }) => key);
+  return [decision.author, ...ofMembers, ...ended];
+}
+
+function decisionEvent(replica: Replica, decided: MemberDecision): DecisionEvent {
+  const {
+    commit,
+    time,
+    device,
+    deviceName,
+    member,
+    msg,
+    decision = [],
+  } = strongCommitDetails(replica, decided);
+  const by = { by: device, byName: deviceName, ...(member !== undefined && { byMember: member }) };
+  return { what: 'decided', commit, time, ...by, msg, decision };
 }
 
 /** For each capability, the first commit that carries it. */
@@ -100,7 +144,10 @@ function findAll(replica: Replica): Iterable<Found> {
   };
   for (const { log, seq, record } of commitsNewestFirst(history, frontierNow(history))) {
     const ref = { log, seq };
-    if (record.state !== 'live') {
+    // The message of a commit that goes before a vote or decision would read as if that were void.
+    const isOfDecision =
+      authority.roster.isStarted && (record.ops === 0 || replica.strong.decisions.isCut(ref));
+    if (record.state === 'held' || (record.state !== 'live' && !isOfDecision)) {
       found.push({ key: [hlcToHex(record.hlc), record.id], ref, cap: null });
     }
     const commit = history.commit(ref);

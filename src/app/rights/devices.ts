@@ -18,8 +18,8 @@ import {
 } from '../results/paging.js';
 import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
 import { matchesDevice } from '../results/deviceSearch.js';
-import { memberNameOf } from '../results/memberNames.js';
-import { CapHolderLookup, RECOVERY_KEY_NAME } from './holders.js';
+import { memberNameOf, RECOVERY_KEY_NAME } from '../results/memberNames.js';
+import { CapHolderLookup } from './holders.js';
 import { VERSION } from '../../core/version.js';
 import { loadPeerProgram } from '../../sync/about.js';
 import { capsInForce } from './chains.js';

@@ -10,9 +10,7 @@ import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { capsEverGranted } from '../results/capabilities.js';
-
-/** The recovery key's name. No device can take it. */
-export const RECOVERY_KEY_NAME = 'recovery key';
+import { RECOVERY_KEY_NAME } from '../results/memberNames.js';
 
 export type HolderKind = 'device' | 'ticket' | 'recovery';
 

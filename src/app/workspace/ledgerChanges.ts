@@ -11,9 +11,10 @@ import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Commit } from '../../core/model/commit.js';
+import { hlcFromMs } from '../../core/model/hlc.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import type { Storage } from '../../core/ports.js';
-import type { RosterEntry, StrongLogUpdate } from '../../repo/strong/api.js';
+import type { DecidedEntry, RosterEntry, StrongLogUpdate } from '../../repo/strong/api.js';
 import { damageNotes } from './ledgerDamage.js';
 
 /** The effects of the ledger in `storage` after an entry, as far as the ledger is readable. */
@@ -49,14 +50,32 @@ export function ledgerChangesAfter(ledger: Ledger, after: number): StrongLogUpda
   return { ...update, storage: { seat, address, since: configuration.index, head } };
 }
 
-function changesOf(ledger: Ledger, after: number): Pick<StrongLogUpdate, 'changes' | 'roster'> {
+function changesOf(
+  ledger: Ledger,
+  after: number,
+): Pick<StrongLogUpdate, 'changes' | 'roster' | 'decisions'> {
   const changes: StrongChange[] = [];
   const roster: RosterEntry[] = [];
+  const decisions: DecidedEntry[] = [];
+  const byRecoveryKey = ledger.state.successions.filter(({ chosen }) => chosen);
   for (const { index, request, author, timeMs, hlc, outcome } of ledger.effects(after)) {
+    const group = byRecoveryKey.find((one) => one.index === index)?.group;
+    if (group !== undefined)
+      decisions.push({
+        index,
+        request: group,
+        author: null,
+        hlc: hlcFromMs(timeMs),
+        timeMs,
+        records: [],
+      });
     if (outcome.outcome !== 'accepted' || request === null) continue;
     if (hlc === null || author === null) continue;
     const records = rosterRecordsIn(outcome);
-    if (records.length > 0) roster.push({ index, records });
+    if (records.length > 0) {
+      roster.push({ index, records });
+      decisions.push({ index, request, author, hlc, timeMs, records });
+    }
     const effects = outcome.effects.filter(isWorknodeEffect);
     if (effects.length === 0) continue;
     let basis: Basis | undefined;
@@ -73,7 +92,11 @@ function changesOf(ledger: Ledger, after: number): Pick<StrongLogUpdate, 'change
       },
     });
   }
-  return { changes, ...(roster.length > 0 && { roster }) };
+  return {
+    changes,
+    ...(roster.length > 0 && { roster }),
+    ...(decisions.length > 0 && { decisions }),
+  };
 }
 
 /** An entry whose record is damaged still has its outcome, and must not keep the index from being built. */

@@ -9,6 +9,7 @@ import type { FileComparison } from '../../tree/history/compare.js';
 import type { TextOutput } from '../output.js';
 import type { ChangeView, PatchView } from './changeView.js';
 import { movedPathText, renderFileDiff, renderFileHeading } from './fileDiff.js';
+import { voidMark } from '../../app/results/commit.js';
 import { renderGitPatch } from './gitPatch.js';
 import { cutToWidth, opTextFor } from './logLine.js';
 
@@ -18,7 +19,7 @@ export function renderCommit(shown: ShownCommit, view: ChangeView, out: TextOutp
   const { style } = out;
   const { run, ops, stat = [], changes = [] } = shown;
   const name = shown.commit.slice(0, 10);
-  out.line`${style.yellow(style.isPlain ? name : shown.commit)}${shown.valid ? '' : style.red('  void')}`;
+  out.line`${style.yellow(style.isPlain ? name : shown.commit)}${voidMark(shown) && style.red(`  ${voidMark(shown)}`)}`;
   out.line`${authorText(shown)}, ${(style.isPlain ? style.when : style.exactTime)(shown.time)}`;
   if (shown.level === 'strong') out.line(style.isPlain ? 'strong' : `strong, entry ${shown.index}`);
   const message = run === undefined ? shown.msg : `${run}\nfor the last save alone, add --each`;

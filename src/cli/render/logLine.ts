@@ -2,7 +2,7 @@
 import { authorText } from '../../app/results/authorship.js';
 import { autosavesText } from '../../app/results/autosaves.js';
 import { touchedText, type ChangedLineCounts } from '../../app/history/changes.js';
-import { commitSummary, type CommitSummary } from '../../app/results/commit.js';
+import { commitSummary, voidMark, type CommitSummary } from '../../app/results/commit.js';
 import type { CommitLogEntry } from '../../app/history/commitLog.js';
 import type { FileDiffResult } from '../../app/results/fileDiff.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
@@ -71,8 +71,10 @@ export function logRows(
   const room = roomAfter(starts, style);
   return items.map((item, at) => {
     const strong =
-      item.level === 'strong' ? ` (strong${style.isPlain ? '' : ` ${item.index}`})` : '';
-    const marks = strong + matchesText(item, style) + (item.valid ? '' : ' (void)');
+      item.level === 'strong' && item.decision === undefined
+        ? ` (strong${style.isPlain ? '' : ` ${item.index}`})`
+        : '';
+    const marks = strong + matchesText(item, style) + voidMark(item).replace(/.+/, ' ($&)');
     const message = cutToWidth(messageLine(item, style), Math.max(room - marks.length, room / 2));
     const text = cutToWidth(message + marks, room);
     return [...starts[at]!, item.valid ? text : style.red(text)];

@@ -2,11 +2,12 @@
 import type { WithVote } from '../../app/members/decide.js';
 import type { RosterEndingResult } from '../../app/members/endings.js';
 import type { InvitationResult } from '../../app/members/invitations.js';
-import { endText, roleText, type MemberResult, type OpenVote } from '../../app/members/list.js';
+import { endText, type MemberResult, type OpenVote } from '../../app/members/list.js';
 import type { Leftovers } from '../../app/members/leftovers.js';
 import type { RemovalResult } from '../../app/members/remove.js';
 import { shortTime } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
+import { roleText } from '../../app/results/memberTerms.js';
 import { endingLines } from '../../app/rights/endingText.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
@@ -77,6 +78,20 @@ export function renderEnded(result: RosterEndingResult, out: TextOutput): void {
     out.prose`these copies on servers ${shown.dryRun ? 'would stay' : 'stay'}, as members of their own: ${firstFew(result.keptServers)}; to end one: wn member remove NAME`;
   if (result.endsRecoveryKey === true)
     out.prose`the recovery key ${shown.dryRun ? 'would end' : 'has ended'}, because its maker may have kept a copy; an owner makes a new one: wn member recovery-key --out FILE`;
+  renderLasting(result, out);
+}
+
+function renderLasting(
+  { lasting = [], exposedRecoveryKey }: RosterEndingResult,
+  out: TextOutput,
+): void {
+  if (lasting.length > 0)
+    out.prose('--since takes back no decision about members, so these stand:');
+  for (const { time, text, undo } of lasting)
+    out.prose`  ${out.style.time(time)} ${text}${undo.length === 0 ? '' : `; to take that back: ${undo.join(' && ')}`}`;
+  if (exposedRecoveryKey === undefined) return;
+  const why = exposedRecoveryKey === 'made' ? 'was made on that device' : 'was used since then';
+  out.prose`the recovery key ${why}, and still gives full control; if a thief may have it, an owner must replace it now: wn member recovery-key --out FILE`;
 }
 
 export function renderDelivery(result: RosterEndingResult, out: TextOutput): void {

@@ -32,7 +32,8 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
     'that you outrank.\n\n' +
     'A member can revoke its own devices, and stays a member. Their agents, browsers and grants ' +
     'end, too; copies on servers stay. With --since, the devices and secrets ' +
-    'that the device has added to other members since then end, too. To remove a person with all devices, ' +
+    'that the device has added to other members since then end, too. Its other decisions about members ' +
+    'stand, such as a promotion or a new recovery key; wn names them, and how to take them back. To remove a person with all devices, ' +
     'see wn help members.';
   static override readonly args = {
     device: Args.string({

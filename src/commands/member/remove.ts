@@ -29,7 +29,7 @@ export default class MemberRemove extends WnCommand<typeof MemberRemove, Removal
   static override readonly flags = { ...removalFlags, ...decisionFlags };
   static override readonly examples = ['wn member remove ben --dry-run', 'wn member remove ben'];
   static override readonly reports = true;
-  static override readonly result = `{member, vote?: ${VOTE_SHAPE}, knownSecrets?, endsRecoveryKey?, stillListed?, revoked, …} as of wn device revoke`;
+  static override readonly result = `{member, vote?: ${VOTE_SHAPE}, knownSecrets?, endsRecoveryKey?, exposedRecoveryKey?, lasting?: [{time, text, undo}], stillListed?, revoked, …} as of wn device revoke`;
 
   protected async execute(): Promise<Outcome<RemovalResult>> {
     const { since, force, offline } = this.flags;

@@ -1,4 +1,5 @@
 /** What other layers may use of the folded strong log, and this copy’s seat in its group. */
+export { isMemberDecision, type DecidedEntry, type MemberDecision } from './memberDecisions.js';
 export { assignFencingTokens, nextFencingToken, tokenLowerBoundAt } from './fencingTokens.js';
 export {
   entriesReached,

@@ -19,6 +19,7 @@ import { HandedInCommits } from './handedIn.js';
 import type { History } from '../history/history.js';
 import { encodeSeq } from '../index/records.js';
 import { key, type Key, type Tables } from '../index/tables.js';
+import { MemberDecisions, type DecidedEntry } from './memberDecisions.js';
 import { StrongHistory } from './strongHistory.js';
 
 /** The storage that decides in place of voters. */
@@ -44,6 +45,7 @@ export interface StrongLogUpdate {
   readonly index: number;
   readonly changes: readonly StrongChange[];
   readonly roster?: readonly RosterEntry[];
+  readonly decisions?: readonly DecidedEntry[];
   /** Recoveries of its consensus group up to that entry. */
   readonly successions: readonly Succession[];
   /** Absent if voters decide. */
@@ -89,6 +91,7 @@ export class StrongLog {
   private orderPlaceholder: NodeId | undefined;
   readonly handedIn: HandedInCommits;
   readonly history: StrongHistory;
+  readonly decisions: MemberDecisions;
   /** Set when a peer offers entries that only the deciding storage can confirm. */
   hasUnconfirmed = false;
   /** Folds records of the roster. The replica sets it, since commits must be judged again. */
@@ -102,6 +105,7 @@ export class StrongLog {
   ) {
     this.handedIn = new HandedInCommits(tables);
     this.history = new StrongHistory(tables);
+    this.decisions = new MemberDecisions(tables);
   }
 
   /** The last folded entry; 0 if there is none. */
@@ -125,12 +129,14 @@ export class StrongLog {
   }
 
   /** Folds the entries after `index`. The decisions that a damaged ledger has lost stay folded. */
-  take({ index, changes: decided, roster = [], successions, storage }: StrongLogUpdate): void {
+  take(update: StrongLogUpdate): void {
+    const { index, changes: decided, roster = [], decisions = [], successions, storage } = update;
     this.tables.remove(key.meta('takingStrong'));
     if (index < this.index) return;
     const added = roster.filter((entry) => entry.index > this.index);
     for (const entry of added)
       this.tables.put(rosterEntryKey(entry.index), hashOfRecords(entry.records));
+    this.decisions.add(decisions.filter((entry) => entry.index > this.index));
     this.noteOrders(decided);
     const changes = this.withoutPurged(decided);
     this.handedIn.take(changes, (node) => this.fold.node(node).strong?.claim?.owner);

@@ -1,0 +1,98 @@
+/** A member's terms in words, and as the flags of the command that asks for them. */
+import { formatRights } from '../../caps/acts.js';
+import type { MemberRole } from '../../caps/enrolment.js';
+import type { RosterChange } from '../../caps/roster/changes.js';
+import type { RosterMember, RosterProposal } from '../../caps/roster/records.js';
+import {
+  ANCHOR_RIGHTS,
+  ROLE_RIGHTS,
+  type MemberKind,
+  type MemberTerms,
+} from '../../caps/roster/terms.js';
+import { showDevice } from '../../core/model/ids.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Replica } from '../../repo/replica.js';
+import { rightText, showTimeOrNull } from './capabilities.js';
+
+export interface MemberTermsResult {
+  readonly kind: MemberKind;
+  readonly role: MemberRole;
+  readonly act: readonly string[];
+  /** The folder that it may change: `''` is the whole workspace, null a deleted folder. */
+  readonly path: string | null;
+  /** The end of the membership. */
+  readonly expires: string | null;
+}
+
+export function memberTermsResult(
+  replica: Replica,
+  { kind, terms }: RosterMember,
+): MemberTermsResult {
+  const act = formatRights(terms.act).split(',').sort();
+  return {
+    kind,
+    role: terms.role,
+    act,
+    path: pathOf(replica, terms),
+    expires: showTimeOrNull(terms.exp),
+  };
+}
+
+function pathOf({ view, root }: Replica, { scope }: MemberTerms): string | null {
+  return view.pathOf(scope.at(-1) ?? root);
+}
+
+/** `writer`, `CI system, writer below builds`, `reader with read,execute`. Without the end. */
+export function roleText({ kind, role, act, path }: MemberTermsResult): string {
+  const usual = kind === 'anchor' ? ANCHOR_RIGHTS : ROLE_RIGHTS[role];
+  const isUsual = formatRights(usual).split(',').sort().join() === act.join();
+  const right = { act, path: '', from: null, expires: null, valid: true };
+  const machine = act.includes('vote') ? 'anchor' : 'server';
+  const title = { person: role, ci: `CI ${role}`, anchor: machine }[kind];
+  const below = path === null ? ' in a deleted folder' : path === '' ? '' : ` below ${path}`;
+  return `${title}${isUsual ? '' : ` (${rightText(right)})`}${below}`;
+}
+
+/** What an owner types to agree. */
+export function commandOfVote(replica: Replica, { changes, timeMs }: RosterProposal): string {
+  // Beside other changes, a removal is that of revoked devices, which each command adds by itself.
+  const typed = changes.filter(
+    ({ change }, at) => change !== 'removeKeys' || at === changes.length - 1,
+  );
+  return typed.map((change) => commandFor(replica, change, timeMs)).join(' && ');
+}
+
+function commandFor(replica: Replica, change: RosterChange, timeMs: number): string {
+  if (change.change === 'replaceRecoveryKey')
+    return `wn member recovery-key --key ${showDevice(change.key)}`;
+  if (!('name' in change)) return 'wn member list';
+  const name = shellQuoteIfNeeded(change.name);
+  switch (change.change) {
+    case 'set':
+      return `wn member set ${name}${flagsFor(replica, change.terms, timeMs)}`;
+    case 'rename':
+      return `wn member set ${name} --name ${shellQuoteIfNeeded(change.to)}`;
+    case 'remove':
+      return `wn member remove ${name}`;
+    case 'removeKeys':
+      return change.keys.map((key) => `wn device revoke ${showDevice(key)}`).join(' && ');
+    default: {
+      const keys = change.keys.map(({ key }) => ` --key ${showDevice(key)}`).join('');
+      return change.change === 'add'
+        ? `wn member add ${name}${flagsFor(replica, change.terms, timeMs)}${keys}`
+        : `wn member invite ${name}${keys}`;
+    }
+  }
+}
+
+function flagsFor(replica: Replica, terms: MemberTerms, timeMs: number): string {
+  const { role, act, exp } = terms;
+  const path = pathOf(replica, terms);
+  const hours = Math.max(1, Math.round(((exp ?? 0) - timeMs) / 3_600_000));
+  return [
+    ` --role ${role}`,
+    act === ROLE_RIGHTS[role] ? '' : ` --act ${formatRights(act)}`,
+    path ? ` --path ${pathAsShellArgument(path)}` : '',
+    exp === null ? '' : ` --expires ${hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`}`,
+  ].join('');
+}
