@@ -17,7 +17,7 @@ const GROUPS = {
   },
   people: {
     title: 'People and rights',
-    usual: ['pair', 'invite', 'join', 'member add', 'member list', 'device list', 'device revoke'],
+    usual: ['pair', 'member add', 'join', 'member list', 'device list', 'device revoke'],
   },
   decisions: { title: 'Decisions', usual: ['anchors add', 'anchors status'] },
   tasks: {

@@ -74,7 +74,6 @@ const FIRST_STEPS: readonly (readonly [command: string, text: string])[] = [
   ['wn init', 'Make the current folder a workspace.'],
   ['wn commit', 'Record your changes.'],
   ['wn clone . HOST:DIR', 'Make a copy on a server, by SSH.'],
-  ['wn clone HOST:DIR', 'Fetch that copy to another device.'],
   ['wn sync', 'Exchange changes between the copies.'],
   ['wn up', 'Or sync each save by itself from now on.'],
 ];
@@ -84,14 +83,20 @@ const STEPS_WITH_ANCHORS: typeof FIRST_STEPS = [
   ['wn anchors add URL', 'Let it keep the workspace, and vote on strong commits.'],
   ['wn commit --strong', 'Commit so that only one of several racing writers wins.'],
   ['wn schedule', 'Sync by cron.'],
-  ['wn invite', 'Make a ticket, with which a CI job runs wn join.'],
-  ['wn help members', 'For a team: add and remove people, and hand over.'],
+];
+
+/** One way for each need. `docs/reference/ways-in.md` has the others. */
+const WAYS_IN: typeof FIRST_STEPS = [
+  ['wn pair', 'Your next device. There, run wn join with the words.'],
+  ['wn member add NAME', 'A colleague, who runs wn join with the invitation.'],
+  ['wn member add NAME --ci', 'A CI system. Its jobs give the secret to --ticket.'],
+  ['wn help members', 'Begin with members, remove them, and hand over.'],
 ];
 
 /** The commands that `wn help` lists without `--all`. */
 export const EVERYDAY = new Set([
   ...['init', 'status', 'commit', 'log', 'show', 'blame', 'diff', 'undo', 'restore', 'conflicts'],
-  ...['clone', 'sync', 'remote add', 'schedule', 'up', 'down', 'pair', 'invite', 'join'],
+  ...['clone', 'sync', 'remote add', 'schedule', 'up', 'down', 'pair', 'member add', 'join'],
   ...['list', 'set', 'claim', 'release', 'board', 'backup', 'anchors status', 'doctor'],
 ]);
 
@@ -111,7 +116,8 @@ export function fullOverview(commands: readonly CommandDescription[], version: s
     `wn ${version} - keeps a folder of plain files in sync across machines`,
     section('USAGE', '  wn [-C DIR] COMMAND [arguments] [flags]'),
     section('FIRST STEPS', list(FIRST_STEPS)),
-    section('ANCHORS, CRON AND CI', list(STEPS_WITH_ANCHORS)),
+    section('LET OTHERS IN', list(WAYS_IN)),
+    section('ANCHORS AND CRON', list(STEPS_WITH_ANCHORS)),
     ...groups.filter((group) => group !== ''),
     'For more about a command, run wn help COMMAND.\n',
   ].join('\n\n');
@@ -184,11 +190,7 @@ const MEMBER_STEPS: readonly (readonly string[])[] = [
     'wn member add ben --out ../ben.invitation',
     'wn join ben.invitation',
   ],
-  [
-    'Add a device of your own, on which you run the second line.',
-    'wn member invite --out ../laptop.invitation',
-    'wn join laptop.invitation',
-  ],
+  ['Add a device of your own, on which you run the second line.', 'wn pair', 'wn join WORDS'],
   [
     'Add a CI system. Store the file’s line as its secret.',
     'wn member add ci --ci --out ../ci.ticket',
