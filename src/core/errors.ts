@@ -123,6 +123,12 @@ export function withHint(error: WnError, hint: string): WnError {
   return new WnError(error.code, error.message, { hint, details: error.details, cause: error });
 }
 
+/** For a failure after a step that stays. `done` takes the place of “nothing was changed”. */
+export function afterPartialChange(error: WnError, done: string): WnError {
+  const next = error.hint?.replace(/^nothing was changed[;,]? ?/, '');
+  return withHint(error, next ? `${done}; ${next}` : done);
+}
+
 /** Returns the reason if the error concerns a single path. Throws any other error again. */
 export function pathFaultOrThrow(error: unknown): string {
   if (error instanceof WnError && error.ofPath !== undefined) return error.ofPath;

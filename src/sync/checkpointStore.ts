@@ -103,6 +103,11 @@ export function lastVersionAtRemote(storage: ReadableStorage, name: string): num
   return readStored(storage, remoteStatePath(name, 'checkpoint'))?.version ?? null;
 }
 
+/** The version of the protocol in the last session that this device has begun, or null. */
+export function lastVersionOfCaller(storage: ReadableStorage, device: DeviceId): number | null {
+  return readStored(storage, peerCheckpointPath(device))?.version ?? null;
+}
+
 interface StoredCheckpoint {
   readonly device: DeviceId;
   readonly version: number;

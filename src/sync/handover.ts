@@ -48,13 +48,15 @@ export async function greetForPurpose(
     timeoutMs,
     expected = null,
   }: { readonly timeoutMs: number; readonly expected?: DeviceId | null },
-): Promise<AdmittedChannel> {
+): Promise<AdmittedChannel & { readonly protocol: number }> {
   const config = greetingConfig(store, channel, rng.bytes(NONCE_BYTES), expected);
   try {
     const hello = encodeMessage(makeHello(config, purpose));
     const answer = await sendAndRead(channel, [hello], clock, timeoutMs);
     const device = answererOf(answer.frame, config, purpose);
-    return { channel: channelWithReplay(channel, [], answer.rest), device };
+    const { versions } = decodeMessage(answer.frame) as HelloMessage;
+    const protocol = Math.max(...versions);
+    return { channel: channelWithReplay(channel, [], answer.rest), device, protocol };
   } catch (error) {
     if (error instanceof WnError && error.code === 'invalid')
       await sendErrorAndClose(channel, error);

@@ -85,6 +85,8 @@ export interface AddAnchorOptions {
   /** An address, the name of a remote, or `.` for this repository. */
   readonly url: string;
   readonly keepFounder: boolean;
+  /** Go on even if an anchor can't read the format that a move needs. */
+  readonly force?: boolean;
   /** Other addresses of the same storage. */
   readonly also?: readonly string[] | undefined;
   /** The timeout for each step of adding the anchor. */
@@ -97,7 +99,7 @@ export interface AddAnchorOptions {
  */
 export async function addAnchor(
   group: ConsensusClient,
-  { url, keepFounder, also = [], timeoutMs }: AddAnchorOptions,
+  { url, keepFounder, also = [], timeoutMs, force = false }: AddAnchorOptions,
 ): Promise<AddAnchorResult> {
   const { repository } = group;
   const seconds = also.map((typed) =>
@@ -121,14 +123,14 @@ export async function addAnchor(
   // `HOST:5000` is more likely an anchor's address without its key than a folder.
   if (ssh !== null && !/^\d+,?$/.test(ssh.path)) {
     if (keepFounder) throw decidesAloneError('a copy that ssh reaches');
-    const { device, remote, notes } = await letSshCopyDecide(group, given, timeoutMs);
+    const { device, remote, notes } = await letSshCopyDecide(group, given, { timeoutMs, force });
     const place = { device: showDevice(device), address: remote.url, remote: remote.name };
     const end = endOfVote(repository, device);
     return { ...place, voters: 1, founderLeft: true, ssh: true, ...end, ...nonEmpty({ notes }) };
   }
   if (storage !== null) {
     if (keepFounder) throw decidesAloneError('a storage');
-    const notes = await letStorageDecide(group, given, storage, timeoutMs);
+    const notes = await letStorageDecide(group, given, storage, { timeoutMs, force });
     for (const second of seconds) notes.push(await declareSecondAddress(group, second, timeoutMs));
     const [device, address] = [showDevice(STORAGE_DEVICE), given.url];
     return {

@@ -10,7 +10,7 @@ import { STORAGE_DEVICE } from '../../consensus/strong/configuration.js';
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
 import type { Member } from '../../consensus/strong/types.js';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
@@ -33,6 +33,7 @@ import {
   storageAddressOf,
 } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes, exchangeOrThrow } from '../remotes/exchangeAll.js';
+import { checkAnchorsCanFollow, outdatedText } from '../remotes/formatReaders.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
@@ -43,6 +44,12 @@ import { handOver, isAcceptedMove } from './seatCall.js';
 import { checkNoOtherRepositoryVotes, takeOver } from './takeOver.js';
 import { adminOf } from './votingRight.js';
 
+export interface MoveOptions {
+  readonly timeoutMs: number;
+  /** Go on even if an anchor can't read the format with moves. */
+  readonly force: boolean;
+}
+
 /**
  * Throws `usage` for a storage that can't decide, `denied`, `conflict` or `unreachable`. After a
  * failure, a second call continues where the first one stopped. A `remote` that isn't configured is
@@ -52,7 +59,7 @@ export async function letStorageDecide(
   group: ConsensusClient,
   remote: Remote,
   storage: StorageAddress,
-  timeoutMs: number,
+  { timeoutMs, force }: MoveOptions,
 ): Promise<string[]> {
   const { context, repository } = group;
   const { replica } = repository;
@@ -64,9 +71,9 @@ export async function letStorageDecide(
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
   const isSame = present !== null && leadsToStorage(present.url, storage);
   if (present === null) await checkNoOtherRepositoryVotes(group);
+  const notes = await checkAllReadMoves(group, force);
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
   await exchangeOrThrow(context, repository, remote);
-  const notes: string[] = [];
   if (!isSame || !(await group.route.storage.takesThisClock(timeoutMs))) {
     const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
     const open = () => openStorage(context, storage, repository, remote.name, { isCached: false });
@@ -82,9 +89,29 @@ export async function letStorageDecide(
   const others = former.filter(({ url }) => !leadsToStorage(url, storage));
   if (renamed === undefined) notes.push(...(await tellFormerPlaces(group, others)));
   else notes.push(renamedNote(renamed, addressForAll(remote, storage)));
-  await exchangeOrThrow(context, repository, remote);
+  await sendMove(group, remote);
   await currentRemotes(replica);
   return notes;
+}
+
+/** Returns a note on the devices that can't follow. Throws as `checkAnchorsCanFollow`. */
+export async function checkAllReadMoves(
+  { context, repository }: ConsensusClient,
+  force: boolean,
+): Promise<string[]> {
+  const { outdated } = await checkAnchorsCanFollow(context, repository, FORMAT_WITH_MOVES, force);
+  return outdated === undefined ? [] : [outdatedText(outdated)];
+}
+
+/** The last step of a move. It is decided here already, whatever fails now. */
+export async function sendMove(
+  { context, repository }: ConsensusClient,
+  remote: Remote,
+): Promise<void> {
+  await exchangeOrThrow(context, repository, remote).catch((error: unknown) => {
+    const hint = `${remote.name} decides once it has got the move, so run: wn sync`;
+    throw withHint(rethrowIfBug(error), hint);
+  });
 }
 
 /** Makes this repository the only voter, whoever decides now. Otherwise like `letStorageDecide`. */

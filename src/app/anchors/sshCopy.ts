@@ -3,7 +3,7 @@
  * It needs no daemon: each `wn serve --stdio` there decides under the ledger's lock.
  */
 import type { Member } from '../../consensus/strong/types.js';
-import { withHint, WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -19,6 +19,9 @@ import { exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import {
   announceFormat,
+  checkAllReadMoves,
+  sendMove,
+  type MoveOptions,
   gatherDecisionsHere,
   moveFromHere,
   placesInUse,
@@ -41,7 +44,7 @@ interface SshCopyMove {
 export async function letSshCopyDecide(
   group: ConsensusClient,
   given: Remote,
-  timeoutMs: number,
+  { timeoutMs, force }: MoveOptions,
 ): Promise<SshCopyMove> {
   const { context, repository } = group;
   const admin = await adminOf(repository).catch(async (error: unknown) => {
@@ -66,6 +69,7 @@ export async function letSshCopyDecide(
     if (present === undefined) throw lostSeatError(remote);
     await noteDecidingSshRemote(repository, present);
   }
+  const outdated = await checkAllReadMoves(group, force);
   // With this right, anchors accept the copy's calls when they replace it later.
   const right = await rightToVote(repository, device);
   const former = await placesInUse(group);
@@ -76,11 +80,12 @@ export async function letSshCopyDecide(
   await noteDecidingSshRemote(repository, remote);
   await moveFromHere(group, { device, seat, address: '' }, admin);
   await announceFormat(repository, 'A copy on a server');
-  await exchangeOrThrow(context, repository, remote).catch((error: unknown) => {
-    const hint = `${remote.name} decides once it has got the move, so run: wn sync`;
-    throw withHint(rethrowIfBug(error), hint);
-  });
-  return { device, remote, notes: [...notes, ...(await tellFormerPlaces(group, former))] };
+  await sendMove(group, remote);
+  return {
+    device,
+    remote,
+    notes: [...outdated, ...notes, ...(await tellFormerPlaces(group, former))],
+  };
 }
 
 /** A hint from another device may name a remote of this one by another address. */

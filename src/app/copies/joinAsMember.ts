@@ -79,8 +79,18 @@ function inWordsOfInvitation(error: unknown): unknown {
     });
   }
   if (!['no_quorum', 'unknown_outcome'].includes(error.code)) return error;
+  // Waiting doesn't help if the place of the invitation can't decide.
+  const step = [error, error.cause]
+    .map((one) =>
+      one instanceof WnError ? one.hint?.replace(/^nothing was changed; /, '') : undefined,
+    )
+    .find((hint) => hint?.includes('wn anchors add'));
+  const next =
+    step === undefined
+      ? 'run the same wn join again when the group can decide'
+      : `${step}; then run the same wn join again`;
   return new WnError(error.code, `this device is no member yet: ${error.message}`, {
-    hint: 'what arrived is kept; run the same wn join again when the group can decide',
+    hint: `what arrived is kept; ${next}`,
     details: error.details,
     cause: error,
   });

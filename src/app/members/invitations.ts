@@ -25,6 +25,7 @@ import {
   type DecisionOptions,
   type WithVote,
 } from './decide.js';
+import { commandToLetRemoteDecide, decidingPlaceText } from './decidingPlace.js';
 import { memberResult, type MemberResult } from './list.js';
 import { checkedMemberName, findMember, ownMember, startedRoster } from './names.js';
 import { removalOfRevokedDevices } from './revokedDevices.js';
@@ -127,7 +128,9 @@ async function admit(
   const admitted = await admitOne(context, repository, admission, addresses, options);
   if (admitted.vote !== undefined) return { ...admitted, addresses };
   const { terms } = findMember(replica, admission.name);
+  const missing = await commandToLetRemoteDecide(repository, addresses);
   const warnings = [
+    ...(missing === null || options.key !== undefined ? [] : [decidingPlaceText(missing)]),
     ...admitted.warnings,
     ...grantWarnings({ ...terms, nbf: null, fields: null }, addresses, via.length === 0),
     ...(await pushCommitsForTicket(context, repository, addresses)),

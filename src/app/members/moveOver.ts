@@ -6,11 +6,13 @@ import { newKey, type NewKey, type RosterChange } from '../../caps/roster/change
 import { foldedName } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, type MemberKind, type MemberTerms } from '../../caps/roster/terms.js';
 import { groupBy, nonEmpty, slicesOf } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { afterPartialChange, rethrowIfBug, WnError } from '../../core/errors.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
+import { FORMAT_FOR_TEAMS } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket } from '../../repo/rights/api.js';
 import { unattendedKind } from '../group/roster/moreRights.js';
+import { checkAnchorsCanFollow, type WithOutdated } from '../remotes/formatReaders.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { freeMemberName } from '../results/memberNames.js';
 import { allCaps, capResult, type CapResult } from '../rights/chains.js';
@@ -20,6 +22,7 @@ import { findDeviceByNameOrId } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { decide, preview, refreshRoster, type DecisionOptions } from './decide.js';
+import { commandToLetRemoteDecide } from './decidingPlace.js';
 import { byHolder, memberResult, type MemberResult } from './list.js';
 import { checkedMemberName } from './names.js';
 
@@ -30,11 +33,13 @@ export interface MoveOverOptions extends DecisionOptions {
   readonly persons: readonly string[];
   /** Devices that stay as they are. */
   readonly leftOut: readonly string[];
+  /** Go on even if an anchor can't read the format for members. */
+  readonly force: boolean;
   /** Gets the result before anything is changed. */
   readonly confirm: (result: MoveOverResult) => Promise<boolean>;
 }
 
-export interface MoveOverResult {
+export interface MoveOverResult extends WithOutdated {
   /** The members that are new, or get devices. */
   readonly members: readonly MemberResult[];
   /** Rights that belong to no member. They end with the right of their maker. */
@@ -43,6 +48,8 @@ export interface MoveOverResult {
   readonly unfit?: readonly string[];
   /** True if the workspace gets a format that earlier versions of wn can't read. */
   readonly upgrades: boolean;
+  /** The command without which nobody can join through this copy's remote. */
+  readonly next?: string;
   readonly unreached?: readonly UnreachedRemote[];
   readonly dryRun?: true;
 }
@@ -88,6 +95,13 @@ export async function moveOver(
       hint: 'nothing was changed; each of them runs: wn member invite NAME --key KEY',
     });
   }
+  const outdated = await checkAnchorsCanFollow(
+    context,
+    repository,
+    FORMAT_FOR_TEAMS,
+    options.force,
+  );
+  const next = await commandToLetRemoteDecide(repository);
   const result = {
     members: changes.flatMap((change) =>
       planned && 'name' in change
@@ -97,13 +111,21 @@ export async function moveOver(
     others: byHolder(others.map((signed) => capResult(replica, lookup, signed))),
     ...nonEmpty({ unfit }),
     upgrades: !replica.history.hasTeamFormat,
+    ...outdated,
+    ...(next !== null && { next }),
     ...(fetch.unreached.length > 0 && { unreached: fetch.unreached }),
   };
   if (options.dryRun === true) return { ...result, dryRun: true };
   if (changes.length === 0) return result;
   if (!(await options.confirm(result))) throw new WnError('interrupted', 'nothing was changed');
-  for (const some of slicesOf(changes, MEMBERS_PER_REQUEST))
-    await decide(context, repository, some, { ...options, about: 'add members' });
+  for (const [at, some] of [...slicesOf(changes, MEMBERS_PER_REQUEST)].entries()) {
+    await decide(context, repository, some, { ...options, about: 'add members' }).catch(
+      (error: unknown) => {
+        const done = `${at * MEMBERS_PER_REQUEST} members were added, and the same command adds the others`;
+        throw at === 0 ? error : afterPartialChange(rethrowIfBug(error), done);
+      },
+    );
+  }
   await sendEnding(context, repository, fetch);
   return result;
 }

@@ -29,6 +29,8 @@ interface ProbeAnswer {
   /** Set if a wn answered. */
   readonly device?: DeviceId;
   readonly program?: string;
+  /** The newest version of the protocol that it offers. */
+  readonly protocol?: number;
   /** How far this machine's clock is ahead of the remote's. */
   readonly aheadMs?: number;
   readonly isDiskFull?: boolean;
@@ -146,9 +148,15 @@ async function askProgram(
   const { ports } = replica;
   const { clock } = ports;
   const store = new ReplicaStore(replica);
-  const { channel, device } = await greetForPurpose('pull', store, connection.channel, ports, {
-    timeoutMs,
-  });
+  const { channel, device, protocol } = await greetForPurpose(
+    'pull',
+    store,
+    connection.channel,
+    ports,
+    {
+      timeoutMs,
+    },
+  );
   const cancel = clock.after(timeoutMs, () => void channel.close());
   let answer: ProbeAnswer | null = null;
   try {
@@ -173,5 +181,5 @@ async function askProgram(
     cancel();
     await channel.close();
   }
-  return { device, ...answer, ...(log && { decisions: log.result }) };
+  return { device, protocol, ...answer, ...(log && { decisions: log.result }) };
 }

@@ -9,6 +9,10 @@ export const timeoutFlag = Flags.duration({
   description: 'Wait this long for the consensus group (5s).',
 });
 
+export const forceFormatFlag = Flags.boolean({
+  description: 'Move to a new format even if the wn of an anchor is too old to read it.',
+});
+
 export const leaseFlag = Flags.duration({
   default: STRONG_LEASE_MS_DEFAULT,
   parse: (text) => Promise.resolve(parseLeaseMs(text)),

@@ -1,7 +1,7 @@
 /** Lets a storage or a server's copy decide claims and strong commits, or makes an anchor a voter on them. */
 import { partlyIfUnseeded } from '../../app/remotes/seedingState.js';
 import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
-import { timeoutFlag } from '../../cli/options/groupFlags.js';
+import { forceFormatFlag, timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
 
@@ -48,6 +48,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
       description:
         'Declare a second address of the same storage, such as HTTPS beside SSH. Never name a mirror.',
     }),
+    force: forceFormatFlag,
     timeout: timeoutFlag,
   };
   static override readonly examples = [
@@ -62,12 +63,13 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
 
   protected async execute(): Promise<Outcome<AddAnchorResult>> {
     const group = await this.group();
-    const { timeout, also, 'keep-founder': keepFounder } = this.flags;
+    const { timeout, also, force, 'keep-founder': keepFounder } = this.flags;
     const result = await addAnchor(group, {
       // In the line that an anchor prints, a comma follows its address.
       url: this.args.url.replace(/^(wn:\/\/.*),$/, '$1'),
       keepFounder,
       also,
+      force,
       timeoutMs: timeout,
     });
     return partlyIfUnseeded(group.repository.replica, result.remote, result);

@@ -1,9 +1,12 @@
 /** Moves a workspace over to members. */
 import { moveOver, type MoveOverResult } from '../../app/members/moveOver.js';
+import { decidingPlaceText } from '../../app/members/decidingPlace.js';
+import { outdatedText } from '../../app/remotes/formatReaders.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
 import { holderText } from '../../app/rights/holders.js';
 import { Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
+import { forceFormatFlag } from '../../cli/options/groupFlags.js';
 import { decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { styleFor, TextOutput as Text } from '../../cli/output.js';
 import { renderMemberTable } from '../../cli/render/members.js';
@@ -37,6 +40,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
     }),
     'dry-run': Flags.boolean({ description: 'Only show the result.' }),
     yes: Flags.boolean({ char: 'y', description: 'Don’t ask.' }),
+    force: forceFormatFlag,
     ...decisionFlags,
   };
   static override readonly examples = [
@@ -45,14 +49,14 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{members: [as in wn member list], others: [as in wn cap list], unfit?, upgrades, unreached?: [{name, why}], dryRun?}';
+    '{members: [as in wn member list], others: [as in wn cap list], unfit?, upgrades, outdated?, next?, unreached?: [{name, why}], dryRun?}';
 
   #wasShown = false;
 
   protected async execute(): Promise<MoveOverResult> {
-    const { name, person: persons = [], 'leave-out': leftOut = [], yes } = this.flags;
+    const { name, person: persons = [], 'leave-out': leftOut = [], yes, force } = this.flags;
     const confirm = async (preview: MoveOverResult): Promise<boolean> => yes || this.ask(preview);
-    const options = { ...decisionOptionsOf(this.flags), name, persons, leftOut, confirm };
+    const options = { ...decisionOptionsOf(this.flags), name, persons, leftOut, force, confirm };
     return moveOver(this.context, await this.repository(), options);
   }
 
@@ -72,6 +76,11 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
   }
 
   protected render(result: MoveOverResult, out: TextOutput): void {
+    this.renderMembers(result, out);
+    if (result.next !== undefined) out.prose`${decidingPlaceText(result.next)}`;
+  }
+
+  private renderMembers(result: MoveOverResult, out: TextOutput): void {
     if (result.members.length === 0) return out.prose('no device is left to make a member of');
     if (!this.#wasShown) renderPlan(result, out);
     if (result.dryRun === true) out.prose('nothing was changed; to go on, leave out --dry-run');
@@ -81,7 +90,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
 }
 
 function renderPlan(
-  { members, others, unfit, upgrades, unreached }: MoveOverResult,
+  { members, others, unfit, upgrades, outdated, unreached }: MoveOverResult,
   out: TextOutput,
 ): void {
   renderMemberTable(members, out);
@@ -96,4 +105,5 @@ function renderPlan(
   if (members.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1)
     out.prose('if several devices belong to one person, say so with --person NAME=DEVICE,DEVICE');
   if (upgrades) out.prose('with members, every device and anchor needs this version of wn');
+  if (outdated !== undefined) out.prose`${outdatedText(outdated)}`;
 }

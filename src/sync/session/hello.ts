@@ -132,6 +132,11 @@ const FORMAT_NEEDS = [
   ],
 ] as const;
 
+/** The first version of the protocol whose programs read this format. */
+export function protocolForFormat(format: number): number {
+  return FORMAT_NEEDS.find(([since]) => format >= since)?.[1] ?? 1;
+}
+
 /** Throws `version` if a peer with this version of the protocol can't read the workspace. */
 export function checkPeerReadsFormat(store: Pick<GreetingStore, 'strong'>, version: number): void {
   if (version >= FIRST_VERSION_FOR_TEAMS) return;

@@ -10,7 +10,7 @@ import { encodeRequest, signRequests } from '../../../consensus/strong/request.j
 import { rosterRecordsIn } from '../../../consensus/strong/rosterRequest.js';
 import type { SignedRequest } from '../../../consensus/strong/types.js';
 import { fromHex, toHex } from '../../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../../core/errors.js';
+import { afterPartialChange, WnError, rethrowIfBug } from '../../../core/errors.js';
 import type { Signer } from '../../../core/model/crypto.js';
 import { isUnanswered } from '../../../core/retry.js';
 import type { Frontier } from '../../../repo/history/api.js';
@@ -49,6 +49,9 @@ export type RosterOutcome =
 
 /** Another change may come between the signing of a request and its entry. */
 const TRIES_MAX = 4;
+const UPGRADED =
+  'the workspace now has format 4, for good, so all anchors need this version of wn; wn member list shows whether it has members yet';
+const REVOKED = 'a commit here has revoked the rights, and goes out with the next sync';
 
 /**
  * Makes all changes or none; about 100 new members fit into one call. Fetch the remotes' work before
@@ -65,12 +68,20 @@ export async function changeRoster(
   const silence = offline ? notAsked() : await refreshOrSilence(group, timeoutMs);
   let cut: RosterCut | null = null;
   let revoked: readonly SignedCap[] = [];
+  let isUpgraded = false;
+  // The commits before the request stay, whatever the group answers.
+  const withWhatStays = (error: WnError): WnError => {
+    if (isUpgraded) return afterPartialChange(error, UPGRADED);
+    return revoked.length > 0 ? afterPartialChange(error, REVOKED) : error;
+  };
   for (let tries = 1; ; tries++) {
-    const preview = previewRosterChanges(replica, changes, signer.publicKey);
+    const preview = orError(() => previewRosterChanges(replica, changes, signer.publicKey));
+    if (preview instanceof WnError) throw withWhatStays(preview);
     const revocable = revocableCaps(replica, preview, since !== null);
     const needsGroup = leavesRightInForce(replica, preview, revocable);
     if (silence !== null && (revocable.length === 0 || needsGroup)) throw silence;
-    if (!replica.authority.roster.isStarted) await group.write(() => upgradeFormat(repository));
+    if (!replica.authority.roster.isStarted && !isUpgraded)
+      ({ upgraded: isUpgraded } = await group.write(() => upgradeFormat(repository)));
     if (preview.after.needsCut && cut === null)
       ({ cut, revoked } = await group.write(() => commitCut(repository, preview, about, since)));
     if (silence !== null) return { state: 'revoked', revoked, error: silence };
@@ -81,7 +92,15 @@ export async function changeRoster(
     if (revoked.length > 0 && !needsGroup && isUnanswered(outcome))
       return { state: 'revoked', revoked, error: outcome };
     const isRace = ['roster', 'group'].includes(String(outcome.details['reason']));
-    if (!isRace || tries === TRIES_MAX) throw outcome;
+    if (!isRace || tries === TRIES_MAX) throw withWhatStays(outcome);
+  }
+}
+
+function orError<T>(read: () => T): T | WnError {
+  try {
+    return read();
+  } catch (error) {
+    return rethrowIfBug(error);
   }
 }
 

@@ -1,0 +1,34 @@
+/** A new member's device asks the group to enrol it. So it must reach whatever decides. */
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import { loneRepositoryOf } from '../group/sshVoter.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
+import { openLedger } from '../workspace/ledger.js';
+import type { Repository } from '../workspace/repository.js';
+import type { Remote } from '../../repo/config/api.js';
+
+/**
+ * The command that lets a remote decide, if this device decides alone although the others meet at
+ * that remote. With `addresses`, only those remotes count. Null if nothing is missing.
+ */
+export async function commandToLetRemoteDecide(
+  { replica, location }: Repository,
+  addresses?: readonly string[],
+): Promise<string | null> {
+  const { configuration } = (await openLedger(replica)).state;
+  if (loneRepositoryOf(configuration)?.device !== replica.device) return null;
+  const canDecide = (remote: Remote): boolean => {
+    const { ssh = null, storage = null } = endpointOrNull(remote, location.root) ?? {};
+    if (storage !== null) return storage.kind !== 'folder';
+    const device = lastDeviceAtRemote(replica.ports.storage, remote.name);
+    return ssh !== null && device !== null && device !== replica.device;
+  };
+  const remote = replica.config.remotes
+    .filter(({ url }) => addresses?.includes(url) ?? true)
+    .find(canDecide);
+  return remote === undefined ? null : `wn anchors add ${shellQuoteIfNeeded(remote.name)}`;
+}
+
+export function decidingPlaceText(command: string): string {
+  return `only this copy decides on members, so nobody can join through your remote yet; first run: ${command}`;
+}
