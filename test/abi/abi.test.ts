@@ -3,20 +3,13 @@
  * `record.ts` writes another.
  */
 import assert from 'node:assert/strict';
-import { chmodSync, cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../support/device.js';
+import { RELEASES } from '../support/release.js';
+import { membersOf, type Expected } from './expected.js';
 
 const ABI = import.meta.dirname;
-
-interface Expected {
-  readonly viewHash: string;
-  readonly commits: number;
-  readonly task: string;
-  readonly conflicts: number;
-  /** The state of each job. */
-  readonly jobs?: Readonly<Record<string, string>>;
-}
 
 function filesIn(folder: string): Record<string, Buffer> {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -26,22 +19,33 @@ function filesIn(folder: string): Record<string, Buffer> {
   return Object.fromEntries(files.map((path) => [path, readFileSync(join(folder, path))]));
 }
 
-for (const version of readdirSync(ABI).filter((name) => /^\d/.test(name))) {
+const FOLDERS = readdirSync(ABI).filter((name) => statSync(join(ABI, name)).isDirectory());
+
+describe('the recorded repositories', () => {
+  it('include one of each release', () => {
+    assert.deepEqual(
+      RELEASES.filter((commit) => !FOLDERS.includes(commit)),
+      [],
+    );
+  });
+});
+
+for (const version of FOLDERS) {
   describe(`a repository of ${version}`, function () {
     this.timeout(PRODUCT_TEST_MS);
     const top = scratch();
     const desk = new Device(join(top, 'desk'), 'desk');
-    const expected = JSON.parse(
-      readFileSync(join(ABI, version, 'expected.json'), 'utf8'),
-    ) as Expected;
+    let expected: Expected;
 
     before(() => {
+      expected = JSON.parse(readFileSync(join(ABI, version, 'expected.json'), 'utf8'));
       cpSync(join(ABI, version, 'workspace'), desk.root, { recursive: true });
       cpSync(join(ABI, version, 'repository'), join(desk.root, '.wn'), { recursive: true });
       cpSync(join(ABI, version, 'home'), desk.home, { recursive: true });
       // Git keeps only the executable bit of a mode.
       for (const folder of [desk.home, join(desk.root, '.wn')]) chmodSync(folder, 0o700);
       chmodSync(join(desk.home, 'device_ed25519'), 0o600);
+      for (const path of expected.private ?? []) chmodSync(join(desk.root, path), 0o600);
     });
     after(() => discard(top));
 
@@ -53,13 +57,18 @@ for (const version of readdirSync(ABI).filter((name) => /^\d/.test(name))) {
       assert.equal((await desk.json(['status'])).result?.['clean'], true);
     });
 
-    it('yields the same files in a new copy, and the same jobs', async () => {
+    it('yields the same files, jobs, tags and members in a new copy', async () => {
       const copy = desk.in(join(top, 'copy'));
       await desk.json(['clone', '.', copy.root]);
       assert.deepEqual(filesIn(copy.root), filesIn(join(ABI, version, 'workspace')));
       const jobs = (await copy.json(['job', 'list'])).result?.['items'] as Record<string, string>[];
       const states = Object.fromEntries(jobs.map(({ job, state }) => [job, state]));
       assert.deepEqual(states, expected.jobs ?? {});
+      for (const [file, text] of Object.entries(expected.tagged ?? {}))
+        assert.equal((await copy.run(['show', file, '--raw'])).stdout, text);
+      for (const path of process.platform === 'win32' ? [] : (expected.private ?? []))
+        assert.equal(statSync(join(copy.root, path)).mode & 0o077, 0);
+      if (expected.members) assert.deepEqual(await membersOf(copy), expected.members);
     });
 
     it('takes new commits', async () => {

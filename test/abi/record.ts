@@ -1,18 +1,33 @@
 /**
- * Writes the data for `abi.test.ts` with the program of an earlier commit, and records what that
- * program shows: `npx tsx test/abi/record.ts COMMIT`. Never record a folder again to make a test pass.
+ * Writes a folder for `abi.test.ts`, with each feature that the program has, and records what that
+ * program shows. Never record a folder again to make a test pass.
+ *
+ *   npx tsx test/abi/record.ts FOLDER          with the built program of this checkout
+ *   npx tsx test/abi/record.ts FOLDER COMMIT   with that of an earlier commit
  */
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { Device, discard, scratch } from '../support/device.js';
 import { buildRelease } from '../support/release.js';
+import { membersOf, type Expected } from './expected.js';
 
-const [commit = ''] = process.argv.slice(2);
-const out = join(import.meta.dirname, commit);
+const [out = '', commit] = process.argv.slice(2);
+assert.ok(out !== '' && !existsSync(out), 'name a new folder, such as test/abi/VERSION');
 const top = scratch();
-const launcher = buildRelease(commit, join(top, 'program'));
-const desk = new Device(join(top, 'desk'), 'desk').startedBy(launcher);
+const ofCheckout = new Device(join(top, 'desk'), 'desk');
+const desk =
+  commit === undefined
+    ? ofCheckout
+    : ofCheckout.startedBy(buildRelease(commit, join(process.env['RELEASES'] ?? top, commit)));
 const laptop = desk.in(join(top, 'laptop'));
 const storage = join(top, 'storage');
 
@@ -80,6 +95,56 @@ async function runJobs(): Promise<void> {
   await work();
 }
 
+async function hasCommand(name: string): Promise<boolean> {
+  return (await desk.run(['help', name])).stdout.startsWith(`wn ${name} - `);
+}
+
+/** Format 3. */
+async function purge(): Promise<void> {
+  if (!(await hasCommand('purge'))) return;
+  desk.write('leak.md', '---\npin: 1234\n---\nA secret.\n');
+  await desk.json(['commit', '-m', 'a mistake']);
+  await desk.json(['purge', 'leak.md', '--yes']);
+}
+
+/** Format 4. */
+async function addMembers(): Promise<string[] | undefined> {
+  if (!(await hasCommand('member init'))) return undefined;
+  await laptop.json(['sync']);
+  await desk.json(['member', 'init', '--yes', '--name', 'ann']);
+  await desk.json([
+    'member',
+    'add',
+    'ben',
+    '--role',
+    'reader',
+    '--via',
+    desk.root,
+    '--out',
+    join(top, 'for-ben'),
+  ]);
+  return membersOf(desk);
+}
+
+/** Private files came with the same release as tags. */
+async function tag(): Promise<Pick<Expected, 'tagged' | 'private'>> {
+  if (!(await hasCommand('tag'))) return {};
+  desk.write('own.conf', 'Only its owner may read this.\n');
+  chmodSync(join(desk.root, 'own.conf'), 0o600);
+  desk.write('site.conf', 'port 80\n');
+  await desk.json(['commit', '-m', 'the site']);
+  await desk.json(['tag', 'live', '@']);
+  desk.write('site.conf', 'port 443\n');
+  await desk.json(['commit', '-m', 'with TLS']);
+  await desk.json(['tag', '--force', '--strong', 'live', '@']);
+  desk.write('site.conf', 'port 8443\n');
+  await desk.json(['commit', '-m', 'not released']);
+  const tagged = { 'live:site.conf': 'port 443\n', 'live@{1}:site.conf': 'port 80\n' };
+  for (const [file, text] of Object.entries(tagged))
+    assert.equal((await desk.run(['show', file, '--raw'])).stdout, text);
+  return { tagged, private: ['own.conf'] };
+}
+
 /** Leaves a commit in a storage that the desk hasn't fetched. False if the program has no storages. */
 async function fillStorage(): Promise<boolean> {
   await laptop.json(['sync']);
@@ -94,7 +159,7 @@ async function fillStorage(): Promise<boolean> {
   return true;
 }
 
-async function save(hasStorage: boolean): Promise<void> {
+async function save(hasStorage: boolean, more: Partial<Expected>): Promise<void> {
   const { result } = await desk.json(['fsck', '--full']);
   const jobs = (await desk.json(['job', 'list'])).result?.['items'] as Record<string, unknown>[];
   const expected = {
@@ -103,8 +168,9 @@ async function save(hasStorage: boolean): Promise<void> {
     task: readFileSync(join(desk.root, 'tasks/1.md'), 'utf8'),
     conflicts: (await desk.json(['conflicts'])).result?.['total'],
     jobs: Object.fromEntries(jobs.map(({ job, state }) => [job, state])),
+    ...more,
   };
-  mkdirSync(out);
+  mkdirSync(out, { recursive: true });
   writeFileSync(join(out, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`);
   cpSync(join(desk.root, '.wn'), join(out, 'repository'), { recursive: true });
   cpSync(desk.root, join(out, 'workspace'), { recursive: true });
@@ -113,7 +179,12 @@ async function save(hasStorage: boolean): Promise<void> {
   }
   if (hasStorage) cpSync(storage, join(out, 'storage'), { recursive: true });
   // Those belong to the machine that ran the program.
-  for (const name of ['workspace/.wn', 'repository/index', 'repository/home', 'repository/.gitignore']) {
+  for (const name of [
+    'workspace/.wn',
+    'repository/index',
+    'repository/home',
+    'repository/.gitignore',
+  ]) {
     rmSync(join(out, name), { recursive: true, force: true });
   }
 }
@@ -123,7 +194,10 @@ try {
   await merge();
   await decide();
   await runJobs();
-  await save(await fillStorage());
+  await purge();
+  const members = await addMembers();
+  const more = { ...(await tag()), ...(members && { members }) };
+  await save(await fillStorage(), more);
 } finally {
   discard(top);
 }

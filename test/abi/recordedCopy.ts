@@ -1,7 +1,6 @@
 /** A copy and the world's bucket as text, for the data that later programs must open. */
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
-import { filesBelow, type NamedBytes } from '../support/findSecrets.js';
 import { BUCKET } from '../world/purge/secrets.js';
 import type { SimMachine } from '../world/world.js';
 
@@ -11,22 +10,6 @@ export interface RecordedCopy {
   readonly viewHash: string;
   readonly bucket: FilesInBase64;
   readonly repository: FilesInBase64;
-}
-
-const inBase64 = (files: readonly NamedBytes[]): FilesInBase64 =>
-  files.map(([name, bytes]) => [name, Buffer.from(bytes).toString('base64')]);
-
-export async function recordedCopy(machine: SimMachine): Promise<RecordedCopy> {
-  const { files } = machine.world.network.buckets[0]!;
-  return {
-    viewHash: (await machine.ok('fsck', '--full')).viewHash,
-    bucket: inBase64([...files].map(([name, { bytes }]) => [name, bytes])),
-    repository: inBase64(
-      filesBelow(join(machine.folder, '.wn')).filter(([name]) =>
-        /^(format|config|logs\/|purges\/|strong\/(log|erased)$)/.test(name),
-      ),
-    ),
-  };
 }
 
 /** Gives the machine the repository, and fills the bucket. */

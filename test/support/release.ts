@@ -8,6 +8,8 @@ import { ROOT } from './program.js';
 export const FIRST_RELEASE = '8c4cb6b';
 /** It knows neither purges nor late work. Its program must sync with today's. */
 export const RELEASE_BEFORE_PURGE = '5343d63f';
+/** All releases, the newest first. `test/abi` has a repository of each. */
+export const RELEASES = ['bd48f2e7', 'e164762a', 'd830cb9f', RELEASE_BEFORE_PURGE, FIRST_RELEASE];
 /** Programs that were written for these releases must work with today's. The newest is first. */
 export const PROMISED_RELEASES = ['e164762a', 'd830cb9f'] as const;
 
