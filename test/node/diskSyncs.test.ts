@@ -122,11 +122,18 @@ describe('a power cut', () => {
     await losesNothing(() => link.makeRoom());
     const cut = new PowerCut(root);
     const draft = link.draft('0123456789');
-    draft.addFolder('docs', '1', 0o755);
-    draft.addFile('docs/index.html', '1', 0o644, [NEW]);
+    draft.addFolder('docs', 'folder 777 ');
+    draft.addFile('docs/index.html', 'file 666 1', [NEW]);
     assert.deepEqual(await cut.lossesAfter(() => draft.seal()), []);
     await losesNothing(() => link.switchTo(draft.name));
     await losesNothing(() => copyFileDurably(at('a/old'), at('b/c/edited')));
+  });
+
+  it('leaves no unfinished published folder without its marker', async () => {
+    const link = new PublishedLink(at('current'));
+    await link.makeRoom();
+    const losses = await lossesAfter(() => link.draft('0123456789'));
+    assert.ok(!losses.includes('name current.states/000001-0123456789.new'), losses.join());
   });
 
   it('loses nothing in a folder that serves as a storage', async () => {

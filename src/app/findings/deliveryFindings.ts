@@ -4,11 +4,16 @@ import { join } from 'node:path';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { ASIDE_FOLDER } from '../../tree/write/editsInTheWay.js';
-import { countWithNoun } from '../results/counted.js';
+import { countWithNoun, firstFew } from '../results/counted.js';
+import type { Publisher } from '../workspace/arrivals.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, repairOf, type CopyFinding } from './finding.js';
 
-export function deliveryFindings({ location, work, arrivals }: Repository): CopyFinding[] {
+/** `scans` allows a look at each published file. */
+export function deliveryFindings(
+  { location, work, arrivals }: Repository,
+  scans: boolean,
+): CopyFinding[] {
   const { publisher } = arrivals;
   const found: CopyFinding[] = [];
   const tagProblem = work.followed.problem;
@@ -22,6 +27,7 @@ export function deliveryFindings({ location, work, arrivals }: Repository): Copy
     const subject = publisher?.folder() ?? '';
     found.push(finding('unpublished', { subject, message: problem.message, repair }));
   }
+  if (scans && publisher?.isOn() === true) found.push(...findingsBehindLink(publisher));
   const folder = join(location.data, ASIDE_FOLDER);
   const times = ignoringSystemErrors(() => readdirSync(folder).length) ?? 0;
   if (times > 0) {
@@ -29,6 +35,22 @@ export function deliveryFindings({ location, work, arrivals }: Repository): Copy
     const message = `local edits were put aside${when}, in ${folder}`;
     const repair = `take what you need, then delete that folder: rm -r ${pathAsShellArgument(folder)}`;
     found.push(finding('edits_aside', { message, repair }));
+  }
+  return found;
+}
+
+function findingsBehindLink(publisher: Publisher): CopyFinding[] {
+  const subject = publisher.folder();
+  const { damaged, added } = publisher.inspect();
+  const found: CopyFinding[] = [];
+  if (damaged.length > 0) {
+    const message = `somebody has changed or removed ${firstFew(damaged, 3)} in ${subject}`;
+    found.push(finding('published_damaged', { subject, message, repair: 'to repair it: wn sync' }));
+  }
+  if (added.length > 0) {
+    const message = `somebody has added ${firstFew(added, 3)} to ${subject}`;
+    const repair = 'move such files elsewhere, or the next switch puts them aside';
+    found.push(finding('published_added', { subject, message, repair }));
   }
   return found;
 }

@@ -34,6 +34,8 @@ const KINDS = {
   hook_off: { check: 'files', level: 'problem', holdsWork: false },
   tag_missing: { check: 'files', level: 'problem', holdsWork: true },
   unpublished: { check: 'files', level: 'problem', holdsWork: true },
+  published_damaged: { check: 'files', level: 'problem', holdsWork: true },
+  published_added: { check: 'files', level: 'warning', holdsWork: false },
   edits_aside: { check: 'files', level: 'warning', holdsWork: false },
   kept_back: { check: 'files', level: 'warning', holdsWork: false },
   privacy_change: { check: 'files', level: 'warning', holdsWork: false },

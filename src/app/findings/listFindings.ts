@@ -87,7 +87,7 @@ export function findingsIn(
     ...ofFiles.filter(({ kind }) => !(isRecorded && kind === 'commit_failed')),
     ...hookFindings(repository, isRefusing),
     ...elsewhereFindings(stored.elsewhere ?? []),
-    ...deliveryFindings(repository),
+    ...deliveryFindings(repository, files !== null),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...staleSaveFindings(replica),
     ...privacyChanges(replica).map(privacyChangeFinding),

@@ -13,6 +13,8 @@ import type { Repository } from '../workspace/repository.js';
 
 /** Commits that follow each other this closely share one run of the hook. */
 const GATHER_MS = 100;
+/** Without arrivals, damage behind a published link is repaired this often, and old folders go. */
+const INSPECT_MS = 60_000;
 const RETRY_MS = { first: 5_000, longest: 300_000 };
 
 interface LiveParts {
@@ -79,7 +81,7 @@ export class LiveArrivals {
       await printFailure(context, failure);
     if (failure === null && !arrivals.isDue) {
       [this.pauseMs, this.retryAtMs, this.lastFailure] = [RETRY_MS.first, -Infinity, undefined];
-      return undefined;
+      return arrivals.isPublishing ? INSPECT_MS : undefined;
     }
     this.lastFailure = failure?.message ?? this.lastFailure;
     if (retries) {

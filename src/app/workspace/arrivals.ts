@@ -17,7 +17,7 @@ import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Context } from './context.js';
-import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js';
+import { hasHook, hookLogPath, runHook, type CopyWithHooks, type HookFailure } from './runHook.js';
 
 const NOTED = 'hooks/noted';
 const DUE = 'hooks/due';
@@ -33,10 +33,14 @@ export type Exclusive = <T>(work: () => Promise<T>) => Promise<T>;
 export interface Publisher {
   isOn(): boolean;
   folder(): string;
-  /** Calls `Arrivals.note` before it shows a new state. Returns why it couldn't. */
+  /** Also repairs damage. Calls `Arrivals.note` before each switch. Returns why it couldn't. */
   publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null>;
   /** Why the newest state isn't shown. Null if it is. `wasTried` is false before any attempt. */
   readonly problem: (Pick<WnError, 'message' | 'hint'> & { readonly wasTried: boolean }) | null;
+  /** Runs `hooks.arrived`, and records what it builds in the published folder. */
+  aroundHook<T>(run: () => Promise<T>): Promise<T>;
+  /** Compares the published folder with its state, at the cost of a scan. Changes nothing. */
+  inspect(): { readonly damaged: readonly string[]; readonly added: readonly string[] };
 }
 
 export interface SettleOptions {
@@ -136,19 +140,24 @@ export class Arrivals {
     if (failure !== null) await printFailure(this.context, failure);
   }
 
+  /** Keeps the hook from starting during `work`, for a publisher. Null while the hook runs. */
+  async unlessHookRuns<T>(work: () => Promise<T>): Promise<T | null> {
+    if (!this.isDue) return work();
+    const unlock = await this.storage.lock(LOCK);
+    return unlock === null ? null : work().finally(unlock);
+  }
+
   /** Drops what is due, so that a hook that is set later doesn't get old paths. */
   async forget(): Promise<void> {
     for (const file of [NOTED, DUE, FAILED]) await this.storage.remove(file);
   }
 
   private async runOnce(exclusive: Exclusive): Promise<WnError | null> {
-    const { context, copy, storage, work } = this;
+    const { copy, storage, work } = this;
     const take = () => work.replica.transact(() => this.takePaths(), work.lockTimeoutMs);
     const paths = await exclusive(take);
     if (paths === null) return null;
-    const folder = this.isPublishing ? this.publisher!.folder() : copy.location.root;
-    const failure =
-      paths.length === 0 ? null : await runHook(context, copy, 'arrived', { folder, paths });
+    const failure = paths.length === 0 ? null : await this.run(paths);
     if (failure === null) {
       for (const file of [DUE, FAILED]) await storage.remove(file);
       return null;
@@ -160,6 +169,13 @@ export class Arrivals {
     return new WnError('failed', message, {
       hint: failure.output === '' ? hint : `${hint}; its output is in ${log}`,
     });
+  }
+
+  private run(paths: readonly string[]): Promise<HookFailure | null> {
+    const { context, copy, isPublishing, publisher } = this;
+    const folder = isPublishing ? publisher!.folder() : copy.location.root;
+    const run = () => runHook(context, copy, 'arrived', { folder, paths, isPublishing });
+    return isPublishing ? publisher!.aroundHook(run) : run();
   }
 
   /** Makes the noted paths due. Null while some file isn't written, which the hook must not see. */

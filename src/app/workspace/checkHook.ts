@@ -25,8 +25,9 @@ export async function runCheck(
   { purpose, folder, paths }: CheckRequest,
 ): Promise<WnError | null> {
   if (!hasHook(copy, 'check')) return null;
+  const call = { folder, paths, isPublishing: purpose === 'publish' };
   const variables = { WN_CHECK: purpose };
-  const failure = await runHook(context, copy, 'check', { folder, paths, variables });
+  const failure = await runHook(context, copy, 'check', { ...call, variables });
   if (failure === null) return null;
   const log = pathAsShellArgument(join(copy.location.data, hookLogPath('check')));
   const [what, hint] =

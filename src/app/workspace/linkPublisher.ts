@@ -1,60 +1,75 @@
 /**
  * `publish.link`: writes each state into a folder of its own, has the check judge that folder, and
  * then switches a symlink to it. The files come from the history, so no local edit is published.
+ * Damage behind the link is repaired in the same way, so that the hooks build and reload again.
  *
  * The link is the truth. The record in `.wn/published.json` only saves work, and keeps the reason
  * for the list of findings.
  */
-import type { Stats } from 'node:fs';
-import { join } from 'node:path';
+import { dirname } from 'node:path';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { showId } from '../../core/model/ids.js';
+import { showId, type LogId } from '../../core/model/ids.js';
 import { toFileError } from '../../node/disk/faults.js';
-import { copyFileDurably, PublishedLink, type DraftFolder } from '../../node/disk/publishedLink.js';
+import { PublishedLink, type DraftFolder } from '../../node/disk/publishedLink.js';
 import { settingOf } from '../../repo/config/api.js';
 import { waitForLock } from '../../repo/lock.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { tryCatchUp } from '../../repo/openIndex.js';
-import type { FoldedState } from '../../repo/past/api.js';
+import { currentStateOf, stateAtFrontier, type StateAtMoment } from '../../repo/past/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { newAsideFolder } from '../../tree/write/editsInTheWay.js';
+import { firstFew } from '../results/counted.js';
 import type { Context } from './context.js';
 import type { Arrivals, Exclusive, Publisher } from './arrivals.js';
 import { runCheck } from './checkHook.js';
+import { OldFolders, type OldFoldersRecord } from './oldFolders.js';
 import { hasHook, type CopyWithHooks } from './runHook.js';
 import {
-  changedPaths,
   checkChangesAreWhole,
   fillDraft,
   hashOfFiles,
   listStateFiles,
+  pathsForHooks,
+  type StateFile,
 } from './publishedFiles.js';
 
 const RECORD = 'published.json';
 const LOCK = 'published.lock';
-/** A reader may have resolved the link just before a switch, and goes on opening files there. */
-const KEEP_OLD_FOLDER_MS = 600_000;
 
 type PublishProblem = Pick<WnError, 'message' | 'hint'>;
 
-interface PublishRecord {
+/** Enough to build a state again while the check refuses the newer ones. */
+interface ShownState {
+  readonly link: string;
+  /** Of its files. */
+  readonly hash: string;
+  readonly frontier: readonly (readonly [LogId, number])[];
+  readonly strongIndex: number;
+}
+
+interface PublishRecord extends OldFoldersRecord {
   /** The state that was last published or tried; see `stateKey`. */
   readonly key: string;
   /** The folder that the link led to afterwards. */
   readonly folder: string | null;
   readonly problem: PublishProblem | null;
-  /** The other folders, each with the time at which wn first saw the link lead elsewhere. */
-  readonly retired: Readonly<Record<string, number>>;
-  readonly purges: number;
+  /** The state that was last published. */
+  readonly shown?: ShownState | undefined;
+}
+
+interface ChosenState {
+  readonly state: StateAtMoment;
+  readonly files: readonly StateFile[];
+  /** The hash of a tag, which then is in the folder's name. */
+  readonly id?: string | undefined;
 }
 
 interface Prepared {
-  readonly draft: DraftFolder;
-  /** The folder that was published last. */
-  readonly before: string | undefined;
-  /** The changed files. If only folders have changed, those, so that the hook runs after each switch. */
+  readonly shown: ShownState;
+  /** Null if the link leads to these files already. */
+  readonly draft: DraftFolder | null;
+  /** For the hooks. */
   readonly paths: readonly string[];
 }
 
@@ -88,169 +103,217 @@ export class LinkPublisher implements Publisher {
     const { context, link } = this;
     const record = this.readRecord();
     const key = await exclusive(() => Promise.resolve(this.stateKey()));
+    const current = link.current();
+    const isWhole = current !== null && link.folder(current).isUntouched(this.lastWorkMs);
     // The update of the files reports a tag that isn't set, and files that it waits for.
-    if (key === null || this.work.awaitedKeptFiles !== null) return null;
-    const isKnown = record?.key === key && record.folder === link.current();
+    const waits = key === null || this.work.awaitedKeptFiles !== null;
+    if (waits && (isWhole || record?.shown === undefined)) return null;
+    const isKnown =
+      record?.key === key && record.folder === current && (isWhole || current === null);
     if (isKnown && record.problem !== null && !retries)
       return new WnError('failed', record.problem.message, { hint: record.problem.hint });
-    if (isKnown && record.problem === null && this.expired(record).length === 0) return null;
+    if (isKnown && record.problem === null && this.oldFolders(link).expired(record).length === 0)
+      return null;
     const checkMs = 1_000 * settingOf(this.work.replica.config, 'hooks.timeout');
     const timeoutMs = context.lockTimeoutMs === 0 ? 0 : context.lockTimeoutMs + checkMs;
     const unlock = await waitForLock(this.work.replica.ports, timeoutMs, LOCK);
-    return this.publishLocked(link, key, exclusive).finally(unlock);
+    return this.publishLocked(link, waits ? null : key, exclusive).finally(unlock);
   }
 
+  async aroundHook<T>(run: () => Promise<T>): Promise<T> {
+    const { link } = this;
+    const current = link.current();
+    if (current === null) return run();
+    const folder = link.folder(current);
+    const before = folder.stamps();
+    // Without the record, the hook's files go aside like edits, so nothing is lost.
+    return run().finally(() => folder.noteBuilt(before).catch(asErrorAt(link)));
+  }
+
+  inspect(): ReturnType<Publisher['inspect']> {
+    const { link, arrivals } = this;
+    const current = link.current();
+    const mayBeBuilding = arrivals.isDue && arrivals.failure === null;
+    if (current === null || mayBeBuilding) return { damaged: [], added: [] };
+    const folder = link.folder(current);
+    return { damaged: folder.findDamage(this.lastWorkMs), added: folder.addedFiles() };
+  }
+
+  /** Without `seenKey`, there is no new state to publish, and this only repairs. */
   private async publishLocked(
     link: PublishedLink,
-    seenKey: string,
+    seenKey: string | null,
     exclusive: Exclusive,
   ): Promise<WnError | null> {
-    const { replica } = this.work;
-    let key = seenKey;
+    const { arrivals, context, work } = this;
+    const last = this.readRecord();
+    const served = arrivals.isDue && link.names().length > 0 ? last?.served : link.current();
+    let key = seenKey ?? '';
+    let shown = last?.shown?.link === link.path ? last.shown : undefined;
     const attempt = async (): Promise<void> => {
       await link.makeRoom();
-      const prepared = await exclusive(async () => {
-        // With an older view than the last holder of the lock, this process would switch back.
-        if (!tryCatchUp(replica)) await replica.repairIndex(this.context.lockTimeoutMs);
+      const damaged = await this.noteDamage(link);
+      const repairFormer = async (former = shown): Promise<void> => {
+        if (former === undefined || (damaged.length === 0 && link.current() !== null)) return;
+        await this.show(link, damaged, exclusive, () => this.formerState(former));
+      };
+      if (seenKey === null) return repairFormer();
+      const chooseNewest = (): ChosenState => {
         key = this.stateKey() ?? '';
-        return this.prepare(link);
-      });
-      if (prepared === null) return;
-      await this.checkAndSwitch(link, prepared, exclusive).finally(() => prepared.draft.discard());
+        return this.newestState();
+      };
+      shown = await this.show(link, damaged, exclusive, chooseNewest).catch(
+        async (refusal: unknown) => {
+          // If this fails as well, the findings name the damage.
+          await repairFormer().catch(asErrorAt(link));
+          throw refusal;
+        },
+      );
     };
-    const error = await attempt().catch((error: unknown) =>
-      rethrowIfBug(toFileError(error, link.folders)),
-    );
+    const error = await attempt().catch(asErrorAt(link));
     if (error?.code === 'interrupted') throw error;
-    const failure =
-      error === undefined ? null : notPublishedError(link, this.work.followed.name, error);
-    const problem = failure && { message: failure.message, hint: failure.hint };
-    const record = {
+    const failure = error ? notPublishedError(context, link, work.followed.name, error) : null;
+    const old = { retired: last?.retired ?? {}, purges: last?.purges ?? 0, served };
+    const record: PublishRecord = {
       key,
       folder: link.current(),
-      problem,
-      ...(await this.cleanUp(link, failure === null)),
+      problem: failure && { message: failure.message, hint: failure.hint },
+      shown,
+      ...(await this.oldFolders(link).cleanUp(old, failure === null && seenKey !== null)),
     };
-    await replica.ports.storage
+    await work.replica.ports.storage
       .replace(RECORD, encodeCheckedJson(record), false)
       .catch(rethrowIfBug);
     return failure;
   }
 
-  /** Null if the link leads to these files already. */
-  private prepare(link: PublishedLink): Prepared | null {
-    const { replica, followed } = this.work;
-    if (isDistrusted(replica.config, 'hooks.check')) {
-      const { message, repair } = distrustText('hooks.check');
-      throw new WnError('failed', message, { hint: repair });
+  /** A hook that is running may change files, which is no damage. */
+  private async noteDamage(link: PublishedLink): Promise<readonly string[]> {
+    const current = link.current();
+    if (current === null) return [];
+    const note = () => link.folder(current).noteDamage(this.lastWorkMs);
+    return (await this.arrivals.unlessHookRuns(note)) ?? [];
+  }
+
+  /** Makes the link lead to an undamaged folder with the chosen state. */
+  private async show(
+    link: PublishedLink,
+    damaged: readonly string[],
+    exclusive: Exclusive,
+    choose: () => ChosenState,
+  ): Promise<ShownState> {
+    const { replica } = this.work;
+    const { shown, draft, paths } = await exclusive(async () => {
+      // With an older view than the last holder of the lock, this process would switch back.
+      if (!tryCatchUp(replica)) await replica.repairIndex(this.context.lockTimeoutMs);
+      return this.prepare(link, choose(), damaged);
+    });
+    if (draft === null) return shown;
+    try {
+      await this.check(draft, paths);
+      await draft.seal();
+      await this.switchTo(link, draft.name, paths, exclusive);
+    } finally {
+      if (link.current() !== draft.name) link.remove(draft.name);
     }
+    if (damaged.length > 0)
+      replica.ports.onRepair?.(
+        `repaired ${link.path}, where somebody had changed or removed ${firstFew(damaged, 3)}`,
+      );
+    return shown;
+  }
+
+  private newestState(): ChosenState {
+    const { replica, followed } = this.work;
     const tagged = followed.name === null ? null : followed.open();
     if (tagged instanceof WnError) throw tagged;
     if (tagged === null) checkChangesAreWhole(replica);
-    const state: FoldedState = tagged?.state ?? replica;
-    const files = listStateFiles(state, new OmittedFolders(replica));
-    const before = link.current();
-    const list = before === null ? null : link.listOf(before);
-    const changed = changedPaths(files, list ?? new Map());
-    if (list !== null && changed.length === 0) return null;
-    const draft = link.draft(showId(tagged?.id ?? hashOfFiles(files)));
-    const old = { folder: link.pathOf(before ?? ''), list: list ?? new Map() };
-    try {
-      fillDraft(draft, state, files, old);
-    } catch (error) {
-      draft.discard();
-      throw error;
-    }
-    const changedFiles = changed.filter(({ path, version }) =>
-      [version, list?.get(path)?.version].some((each) => each?.startsWith('folder') === false),
-    );
-    const paths = (changedFiles.length > 0 ? changedFiles : changed).map(({ path }) => path);
-    return { draft, before: before ?? link.names().at(-1), paths };
+    const state = tagged?.state ?? currentStateOf(replica);
+    return { state, files: listStateFiles(state, new OmittedFolders(replica)), id: tagged?.id };
   }
 
-  private async checkAndSwitch(
+  /** Throws if a purge, a revocation or a restore has changed that part of the history. */
+  private formerState({ frontier, strongIndex, hash }: ShownState): ChosenState {
+    const { replica } = this.work;
+    const isHere = frontier.every(([log, seq]) => seq <= (replica.history.log(log)?.folded ?? -1));
+    if (isHere && strongIndex <= replica.strong.index) {
+      const state = stateAtFrontier(replica, new Map(frontier), strongIndex);
+      const files = listStateFiles(state, new OmittedFolders(replica));
+      if (hashOfFiles(files) === hash) return { state, files };
+    }
+    throw new WnError('not_found', 'the published state isn’t in the history any more');
+  }
+
+  private prepare(
     link: PublishedLink,
-    { draft, before, paths }: Prepared,
-    exclusive: Exclusive,
-  ): Promise<void> {
-    const { context, copy, work } = this;
-    const refusal = await runCheck(context, copy, {
-      purpose: 'publish',
-      folder: draft.path,
-      paths,
-    });
+    { state, files, id }: ChosenState,
+    damaged: readonly string[],
+  ): Prepared {
+    if (isDistrusted(this.work.replica.config, 'hooks.check')) {
+      const { message, repair } = distrustText('hooks.check');
+      throw new WnError('failed', message, { hint: repair });
+    }
+    const { frontier, strongIndex } = state;
+    const hash = hashOfFiles(files);
+    const shown = { link: link.path, hash, frontier: [...frontier], strongIndex };
+    const before = link.current();
+    const list = before === null ? null : link.folder(before).readList();
+    const paths = pathsForHooks(files, list ?? new Map(), damaged);
+    if (list !== null && paths.length === 0) return { shown, draft: null, paths };
+    const draft = link.draft(showId(id ?? hash));
+    try {
+      fillDraft(draft, state, files, {
+        folder: link.pathOf(before ?? ''),
+        list: list ?? new Map(),
+      });
+    } catch (error) {
+      link.remove(draft.name);
+      throw error;
+    }
+    return { shown, draft, paths };
+  }
+
+  private async check(draft: DraftFolder, paths: readonly string[]): Promise<void> {
+    const { context, copy } = this;
+    const request = { purpose: 'publish', folder: draft.path, paths } as const;
+    const refusal = await runCheck(context, copy, request);
     if (refusal !== null) throw refusal;
     const changed = hasHook(copy, 'check') ? draft.changedFile() : undefined;
-    if (changed !== undefined) {
-      throw new WnError('failed', `${changed} was changed while hooks.check ran`, {
-        hint: 'the check must not change files while WN_CHECK is publish; correct it, then run: wn sync',
-      });
-    }
-    await draft.seal();
+    if (changed === undefined) return;
+    throw new WnError('failed', `${changed} was changed while hooks.check ran`, {
+      hint: 'the check must not change files while WN_CHECK is publish; correct it, then run: wn sync',
+    });
+  }
+
+  private async switchTo(
+    link: PublishedLink,
+    name: string,
+    paths: readonly string[],
+    exclusive: Exclusive,
+  ): Promise<void> {
+    const { arrivals, work } = this;
+    const before = link.current() ?? link.names().findLast((each) => each !== name);
+    const saveEdits = async (): Promise<void> => {
+      if (before !== undefined)
+        await this.oldFolders(link).putEditsAside(before, { withShared: true });
+    };
     // Under the writer lock, no process can run the hook between the note and the switch.
     const switchLink = async (): Promise<void> => {
-      if (before !== undefined) await this.putEditsAside(link, before, link.editedIn(before));
-      await this.arrivals.note(paths);
-      await link.switchTo(draft.name);
+      // A running hook's files would look like edits. Then the clean-up saves the edits.
+      await arrivals.unlessHookRuns(saveEdits);
+      await arrivals.note(paths);
+      await link.switchTo(name);
     };
     await exclusive(() => work.replica.transact(switchLink, work.lockTimeoutMs));
   }
 
-  /** Somebody may have edited a file through the link. The clean-up would delete that edit. */
-  private async putEditsAside(
-    link: PublishedLink,
-    name: string,
-    edits: ReadonlyMap<string, Stats>,
-  ): Promise<void> {
-    const [folder, paths] = [link.pathOf(name), [...edits.keys()]];
-    if (paths.length === 0) return;
-    const { replica, onAside } = this.work;
-    const aside = await newAsideFolder(replica.ports.storage, this.context.clock.wallMs());
-    for (const path of paths)
-      await copyFileDurably(join(folder, path), join(this.copy.location.data, aside, path));
-    onAside(paths, aside);
-    await link.noteSaved(name, edits);
+  private oldFolders(link: PublishedLink): OldFolders {
+    return new OldFolders(link, this.work, this.copy.location.data, this.arrivals);
   }
 
-  /** A service may have written into the folder after the switch. False if the folder stays. */
-  private async removeFolder(link: PublishedLink, name: string): Promise<boolean> {
-    // A file with another hard link lives on in a newer folder.
-    const edits = new Map([...link.editedIn(name)].filter(([, { nlink }]) => nlink === 1));
-    const error = await this.putEditsAside(link, name, edits).catch((error: unknown) =>
-      rethrowIfBug(toFileError(error, link.folders)),
-    );
-    return error === undefined && link.remove(name);
-  }
-
-  /** Removes the old folders that no reader can need. After a purge, removes all old folders. */
-  private async cleanUp(
-    link: PublishedLink,
-    isPublished: boolean,
-  ): Promise<Pick<PublishRecord, 'retired' | 'purges'>> {
-    const record = this.readRecord();
-    const [nowMs, current] = [this.context.clock.wallMs(), link.current()];
-    const old = link.names().filter((name) => name !== current);
-    const retired = Object.fromEntries(old.map((name) => [name, record?.retired[name] ?? nowMs]));
-    const purges = this.work.replica.purges.all.length;
-    const expired = this.expired({ retired });
-    const inUse = link.inUse(expired);
-    const isPurged = purges > (record?.purges ?? 0);
-    for (const name of isPurged ? old : expired) {
-      if (!isPurged && inUse.includes(name)) retired[name] = nowMs;
-      else if (await this.removeFolder(link, name)) delete retired[name];
-      else retired[name] = nowMs;
-    }
-    // Until a switch succeeds, the current folder still has the purged file.
-    return { retired, purges: isPublished ? purges : (record?.purges ?? 0) };
-  }
-
-  /** The newest of the old folders stays, and all do until the hook has reloaded the service. */
-  private expired({ retired }: Pick<PublishRecord, 'retired'>): readonly string[] {
-    if (this.arrivals.failure !== null) return [];
-    const limitMs = this.context.clock.wallMs() - KEEP_OLD_FOLDER_MS;
-    return Object.entries(retired)
-      .slice(0, -1)
-      .flatMap(([name, sinceMs]) => (sinceMs <= limitMs ? name : []));
+  /** The disk's time at which wn last ended its work on the folders. */
+  private get lastWorkMs(): number {
+    return this.work.replica.ports.storage.modifiedMs?.(RECORD) ?? 0;
   }
 
   /** Changes whenever the files to publish may have. Null while the followed tag isn't set. */
@@ -274,7 +337,12 @@ export class LinkPublisher implements Publisher {
   }
 }
 
+function asErrorAt({ folders }: PublishedLink): (error: unknown) => WnError {
+  return (error) => rethrowIfBug(toFileError(error, folders));
+}
+
 function notPublishedError(
+  { env }: Context,
   link: PublishedLink,
   tag: string | null,
   { code, message, hint, details }: WnError,
@@ -283,8 +351,10 @@ function notPublishedError(
     tag === null
       ? 'correct the files or roll back, then run: wn sync'
       : `move the tag ${tag} to a state that passes, then run: wn sync`;
-  const next = code === 'check_failed' ? remedy : [];
-  const hints = [hint ?? [], next].flat();
+  const isInUnit = code === 'read_only' && env['INVOCATION_ID'] !== undefined;
+  const hints = isInUnit
+    ? [`add ${dirname(link.path)} to ReadWritePaths in this service’s systemd unit`]
+    : [hint ?? [], code === 'check_failed' ? remedy : []].flat();
   return new WnError(code, `${link.path} wasn’t switched: ${message}`, {
     ...(hints.length > 0 && { hint: hints.join('; ') }),
     details,

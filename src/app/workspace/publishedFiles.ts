@@ -2,7 +2,8 @@
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { hasher } from '../../core/model/crypto.js';
-import type { DraftFolder, FolderList } from '../../node/disk/publishedLink.js';
+import { versionOf, type FolderList } from '../../node/disk/publishedFolder.js';
+import type { DraftFolder } from '../../node/disk/publishedLink.js';
 import { frontierNow } from '../../repo/history/api.js';
 import type { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { FoldedState } from '../../repo/past/api.js';
@@ -12,8 +13,6 @@ import { linkStaysInWorkspace, whyBadLinkTarget, whyUnsafePath } from '../../tre
 import { renderNode, type RenderedNode } from '../../tree/text/renderFile.js';
 
 export interface StateFile extends Pick<ViewEntry, 'path' | 'node' | 'type'> {
-  /** Before the umask. */
-  readonly mode: number;
   /** Equal for equal types, modes and contents. */
   readonly version: string;
 }
@@ -27,7 +26,7 @@ export function listStateFiles(state: FoldedState, omitted: OmittedFolders): rea
     const rights = shown.type === 'file' && !shown.executable ? 0o666 : 0o777;
     const mode = shown.type !== 'symlink' && shown.isPrivate ? rights & 0o700 : rights;
     const hash = shown.type === 'folder' ? '' : shown.hash;
-    return { path, node, type, mode, version: `${type} ${mode.toString(8)} ${hash}` };
+    return { path, node, type, version: versionOf(type, mode, hash) };
   });
 }
 
@@ -65,17 +64,31 @@ export function hashOfFiles(files: readonly StateFile[]): string {
   return all.hex();
 }
 
-/** The paths that are new, changed or gone, sorted. */
-export function changedPaths(
-  files: readonly StateFile[],
-  before: FolderList,
-): readonly Pick<StateFile, 'path' | 'version'>[] {
+/** The paths that are new, changed or gone. */
+function changedPaths(files: readonly StateFile[], before: FolderList): readonly string[] {
   const paths = new Set(files.map(({ path }) => path));
   const gone = [...before].flatMap(([path, { version }]) =>
-    version === undefined || paths.has(path) ? [] : { path, version },
+    version === undefined || paths.has(path) ? [] : path,
   );
   const changed = files.filter(({ path, version }) => before.get(path)?.version !== version);
-  return [...changed, ...gone].sort((a, b) => (a.path < b.path ? -1 : 1));
+  return [...changed.map(({ path }) => path), ...gone];
+}
+
+/**
+ * The paths for the hooks: the changed and the damaged files. If only folders differ, those, so that
+ * the hook runs after each switch.
+ */
+export function pathsForHooks(
+  files: readonly StateFile[],
+  before: FolderList,
+  damaged: readonly string[],
+): readonly string[] {
+  const now = new Map(files.map(({ path, version }) => [path, version]));
+  const all = [...new Set([...changedPaths(files, before), ...damaged])].sort();
+  const ofFiles = all.filter((path) =>
+    [now.get(path), before.get(path)?.version].some((each) => each?.startsWith('folder') === false),
+  );
+  return ofFiles.length > 0 ? ofFiles : all;
 }
 
 /** Files that haven't changed become hard links to those in the folder `before`. */
@@ -86,13 +99,13 @@ export function fillDraft(
   before: { readonly folder: string; readonly list: FolderList },
 ): void {
   for (const file of files) {
-    const { path, type, mode, version } = file;
+    const { path, type, version } = file;
     const listed = before.list.get(path);
     const isUnchanged = type === 'file' && listed?.version === version;
     if (isUnchanged && draft.shareFile(path, before.folder, listed)) continue;
     const shown = renderWhole(state, file);
-    if (shown.type === 'folder') draft.addFolder(path, version, mode);
+    if (shown.type === 'folder') draft.addFolder(path, version);
     else if (shown.type === 'symlink') draft.addLink(path, version, shown.target);
-    else draft.addFile(path, version, mode, shown.pieces());
+    else draft.addFile(path, version, shown.pieces());
   }
 }

@@ -20,6 +20,9 @@ const STOP_MS = 1_000;
 /** Otherwise cmd.exe looks for programs in the current folder first, which others can write to. */
 const WITHOUT_SYNCED_PROGRAMS = { NoDefaultCurrentDirectoryInExePath: '1' };
 
+/** A service must be able to read what a hook builds, whoever has run the sync. Windows doesn't publish. */
+const FIXED_UMASK = 'umask 022; ';
+
 /** The copy whose settings name the hooks. */
 export interface CopyWithHooks {
   readonly location: RepositoryLocation;
@@ -29,6 +32,8 @@ export interface CopyWithHooks {
 export interface HookCall {
   readonly folder: string;
   readonly paths: readonly string[];
+  /** True in a published folder. */
+  readonly isPublishing: boolean;
   readonly variables?: Readonly<Record<string, string>>;
 }
 
@@ -53,16 +58,17 @@ export async function runHook(
   context: Context,
   { location, replica }: CopyWithHooks,
   name: HookName,
-  { folder, paths, variables }: HookCall,
+  { folder, paths, isPublishing, variables }: HookCall,
 ): Promise<HookFailure | null> {
   const { signal } = context.interruption;
   if (signal.aborted) throw interruptedError();
   // These belong to the command that happens to run the hook, and would mislead a `wn` in the hook.
   const env = { ...context.env, WN_DIR: undefined, WN_TOKEN: undefined, PWD: folder };
+  const line = settingOf(replica.config, `hooks.${name}`);
   let tail = Buffer.alloc(0);
   const command = new GuardedCommand(
     { ...context, cwd: folder, env },
-    { line: settingOf(replica.config, `hooks.${name}`), input: pathList(paths) },
+    { line: isPublishing ? FIXED_UMASK + line : line, input: pathList(paths) },
     { ...WITHOUT_SYNCED_PROGRAMS, WN_HOOK: name, WN_WORKSPACE: location.root, ...variables },
     (more) => void (tail = Buffer.concat([tail, more]).subarray(-OUTPUT_BYTES_MAX)),
   );
