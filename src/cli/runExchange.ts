@@ -1,6 +1,7 @@
 /** Runs push, pull and sync for the command line, which reports more than the library does. */
 import { namesInProse } from '../app/results/inWords.js';
 import { endedAccessOf, type ExpiredAccess } from '../app/members/endedAccess.js';
+import { warnOfUndelivered } from '../app/remotes/fileTrouble.js';
 import { warnOfNewConflicts } from '../app/sync/newConflicts.js';
 import { synchronise } from '../app/sync/synchronise.js';
 import type { RemoteResult, SynchroniseOptions, SyncResult } from '../app/sync/types.js';
@@ -22,10 +23,22 @@ export async function runExchange(
   // The list of files on the screen marks new conflicts, and each cause should show once.
   const isOnScreen = options.namesFiles === true && style.isPlain && context.stderr.isTty;
   if (!isOnScreen) await warnOfNewConflicts(context, result?.conflicted);
+  const isFailure = options.failOnUndelivered === true && ending.exit === EXIT.conditionNotMet;
+  if (options.mode !== 'pull' && !isFailure)
+    await warnOfUndelivered(context, remotesToWarnOf(context, result?.remotes ?? []));
   if (isOnScreen && ending.failure !== undefined && session instanceof Repository)
     throw await plainFailure(context, session, ending.failure, result, style);
   if (outcome instanceof WnError) throw outcome;
   return outcome;
+}
+
+/** The printed result names all trouble. A script that drops it must still learn of a refused release. */
+function remotesToWarnOf(
+  { quiet, json, stdout }: CommandContext,
+  remotes: readonly RemoteResult[],
+): readonly RemoteResult[] {
+  if (quiet || json) return remotes;
+  return stdout.isTty ? [] : remotes.filter(({ files }) => files?.failure != null);
 }
 
 /** The same failure for a person, without what the result repeats. */

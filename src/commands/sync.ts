@@ -40,7 +40,7 @@ export default class Sync extends ExchangeCommand<FollowReport> {
     ...exchangeFlags,
     follow: Flags.boolean({
       description: 'Stay connected and exchange changes at once.',
-      exclusive: ['dry-run', 'fail-on-conflict', 'lan', 'retry', 'tolerate'],
+      exclusive: ['dry-run', 'fail-on-conflict', 'fail-on-undelivered', 'lan', 'retry', 'tolerate'],
     }),
   };
   static override readonly endless = 'follow';

@@ -11,6 +11,7 @@ import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import { rethrowIfBug } from '../../core/errors.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 
 const FOLDER = 'remotes/trouble';
@@ -18,15 +19,20 @@ const FOLDER = 'remotes/trouble';
 export const FILE_TROUBLE_REPAIR = 'wn status in that copy shows the repair; then sync again';
 
 /** Leaves out the output of a hook, which may have secrets of this machine. */
-export function ownFileTrouble({ replica, arrivals }: Repository): FileTrouble | null {
-  if (!settingOf(replica.config, 'receive.materialise')) return null;
-  const record = readUnwrittenRecord(replica.ports.storage);
-  const hookFailure = arrivals.failure === null ? null : 'hooks.arrived has failed';
-  const isUnpublished = arrivals.publisher?.problem?.wasTried === true;
-  const failure = isUnpublished ? 'the new state wasn’t published' : hookFailure;
+export function ownFileTrouble(repository: Repository): FileTrouble | null {
+  const { config, ports } = repository.replica;
+  const writesFiles = settingOf(config, 'receive.materialise');
+  const record = writesFiles ? readUnwrittenRecord(ports.storage) : null;
+  const failure = deliveryFailure(repository);
   return record === null && failure === null
     ? null
     : { unwritten: [], total: 0, failure, ...record };
+}
+
+function deliveryFailure({ arrivals }: Repository): string | null {
+  if (arrivals.offError !== null) return 'publish.link or hooks.arrived is off';
+  if (arrivals.publisher?.problem?.wasTried === true) return 'the new state wasn’t published';
+  return arrivals.failure === null ? null : 'hooks.arrived has failed';
 }
 
 export interface TroubledPeer {
@@ -97,6 +103,27 @@ export function fileTroubleLines(name: string, trouble: FileTrouble): readonly s
     ...(more > 0 ? [`${name} couldn’t write ${countWithNoun(more, 'other file')}`] : []),
     ...(failure === null ? [] : [`at ${name}, ${failure}`]),
   ];
+}
+
+/** One line for all remotes at which the commits haven't taken effect. Null if there is none. */
+export function undeliveredAtText(
+  remotes: readonly { readonly name: string; readonly files?: FileTrouble | undefined }[],
+): string | null {
+  const lines = remotes.flatMap(({ name, files }) =>
+    files === undefined
+      ? []
+      : fileTroubleLines(name, { ...files, unwritten: files.unwritten.slice(0, 1) }),
+  );
+  return lines.length === 0 ? null : [...lines, FILE_TROUBLE_REPAIR].join('; ');
+}
+
+/** Writes to standard error, even with `--quiet`: a pipeline must not take a refused release for done. */
+export async function warnOfUndelivered(
+  context: Context,
+  remotes: Parameters<typeof undeliveredAtText>[0],
+): Promise<void> {
+  const text = undeliveredAtText(remotes);
+  if (text !== null) await warnEvenIfQuiet(context, context.inBatch ? text : `wn: ${text}`);
 }
 
 function isConfigured({ config }: Replica, remote: string): boolean {

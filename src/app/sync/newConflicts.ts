@@ -7,7 +7,7 @@ import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import type { ConflictResult } from '../results/conflict.js';
 import { firstFew } from '../results/counted.js';
 import { noteOf, type ConflictNote } from '../trouble/conflictNotes.js';
-import { messageLine, type Context } from '../workspace/context.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 
 /** The keys of the reported conflicts. If the file is lost, they are reported a second time. */
 const PATH = 'reported-conflicts';
@@ -59,7 +59,7 @@ export async function warnOfNewConflicts(
   context: Context,
   files: readonly ConflictedFile[] = [],
 ): Promise<void> {
-  const { stderr, shared, inBatch } = context;
+  const { shared, inBatch } = context;
   const [first, second] = files.map(({ path }) => path);
   if (first === undefined) return;
   const names = firstFew(
@@ -71,6 +71,5 @@ export async function warnOfNewConflicts(
     second === undefined
       ? `new conflict in ${first}; no version is lost; to choose: wn conflicts ${argument}`
       : `new conflicts in ${names}; no version is lost; to choose: wn conflicts`;
-  if (inBatch) (shared.notices ??= []).push(text);
-  else await stderr.write(messageLine(stderr, `wn: ${text}`));
+  await warnEvenIfQuiet(context, inBatch ? text : `wn: ${text}`);
 }

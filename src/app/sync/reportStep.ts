@@ -24,6 +24,7 @@ import {
   withoutGapNotes,
   type Gap,
 } from '../remotes/gaps.js';
+import { undeliveredAtText } from '../remotes/fileTrouble.js';
 import { loadRemoteState, noteGapsSince } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
@@ -233,9 +234,12 @@ function isTotalFailure(
 function withExitCode(
   result: SyncResult,
   partly: string | null,
-  { failOnConflict }: SynchroniseOptions,
+  { failOnConflict, failOnUndelivered }: SynchroniseOptions,
 ): Outcome<SyncResult> {
   if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
+  const undelivered = failOnUndelivered === true ? undeliveredAtText(result.remotes) : null;
+  if (undelivered !== null)
+    return new ResultWithExitCode(result, EXIT.conditionNotMet, undelivered);
   if (!failOnConflict || result.conflicts === 0) return result;
   const open = `${countWithNoun(result.conflicts, 'conflict')} open: see wn conflicts`;
   return new ResultWithExitCode(result, EXIT.conditionNotMet, `${open}; the rest is done`);

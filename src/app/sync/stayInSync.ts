@@ -12,6 +12,7 @@ import type { FollowReport } from '../live/follower.js';
 import { openRepositoryToHeal } from '../workspace/repository.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
+import { warnOfUndelivered } from '../remotes/fileTrouble.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import { takeNewConflicts, warnOfNewConflicts } from './newConflicts.js';
@@ -53,6 +54,7 @@ export async function stayInSync(
     const report = async (what: FollowReport): Promise<void> => {
       await told(what);
       if (what.error !== null) return;
+      if (context.quiet) await warnOfUndelivered(context, [{ ...what, name: what.remote }]);
       const files = await live.read(() => takeNewConflicts(repository.replica, what.conflicts));
       await warnOfNewConflicts(context, files);
     };

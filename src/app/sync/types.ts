@@ -33,6 +33,8 @@ export interface SynchroniseOptions extends Pick<
     readonly isScheduled?: boolean;
   } | null;
   readonly failOnConflict: boolean;
+  /** Fail if a remote reports a refused state, a failed hook or an unwritten file. */
+  readonly failOnUndelivered?: boolean;
   /** Set by a caller that updates the file of conflicts itself, to announce the new ones. */
   readonly skipsConflictsFile?: boolean;
   /** Adds `conflicted` to the result. Only a caller that shows it to the user may set this. */

@@ -81,6 +81,11 @@ export interface Context extends World {
   readonly cwd: string;
   readonly env: Environment;
   /**
+   * The variables that the user has given. In `env`, `WN_HOME` may be a home that a repository names,
+   * which can't vouch for that repository's hooks.
+   */
+  readonly userEnv?: Environment;
+  /**
    * True with `--json`. Standard output then holds a single JSON document, so programs started here
    * must write elsewhere.
    */
@@ -118,7 +123,11 @@ export interface Context extends World {
 
 /** Prints a remark on stderr, unless `--quiet`. In a batch, the line's answer has the remark instead. */
 export async function notice(context: Context, text: string): Promise<void> {
-  if (context.quiet) return;
+  if (!context.quiet) await warnEvenIfQuiet(context, text);
+}
+
+/** For what a script must not miss, although the command succeeds. */
+export async function warnEvenIfQuiet(context: Context, text: string): Promise<void> {
   if (context.inBatch) (context.shared.notices ??= []).push(text);
   else await context.stderr.write(messageLine(context.stderr, text));
 }

@@ -58,6 +58,10 @@ export const exchangeFlags = {
   'fail-on-conflict': Flags.boolean({
     description: 'Exit with 4 if there are open conflicts afterwards.',
   }),
+  'fail-on-undelivered': Flags.boolean({
+    description:
+      'Exit with 4 if a remote has refused to publish a release, its hook has failed, or it couldn’t write a file.',
+  }),
   ...gitFlagsOfBoth,
 };
 
@@ -83,6 +87,7 @@ export function syncOptionsFromFlags(
     lan,
     commit: commit || message !== undefined ? { message: message ?? null, token } : null,
     failOnConflict: flags['fail-on-conflict'],
+    failOnUndelivered: flags['fail-on-undelivered'],
     reportsConflicts: true,
     namesFiles: stdout.isTty && !json && !quiet,
     retryMs: retry,
@@ -109,7 +114,7 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
   static override readonly flags = exchangeFlags;
   static override readonly reports = true;
   static override readonly unlocksKeyFirst = true;
-  static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?}], ${EXCHANGE_SHAPE}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
+  static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, files?: {unwritten: [{path, why}], total, failure}}], ${EXCHANGE_SHAPE}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
 
   protected abstract readonly mode: SyncMode;
 
