@@ -10,6 +10,7 @@ import { ensureFolder, replaceFileAtomically } from './disk/durable.js';
 import { toFileError } from './disk/faults.js';
 import { declareOnlyWriter } from './disk/networkDrives.js';
 import { readSettingsFile } from './disk/readFile.js';
+import { checkHomeOwner } from './disk/trustedRoot.js';
 import { deviceHomeFolder } from './home.js';
 
 const SETTINGS_FILE = 'settings.json';
@@ -59,6 +60,7 @@ export async function writeDeviceSetting(
   const home = deviceHomeFolder(env);
   const settings = { ...readStored(env), [storedName(name)]: value ?? undefined };
   try {
+    checkHomeOwner(home);
     ensureFolder(home);
     const text = `${JSON.stringify(settings, null, 2)}\n`;
     await replaceFileAtomically(join(home, SETTINGS_FILE), utf8(text));

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { withHint, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
+import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { SYSTEM } from '../../node/system/current.js';
 import type { Context } from '../workspace/context.js';
 import {
@@ -76,6 +77,7 @@ export async function scheduleSync(
 ): Promise<ScheduleListResult> {
   const { env } = context;
   const location = findScheduledRepository(context);
+  checkOwner(location.data);
   await checkKeyOpensInBackground(context, location);
   const chosen = using ?? schedulerHere(context);
   const plan = buildSchedulePlan(context, location, options);

@@ -4,11 +4,13 @@
  * watches the folder, and needs no other messages.
  */
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '../../core/bytes.js';
 import type { ErrorCode, WnError } from '../../core/errors.js';
 import { retry } from '../../core/retry.js';
 import { ensureFolder } from '../../node/disk/durable.js';
+import { checkHomeOwner } from '../../node/disk/trustedRoot.js';
 import { realPathOrNull } from '../../node/disk/nativePaths.js';
 import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
 import { deviceHomeFolder } from '../../node/home.js';
@@ -54,7 +56,9 @@ export class UpRegistry {
   private readonly storage: NodeStorage;
 
   constructor(private readonly context: Context) {
-    this.folder = join(deviceHomeFolder(context.env), 'up');
+    const home = deviceHomeFolder(context.env);
+    this.folder = join(home, 'up');
+    if (!existsSync(this.folder)) checkHomeOwner(home);
     ensureFolder(join(this.folder, REGISTERED_FOLDER));
     this.storage = openDiskStorage(this.folder);
   }

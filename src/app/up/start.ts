@@ -1,6 +1,7 @@
 /** `wn up` and `wn down`: change the list of workspaces, and wait until the process has followed. */
 import { resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { sleep } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { readConfig } from '../../repo/config/api.js';
@@ -84,6 +85,7 @@ export async function bringUp(
   listen?: string,
 ): Promise<UpResult> {
   if (listen !== undefined) parseListenAddress(listen);
+  checkOwner(location.data);
   const { name } = await readConfig(createDiskPorts(context, location).storage);
   const registry = new UpRegistry(context);
   const isForeground = (await registry.processInfo())?.isService === false;

@@ -25,6 +25,7 @@ import {
   fsyncFolder,
 } from '../../node/disk/durable.js';
 import { readText } from '../../node/disk/readFile.js';
+import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { tryLock } from '../../node/disk/lock.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 
@@ -246,6 +247,7 @@ export async function migrateOutOfWorktree(
   const tree = basename(data) === 'wn' ? linkedWorktree(root) : null;
   if (tree === null || data !== join(tree.git, 'wn')) return location;
   try {
+    checkOwner(data);
     const to = await unlessInUse(data, async () => {
       const kept = await assignWorktreeDataFolder(root);
       if (kept === null) return null;

@@ -16,7 +16,7 @@ import { OpenFileCache, type OpenFile } from './openFiles.js';
 import { parentOf } from './paths.js';
 import { readRange, withOpenFile, type Allocate } from './readFile.js';
 import { FileSpool } from './spool.js';
-import { checkOwner, checkPrivateFolder } from './trustedRoot.js';
+import { checkOwner, checkPrivateFolder, isWritableAsOwner } from './trustedRoot.js';
 import { SYSTEM } from '../system/current.js';
 
 export interface NodeStorage extends Storage {
@@ -51,11 +51,14 @@ class DiskStorage implements NodeStorage {
   readonly #folders: StorageFolders;
   readonly #files = new OpenFileCache();
   readonly #watch: WriteWatcher;
+  /** True for the superuser in another user's folder, whose new files the owner couldn't use. */
+  readonly #isOthers: boolean;
   #poison: WnError | null = null;
 
   constructor(root: string, watch: WriteWatcher) {
     this.#watch = watch;
     this.#root = root;
+    this.#isOthers = !isWritableAsOwner(root);
     this.#folders = new StorageFolders(root);
   }
 
@@ -198,7 +201,7 @@ class DiskStorage implements NodeStorage {
   /** Writes appends to the page cache, in order, and takes them back if one fails. */
   #writeAll(writes: readonly FileAppend[]): readonly Written[] {
     for (const { path } of writes) this.#folders.locate(path);
-    this.#refusePoisoned();
+    this.#checkWritable();
     const written: Written[] = [];
     for (const { path, bytes } of writes) {
       try {
@@ -246,7 +249,7 @@ class DiskStorage implements NodeStorage {
   /** Runs a change that ends with a sync, and turns every failure into an error of ours. */
   async #change<T>(path: Path, run: (file: string) => Promise<T>): Promise<T> {
     const file = this.#folders.locate(path);
-    this.#refusePoisoned();
+    this.#checkWritable();
     try {
       const result = await this.#watch(run(file));
       this.#refusePoisoned();
@@ -255,6 +258,11 @@ class DiskStorage implements NodeStorage {
       if (error instanceof durable.FsyncError) throw this.#poisonedBy(error);
       throw toFileError(error, path);
     }
+  }
+
+  #checkWritable(): void {
+    if (this.#isOthers) checkOwner(this.#root);
+    this.#refusePoisoned();
   }
 
   #refusePoisoned(): void {

@@ -37,12 +37,23 @@ export function checkPrivateFolder(root: string): void {
  * leave files there that the owner can't write.
  */
 export function checkOwner(root: string): void {
+  if (isWritableAsOwner(root)) return;
   const stat = statRoot(root);
-  if (isOwner(stat) || (allowsOthers(stat.mode) && !keepsPermissions(root))) return;
   throw new WnError('unsafe_mode', `'${root}' belongs to another user (${stat.uid}); not written`, {
     hint: `run the command as its owner: sudo -u '#${stat.uid}' …`,
     details: { uid: stat.uid },
   });
+}
+
+/** Stops the superuser in a device's home that `WN_HOME` names and another user owns. */
+export function checkHomeOwner(home: string): void {
+  if (process.geteuid?.() === 0 && fs.existsSync(home)) checkOwner(fs.realpathSync(home));
+}
+
+/** False if `checkOwner` refuses the folder. */
+export function isWritableAsOwner(root: string): boolean {
+  const stat = statRoot(root);
+  return isOwner(stat) || (allowsOthers(stat.mode) && !keepsPermissions(root));
 }
 
 /** Whether the folder belongs to another user, or is on a disk that keeps no owners. */

@@ -38,16 +38,16 @@ type Range = Parameters<KeyValue['range']>[0];
 type Change = readonly [key: Uint8Array, value: Uint8Array | null];
 
 /**
- * Opens the map in folder `dir`, and makes the folder if needed. On a read-only disk, an existing
- * map is opened for reading, and `write` throws `read_only`. Throws `damage` for a file that is
+ * Opens the map in folder `dir`, and makes the folder if needed. On a read-only disk, or without
+ * `mayWrite`, an existing map is opened for reading, and `write` throws `read_only`. Throws `damage` for a file that is
  * damaged, cut, older than its last write or of another format: wipe it and open again.
  */
-export async function openKeyValue(dir: string): Promise<KeyValue> {
+export async function openKeyValue(dir: string, mayWrite = true): Promise<KeyValue> {
   const folder = new IndexFolder(dir);
   try {
     const exists = fs.existsSync(folder.file);
-    const readOnly = exists && isReadOnly(folder.file);
-    if (!exists) withFileErrors('index', () => folder.create());
+    const readOnly = !mayWrite || (exists && isReadOnly(folder.file));
+    if (!exists && mayWrite) withFileErrors('index', () => folder.create());
     // On a network drive, machines would cache different pages, and build on each other's.
     refuseNetworkDrive(dir);
     if (!readOnly) await loadNativeCalls();
