@@ -41,6 +41,7 @@ export async function processContext(
   return {
     cwd: workingFolder(env),
     env,
+    userEnv: env,
     table,
     json,
     quiet: false,

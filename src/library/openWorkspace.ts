@@ -386,6 +386,7 @@ export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal)
   return {
     cwd,
     env,
+    userEnv: env,
     json: true,
     quiet: true,
     inBatch: false,

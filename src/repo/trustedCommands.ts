@@ -3,6 +3,9 @@
  * come from elsewhere, such as an archive or a USB drive, and must not run commands then. So these
  * settings count only in the location where the user made them, and only for the repository's owner
  * (compare Git's CVE-2022-24765).
+ *
+ * Either of two marks shows that location. The place mark has the machine in it, so it changes in each
+ * new container. The device mark has the user's key in it instead.
  */
 import type { Config } from './config/configFiles.js';
 import type { CopyLocation } from './strong/seat.js';
@@ -34,16 +37,27 @@ export function distrustText(setting: string): { message: string; repair: string
  * owns it.
  */
 export function withoutUntrustedCommands(config: Config, place: CopyLocation): Config {
-  // Most repositories have no such command, so the mark is only compared if there is one.
-  const { commandsMark } = config;
-  const isTrusted = commandsMark !== undefined && place.isOthers !== true;
-  if (isTrusted && commandsMark === place.placeMark) return config;
+  if (areCommandsTrusted(config, place)) return config;
   const settings = { ...config.settings };
   for (const name of REPORTED_WHEN_OFF)
     if (settings[name] !== undefined) settings[distrustMarkOf(name)] = true;
   for (const name of COMMANDS) delete settings[name];
   const remotes = config.remotes.map(({ servePath: _program, ...remote }) => remote);
   return { ...config, settings, remotes };
+}
+
+function areCommandsTrusted(config: Config, place: CopyLocation): boolean {
+  const { commandsMark, commandsDeviceMark } = config;
+  // Most repositories have no such command, so the marks are only computed if there is one.
+  if (commandsMark === undefined || place.isOthers === true) return false;
+  if (commandsMark === place.placeMark) return true;
+  return commandsDeviceMark !== undefined && commandsDeviceMark === place.deviceMark?.();
+}
+
+/** True after an update of `wn`, or a new passphrase. Any change of the configuration stores the mark. */
+export function isDeviceMarkOutdated(config: Config, place: CopyLocation): boolean {
+  if (!areCommandsTrusted(config, place)) return false;
+  return (place.deviceMark?.() ?? config.commandsDeviceMark) !== config.commandsDeviceMark;
 }
 
 /** Applies a user's change. Commands in the result count as set in this location. */
@@ -56,6 +70,12 @@ export function applyTrustedConfigChange(
   const names =
     COMMANDS.some((name) => changed.settings[name] !== undefined) ||
     changed.remotes.some((remote) => remote.servePath !== undefined);
-  const { commandsMark: _mark, ...plain } = changed;
-  return names ? { ...plain, commandsMark: place.placeMark } : plain;
+  const { commandsMark: _mark, commandsDeviceMark: former, ...plain } = changed;
+  if (!names) return plain;
+  const commandsDeviceMark = place.deviceMark?.() ?? former;
+  return {
+    ...plain,
+    commandsMark: place.placeMark,
+    ...(commandsDeviceMark && { commandsDeviceMark }),
+  };
 }

@@ -37,6 +37,7 @@ export function memoryContext(overrides: Partial<MemoryContext> = {}): MemoryCon
     notify: () => Promise.resolve(),
     cwd: process.cwd(),
     env: {},
+    userEnv: overrides.env ?? {},
     table: TABLE,
     json: false,
     quiet: false,

@@ -190,6 +190,7 @@ describe('a published folder', function () {
     assert.deepEqual(numbers(), [1, 4, 5]);
     await web.ok('config', 'hooks.arrived', 'true');
     await web.ok('sync');
+    await web.ok('sync');
     assert.deepEqual(numbers(), [4, 5]);
   });
 

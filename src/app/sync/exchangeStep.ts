@@ -1,6 +1,7 @@
 /** The second step of a sync: exchanges with the remotes, twice if the first round made commits here. */
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
+import { isDeviceMarkOutdated } from '../../repo/trustedCommands.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
@@ -70,6 +71,7 @@ export async function exchangeInRounds(
       : await exchangeAgain(context, repository, { ...options, mode: second }, first);
   if (mode !== 'pull' && replica.history.hasRunners)
     await leaveStartingPointsIfDue(context, repository, succeeded(repository, last.ends));
+  await renewDeviceMark(repository);
   const received = await noteLastSync(replica, held);
   return {
     remotes,
@@ -81,6 +83,12 @@ export async function exchangeInRounds(
     arrivalFailure:
       (await repository.arrivals.settle().catch(rethrowIfBug)) ?? repository.arrivals.offError,
   };
+}
+
+/** So that hooks which an earlier version has stored go on running in the next container. */
+async function renewDeviceMark({ replica }: Repository): Promise<void> {
+  if (!isDeviceMarkOutdated(replica.config, replica.ports)) return;
+  await replica.transact(() => replica.configure((config) => config), 0).catch(rethrowIfBug);
 }
 
 /** Call this before the first round. The function returns the second round's mode, or null for none. */

@@ -44,6 +44,8 @@ export interface Config {
    * `core.sshCommand`; see `trustedCommands.ts`.
    */
   readonly commandsMark?: string;
+  /** The device mark of that folder. */
+  readonly commandsDeviceMark?: string;
   /** Old versions of large files that were committed up to this time may be at remotes only. */
   readonly oldVersionsUpToMs?: number;
   /** The paths of `receive.without` when the files were last updated, with the folders then there. */
@@ -173,10 +175,11 @@ export function parseConfig(value: object): Config | null {
   if (whyInvalidConfig(value) !== null) return null;
   const { workspace, name, device, remotes, settings, commandsMark, oldVersionsUpToMs } =
     value as Config;
-  const { knownAnchors, formerAnchors, omittedFolders } = value as Config;
+  const { knownAnchors, formerAnchors, omittedFolders, commandsDeviceMark } = value as Config;
   return {
     ...{ workspace, name, device, remotes: remotes ?? [], settings: settings ?? {} },
     ...(commandsMark !== undefined && { commandsMark }),
+    ...(typeof commandsDeviceMark === 'string' && { commandsDeviceMark }),
     ...(typeof oldVersionsUpToMs === 'number' && { oldVersionsUpToMs }),
     ...(Array.isArray(omittedFolders) && { omittedFolders }),
     ...(Array.isArray(knownAnchors) && { knownAnchors: knownAnchors.map(String) }),

@@ -33,6 +33,8 @@ export interface SeatInodeMarks {
 export interface CopyLocation {
   /** Identifies this copy's location. A copied or restored repository has another mark. */
   readonly placeMark: string;
+  /** Like the place mark, with the user's key in place of the machine. Null without such a key. */
+  readonly deviceMark?: () => string | null;
   /** Marks of the data folder and its ledger, which copies don't share. */
   readonly seatMarks?: () => SeatInodeMarks;
   /**

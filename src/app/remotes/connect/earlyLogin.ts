@@ -64,7 +64,7 @@ function directories(argv: readonly string[]): readonly string[] {
   return argv.filter((_, at) => argv[at - 1] === '-C');
 }
 
-/** Null if the configuration has another format. */
+/** Null if the configuration has another format, or if only the device mark can vouch for its commands. */
 function configOf(data: string): Config | null {
   checkPrivateFolder(data);
   const format = readFileSync(join(data, 'format'), 'utf8');
@@ -79,5 +79,6 @@ function configOf(data: string): Config | null {
     },
     isOthers: mayBelongToOtherUser(data),
   };
-  return config && withoutUntrustedCommands(config, place);
+  const trusted = config && withoutUntrustedCommands(config, place);
+  return trusted !== config && config?.commandsDeviceMark !== undefined ? null : trusted;
 }
