@@ -19,7 +19,6 @@ import { tryCatchUp } from '../../repo/openIndex.js';
 import { currentStateOf, stateAtFrontier, type StateAtMoment } from '../../repo/past/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { firstFew } from '../results/counted.js';
 import type { Context } from './context.js';
 import type { Arrivals, Exclusive, Publisher } from './arrivals.js';
 import { runCheck } from './checkHook.js';
@@ -216,10 +215,10 @@ export class LinkPublisher implements Publisher {
     } finally {
       if (link.current() !== draft.name) link.remove(draft.name);
     }
-    if (damaged.length > 0)
-      replica.ports.onRepair?.(
-        `repaired ${link.path}, where somebody had changed or removed ${firstFew(damaged, 3)}`,
-      );
+    const [first, ...more] = damaged;
+    const which = more.length === 0 ? first : `${first} and ${more.length} more`;
+    const notice = `repaired ${link.path}, where somebody had changed or removed ${which}`;
+    if (first !== undefined) replica.ports.onRepair?.(notice);
     return shown;
   }
 
