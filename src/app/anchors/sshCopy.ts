@@ -52,6 +52,7 @@ export async function letSshCopyDecide(
     await checkNoOtherRepositoryVotes(group);
     throw error;
   });
+  const outdated = await checkAllReadMoves(group, force);
   const isKnown = repository.replica.config.remotes.includes(given);
   const remote = isKnown ? given : await findOrAddRemote(group, given);
   // The copy may not know this device's right yet.
@@ -69,7 +70,6 @@ export async function letSshCopyDecide(
     if (present === undefined) throw lostSeatError(remote);
     await noteDecidingSshRemote(repository, present);
   }
-  const outdated = await checkAllReadMoves(group, force);
   // With this right, anchors accept the copy's calls when they replace it later.
   const right = await rightToVote(repository, device);
   const former = await placesInUse(group);
