@@ -68,6 +68,7 @@ const KINDS = {
   refused_device: { check: 'remotes', level: 'problem', holdsWork: true },
   missing_key: { check: 'remotes', level: 'problem', holdsWork: true },
   sync_failed: { check: 'remotes', level: 'problem', holdsWork: true },
+  incomplete_remote: { check: 'remotes', level: 'warning', holdsWork: false },
   unsynced: { check: 'remotes', level: 'warning', holdsWork: true },
 
   background_failed: { check: 'service', level: 'problem', holdsWork: true },

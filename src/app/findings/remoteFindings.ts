@@ -14,7 +14,7 @@ import {
 } from '../remotes/lag.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { timeAgoText } from '../results/counted.js';
-import { finding, type CopyFinding } from './finding.js';
+import { finding, findingFromText, type CopyFinding } from './finding.js';
 
 /**
  * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
@@ -83,6 +83,8 @@ function findingsOf(
       holdsWork: maxLagMs === undefined,
     });
   }
+  if (remote.lacks !== undefined)
+    found.push(findingFromText('incomplete_remote', remote.lacks, sync, subject));
   const lag = found.some(({ holdsWork }) => holdsWork) ? null : lagText(remote, nowMs, maxLagMs);
   if (lag !== null)
     found.push(finding('unsynced', { subject, message: lag, repair: sync, line: null }));

@@ -31,7 +31,10 @@ async function assertRestores(ann: SimMachine, commit: string): Promise<void> {
 }
 
 async function lacksOf(ann: SimMachine): Promise<string[]> {
-  return [...(await ann.ok('remote', 'list')).items].flatMap(({ lacks }) => lacks ?? []);
+  const { findings } = await ann.ok('status');
+  return [...findings].flatMap(({ kind, message }) =>
+    kind === 'incomplete_remote' ? message : [],
+  );
 }
 
 describe('a remote that was away while wn gc dropped a version', () => {
@@ -81,6 +84,7 @@ describe('a remote that was away while wn gc dropped a version', () => {
       fs.renameSync(nas, `${nas}-away`);
       assert.match((await ann.ok('sync', 'usb')).note, /usb lacks 1 old version/);
       assert.match((await lacksOf(ann)).join(), /^usb lacks 1 old version/);
+      assert.match((await ann.run('doctor')).text, /usb lacks 1 old version/);
       fs.renameSync(`${nas}-away`, nas);
       await ann.ok('sync', 'usb');
       assert.deepEqual(await lacksOf(ann), []);
