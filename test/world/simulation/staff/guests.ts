@@ -7,6 +7,12 @@ import { SERVER_URL, type Office } from './office.js';
 const PARTLY = 3;
 const FOR_EVER = ['--expires', '0'];
 
+/** Only the storage itself has its decisions, so such a copy is whole after its first sync there. */
+async function copyFromDevice(office: Office, guest: SimMachine, ...argv: string[]): Promise<void> {
+  const { exit, failure } = await guest.run(...argv);
+  assert.ok(exit === 0 || (exit === PARTLY && office.shape.decider === 'bucket'), failure?.message);
+}
+
 /** Each returns the files of the secrets that it has made. */
 const WAYS = {
   async ticket(office, by, guest) {
@@ -25,12 +31,7 @@ const WAYS = {
     const words = office.newFile('words');
     const pairing = by.start('pair', '--act', 'write', '--via', office.hub.url, '--out', words);
     await office.world.until(() => pairing.output.includes('wn join') || !pairing.isRunning);
-    const { exit } = await guest.run('join', words, '.');
-    // Only the storage itself has its decisions, so the copy is whole after its first sync there.
-    assert.ok(
-      exit === 0 || (exit === PARTLY && office.shape.decider === 'bucket'),
-      `join: ${exit}`,
-    );
+    await copyFromDevice(office, guest, 'join', words, '.');
     assert.equal((await pairing.wait()).exit, 0, pairing.output);
     return [];
   },
@@ -48,7 +49,7 @@ const WAYS = {
   },
   async login(office, by, guest) {
     await office.insist(by, 'sync', await office.nameOf({ machine: by }, office.remotes.at(-1)!));
-    await guest.ok('clone', SERVER_URL, '.', '--grant');
+    await copyFromDevice(office, guest, 'clone', SERVER_URL, '.', '--grant');
     return [];
   },
 } satisfies Record<
@@ -75,6 +76,6 @@ export async function admitGuest(office: Office, sponsor: Device, way: GuestWay)
   // The others know the right only once its giver has sent it.
   if (way === 'login') await office.sync(sponsor, office.remotes.at(-1)!, { insists: true });
   await office.sync(sponsor, office.hub, { insists: true });
-  if (way === 'pairing') await office.sync(guest, office.hub, { insists: true });
+  if (way === 'pairing' || way === 'login') await office.sync(guest, office.hub, { insists: true });
   return guest;
 }

@@ -125,6 +125,8 @@ export class Office {
     const { result } = await this.insist(by.machine, 'clone', '.', SERVER_URL);
     assert.match(result.note, /is now the member/, 'property 1: the server is no member');
     await this.sync(by, this.hub, { insists: true });
+    // As the command's note says: the server gets a storage's decisions only from there.
+    if (this.shape.decider === 'bucket') await this.insist(this.machine('server'), 'sync');
     this.remotes.push({ name: 'server', host: 'server', url: SERVER_URL });
   }
 
