@@ -12,6 +12,7 @@ import { ticketOfIssuedKey } from '../group/roster/invitations.js';
 import { pushCommitsForTicket } from '../remotes/pushForNewDevice.js';
 import { showTimeOrNull } from '../results/capabilities.js';
 import { defaultFetchAddresses, resolveFetchAddresses } from '../rights/fetchAddresses.js';
+import { beyondRoleWarning } from '../rights/otherRights.js';
 import { grantWarnings } from '../rights/tickets.js';
 import type { Context } from '../workspace/context.js';
 import { IMPORT_KEY_HINT, readDeviceKeyArgument } from '../workspace/deviceArgument.js';
@@ -160,7 +161,7 @@ async function admitKey(
     member: memberResult(replica, after.memberNamed(name)!, after),
     ...{ invitation: null, file: null, expires: null, device: showDevice(device) },
     next: hasCopy ? 'wn sync' : `wn clone ${shellQuoteIfNeeded(address)}`,
-    warnings: isSshKey && !hasCopy ? [IMPORT_KEY_HINT] : [],
+    warnings: isSshKey && !hasCopy ? [IMPORT_KEY_HINT] : beyondRoleWarning(replica, device),
     ...voteOf(replica, outcome),
   };
 }

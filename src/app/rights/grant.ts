@@ -13,7 +13,7 @@ import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkMoreRights } from '../group/roster/moreRights.js';
-import { otherRights } from './otherRights.js';
+import { beyondRoleWarning } from './otherRights.js';
 import { grantWarnings } from './tickets.js';
 import { IMPORT_KEY_HINT, type DeviceKeyArgument } from '../workspace/deviceArgument.js';
 import type { Repository } from '../workspace/repository.js';
@@ -68,18 +68,9 @@ export async function grantRequestedRights(
     next: isNew ? `wn clone ${shellQuoteIfNeeded(addresses[0] ?? '')}` : 'wn sync',
     warnings: [
       ...(isNew ? warnings : otherTermsWarning(granted, former)),
-      ...besideRoleWarning(replica, granted),
+      ...beyondRoleWarning(replica, request.device),
     ],
   };
-}
-
-function besideRoleWarning(replica: Replica, { cap, deviceName }: DeviceGrant): string[] {
-  const right = otherRights(replica).find((one) => one.cap === cap);
-  if (right?.heldBy !== 'member') return [];
-  const name = shellQuoteIfNeeded(right.member ?? '');
-  return [
-    `${deviceName} now may do more than the role of ${name} allows, until that role is set again; to change the role itself: wn member set ${name} --role ROLE`,
-  ];
 }
 
 /** A renewal with the default terms could take a right away, or open more folders than before. */

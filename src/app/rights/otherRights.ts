@@ -6,12 +6,14 @@ import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import { exceedsTerms } from '../../caps/roster/terms.js';
 import { groupBy } from '../../core/collections.js';
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket, memberOfChain } from '../../repo/rights/api.js';
 import { memberBehind } from '../results/memberNames.js';
 import { compareKeys, type SortKey } from '../results/paging.js';
 import { capResult, capsInForce, type CapResult } from './chains.js';
-import { CapHolderLookup } from './holders.js';
+import { CapHolderLookup, holderText } from './holders.js';
 
 export interface OtherRight extends CapResult {
   /** The member whose removal ends it. Null if it rests on no member's right. */
@@ -52,6 +54,17 @@ export function otherRights(
       }),
   );
   return withoutRepeats(found).sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
+}
+
+/** For a command that has given a device a right or a role. Empty unless it has more than its role allows. */
+export function beyondRoleWarning(replica: Replica, device: DeviceId): readonly string[] {
+  const id = showDevice(device);
+  const right = otherRights(replica).find((one) => one.device === id && one.heldBy === 'member');
+  if (right === undefined) return [];
+  const name = shellQuoteIfNeeded(right.member ?? '');
+  return [
+    `${holderText(right)} may do more than the role of ${name} allows; to change the role, or to end that right: wn member set ${name} --role ROLE`,
+  ];
 }
 
 export function isUnknown({ heldBy }: OtherRight): boolean {

@@ -106,6 +106,16 @@ describe('more rights', () => {
   );
 
   it(
+    'are named when a device that has them joins a member',
+    withTeam(async (team, ann) => {
+      const key = await team.keyOf(await team.admit('pc', ann, 'invite'));
+      await ann.ok('sync');
+      const { warnings } = await ann.ok('member', 'add', 'rita', '--role', 'reader', '--key', key);
+      assert.match(warnings.join(), /pc may do more than the role of rita/);
+    }),
+  );
+
+  it(
     'end when their member leaves',
     withTeam(async (team, ann) => {
       const rita = await hire(team, 'rita', '--role', 'reader');
