@@ -26,6 +26,7 @@ const LONG_FILES = [
   'test/consensus/raft/partitions.test.ts',
 
   // They try a fault at each step.
+  'test/repo/sweep.test.ts',
   'test/tree/recover.test.ts',
   'test/tree/private/review.test.ts',
   'test/repo/@(healing|indexCopy).test.ts',
