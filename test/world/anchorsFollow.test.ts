@@ -80,6 +80,8 @@ describe('anchors that follow each other', () => {
       cutOffFirstAnchor(world);
       await leaveOldVersion(ann);
       assert.deepEqual(await lags(ann), [undefined, { commits: 2, chunks: 0 }]);
+      // With that remote, the push would fetch the old version and pass it on.
+      await ann.ok('remote', 'remove', 'anchor');
       await ann.ok('push', 'anchor-2');
       assert.match(await ann.text('anchors', 'status'), /anchor-2.*lags: lacks \d+ chunks/);
       await world.advance(6_000);
