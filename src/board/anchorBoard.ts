@@ -67,6 +67,11 @@ class Sites {
   ) {
     // Each open board adds a listener, so many listeners aren't a leak.
     setMaxListeners(0, this.closing.signal);
+    anchor.onRemoval(async (workspace) => {
+      const site = this.open.get(workspace);
+      this.open.delete(workspace);
+      await (await site?.catch(() => null))?.close();
+    });
   }
 
   /** Null for a workspace that the anchor doesn't host. */
@@ -113,8 +118,10 @@ class Sites {
       return (session) => guests.add(ticket, ANCHOR_GUEST_NAME, session);
     });
     for (const [session, guest] of await guests.enterAll()) signIn.admit(session, guest);
-    const running = news.run(this.closing.signal).catch(onError);
+    const ending = new AbortController();
+    const running = news.run(AbortSignal.any([this.closing.signal, ending.signal])).catch(onError);
     const close = async (): Promise<void> => {
+      ending.abort();
       await running;
       await live.close();
       await guests.close();

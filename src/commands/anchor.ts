@@ -23,6 +23,8 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
     'DIR/anchor.json may hold settings as JSON:\n\n' +
     '  address                HOST:PORT at which others reach the anchor\n' +
     '  owners                 devices that may bring workspaces\n' +
+    '  quota                  most space for each workspace, such as "5GB"\n' +
+    '  quotas                 exceptions, such as {"WORKSPACE": "20GB"}\n' +
     '  refuse                 devices that get no access\n' +
     '  connections            limit for all connections (4096)\n' +
     '  connectionsUnproven    limit for those without a proven right (2048)\n' +

@@ -23,16 +23,22 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     'To get rid of one line, remove it from the file, and add --keep. The present content then ' +
     'goes on as a new file without a history, also in the tags that had the file. Without --keep, ' +
     'those tags lose the file, and so do the servers that follow them.\n\n' +
+    'To get space back and keep the originals, add --ignore. The files then stay on the disks ' +
+    'that have them, but no longer sync.\n\n' +
     'A job’s file takes the job’s steps, output, module and inputs with it. A job that is running ' +
     'is cancelled first.\n\n' +
     'You need the right purge, and a majority of the consensus group. After the first purge, ' +
     'earlier versions of wn can’t use the workspace. Backups, bundles and revoked devices keep ' +
     'what they have.';
   static override readonly args = {
-    path: Args.string({ description: 'The file or folder, also a deleted one.' }),
+    path: Args.string({ multiple: true, description: 'The files or folders, also deleted ones.' }),
   };
   static override readonly flags = {
     keep: Flags.boolean({ description: 'Keep the present content, as a new file of that name.' }),
+    ignore: Flags.boolean({
+      description: 'Leave the files on disk, and list them in .wnignore.',
+      exclusive: ['keep'],
+    }),
     message: Flags.string({
       helpValue: 'COMMIT',
       description: 'Erase the message of this commit.',
@@ -44,6 +50,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   static override readonly examples = [
     'wn purge passwords.txt',
     'wn purge notes.md --keep',
+    'wn purge videos --ignore',
     'wn purge --message 7k2mq9x4ab',
     'wn purge --status',
   ];
@@ -52,18 +59,20 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, tags, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<PurgeResult | PurgeStatus | ResultWithExitCode<PurgeResult>> {
-    const { path } = this.args;
-    const { keep, message, status, yes, timeout: timeoutMs } = this.flags;
-    const given = [path !== undefined, message !== undefined, status].filter(Boolean).length;
-    if (given !== 1 || (keep && path === undefined)) {
+    const { path: paths = [] } = this.args;
+    const { keep, ignore, message, status, yes, timeout: timeoutMs } = this.flags;
+    const given = [paths.length > 0, message !== undefined, status].filter(Boolean).length;
+    if (given !== 1 || ((keep || ignore) && paths.length === 0)) {
       throw new WnError('usage', 'give one of: a path, --message COMMIT, --status', {
-        hint: 'nothing was changed; --keep goes with a path; see wn help purge',
+        hint: 'nothing was changed; --keep and --ignore go with a path; see wn help purge',
       });
     }
     const repository = await this.repository();
     if (status) return purgeStatus(repository);
     const request =
-      path === undefined ? { message: message! } : { path: repository.path(path), keep };
+      message === undefined
+        ? { paths: paths.map((path) => repository.path(path)), keep, ignore }
+        : { message };
     const result = await purge(this.context, repository, request, {
       timeoutMs,
       confirm: async (preview) => yes || this.ask(preview),
@@ -85,6 +94,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       `This erases ${what}, on all devices and for good.`,
       ...firstOf(preview.paths).map((path) => `  ${path}`),
       ...(this.flags.keep ? ['The present content goes on as new files.'] : []),
+      ...(this.flags.ignore ? ['The files stay on disk, and no longer sync.'] : []),
       ...tagLines(preview.tags, this.flags.keep),
     ];
     await this.context.stderr.write(lines.map((line) => `${escapeTerminal(line)}\n`).join(''));

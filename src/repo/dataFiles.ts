@@ -201,6 +201,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'damage/ strong/unreadable':
         'what is [damaged and not healed yet](healing.md): `suspects` has one path on each line, `known` and `scrub` are JSON, `ledger-read` has a time, and `ledger-sound` a digest',
       'pins/': 'the large files of commits that running processes are about to make',
+      'spare.bin': 'space that `wn` frees when other programs have filled the disk',
       'index-writes': 'the number of writes to the index',
       'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',
       'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',

@@ -28,7 +28,7 @@ import type { LogHighWaterMarks } from './log/highWaterMarks.js';
 import { NO_PROGRESS, type ProgressPort } from '../core/progress.js';
 import { omitsFolders, OmittedFolders } from './omittedFolders.js';
 import { toHex } from '../core/bytes.js';
-import type { RoomPort } from '../core/room.js';
+import type { RoomPort } from '../core/model/room.js';
 
 export interface ReplicaStatePorts extends CopyLocation {
   readonly storage: Storage;

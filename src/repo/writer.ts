@@ -15,7 +15,7 @@ import { nextFramePosition, segmentPath } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
 import { isDamagedIndexError, WnError } from '../core/errors.js';
 import { checkSegment } from './damage/segments.js';
-import { takeRoom, UNCHECKED_WRITE_BYTES_MAX } from '../core/room.js';
+import { takeRoom, UNCHECKED_WRITE_BYTES_MAX } from '../core/model/room.js';
 
 /** A commit takes space in its log, and about as much in the index. */
 const INDEXED_FACTOR = 2;

@@ -15,7 +15,7 @@ import { requestId } from '../../consensus/strong/request.js';
 
 export interface StrongRequestOptions extends Pick<
   Proposal,
-  'actions' | 'handsIn' | 'placeholders'
+  'actions' | 'handsIn' | 'goesAhead' | 'placeholders'
 > {
   /** The group refuses all actions if one of these is false. */
   readonly expects?: readonly Expectation[];
@@ -45,8 +45,9 @@ export async function sendStrongRequest(
   timeoutMs: number,
 ): Promise<AcceptedRequest> {
   const { replica, signer, hostDecider } = group.repository;
-  const { actions, expects = [], handsIn = false, placeholders = [], nonce } = request;
-  const options = { actions, expects, handsIn, placeholders, nonce: nonce ?? newNonce(replica) };
+  const { actions, expects = [], handsIn = false, goesAhead = false, placeholders = [] } = request;
+  const nonce = request.nonce ?? newNonce(replica);
+  const options = { actions, expects, handsIn, goesAhead, placeholders, nonce };
   const signed = signProposal(replica, await group.ledger(), await signer(), options);
   const retryIf = ({ code }: WnError): boolean => code === 'unknown_outcome';
   const policy = { backOff: REDIAL_BACK_OFF, retryIf, forMs: resendMs };

@@ -7,7 +7,7 @@ import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
 import { lastVersionAtRemote } from '../../sync/checkpointStore.js';
 import { FIRST_VERSION_WITH_PURGES } from '../../sync/session/frames.js';
-import { ownOrderPath } from '../../tree/commit/purgedFiles.js';
+import { LEAVES_FILES, ownOrderPath } from '../../tree/commit/purgedFiles.js';
 import { ConsensusClient } from '../group/client.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
@@ -29,9 +29,12 @@ import {
 } from './select.js';
 import { purgeStatus, type PurgeStatus } from './status.js';
 import { changedTags, pathsByNode, recordKeptFiles } from './tags.js';
+import { isNoRoomThere } from '../../sync/session/refusal.js';
+import { addIgnoreRules, WN_IGNORE } from '../../tree/scan/ruleFiles.js';
 
 export type PurgeRequest =
-  { readonly path: string; readonly keep: boolean } | { readonly message: string };
+  | { readonly paths: readonly string[]; readonly keep: boolean; readonly ignore: boolean }
+  | { readonly message: string };
 
 export interface PurgePreview {
   /** The present or last paths of what is erased. Empty for a message. */
@@ -89,24 +92,26 @@ async function orderAndErase(
   { timeoutMs, confirm, relatedFiles, stopWriters }: PurgeOptions,
 ): Promise<PurgeResult> {
   const { replica, own } = repository;
-  if ('path' in request && request.keep) own.followed.refuseOtherVersions();
+  const { paths: given = [], keep = false, ignore = false } = 'paths' in request ? request : {};
+  if (keep) own.followed.refuseOtherVersions();
   const group = new ConsensusClient(context, repository);
   await group.refresh(timeoutMs);
   // What the remotes have and this copy lacks would need a second round.
   await exchange(context, repository, 'pull');
   checkRemotesCanErase(replica);
-  const named = 'path' in request ? findNodes(replica, request.path, request.keep) : [];
+  const named = [...new Set(given.flatMap((path) => findNodes(replica, path, keep)))];
   const selectFiles = (keeps: boolean): SelectedFiles => {
     const related = keeps ? [] : relatedFiles(replica, named);
     return selectNodes(repository, [...new Set([...named, ...related])], keeps);
   };
   const shown =
-    'path' in request ? selectFiles(request.keep) : await selectMessage(replica, request.message);
+    'paths' in request ? selectFiles(keep) : await selectMessage(replica, request.message);
   const tags = changedTags(replica, pathsByNode(replica, shown.nodes), shown.keeps);
   if (!(await confirm({ ...shown, tags }))) throw new WnError('interrupted', 'nothing was erased');
   const notes = await stopWriters(group, named);
+  if (ignore) await ignoreForGood(repository, given);
   // A job may have written its first output since the question.
-  const selected = 'path' in request ? selectFiles(request.keep) : shown;
+  const selected = 'paths' in request ? selectFiles(keep) : shown;
   const copies = findCopies(replica, selected);
   const lastPaths = pathsByNode(replica, selected.nodes);
   const ledger = await group.ledger();
@@ -117,8 +122,14 @@ async function orderAndErase(
   }));
   const { salt } = orders[0]!.order.targets;
   // Stays after a failure, because the group may have accepted the order anyway.
-  await replica.ports.storage.replace(ownOrderPath(salt), utf8('\n'));
-  await sendOrders(group, orders, last, timeoutMs).catch(explainLostRace);
+  await replica.ports.storage.replace(ownOrderPath(salt), utf8(ignore ? LEAVES_FILES : '\n'));
+  await sendOrders(group, orders, last, timeoutMs)
+    .catch((error: unknown) => {
+      if (!isNoRoomThere(error)) throw error;
+      // The commits that don't fit there shrink only by this purge, so it can't rest on them.
+      return sendOrders(group, orders, last, timeoutMs, true);
+    })
+    .catch(explainLostRace);
   await own.updateFiles();
   if (kept.length > 0)
     await own.commit({ message: 'keep after a purge', under: kept, force: true, skipsCheck: true });
@@ -130,6 +141,17 @@ async function orderAndErase(
   const note = [...notes, status.note ?? []].flat().join('; ');
   const { paths, commits } = selected;
   return { paths, commits, tags, copies, kept, ...status, ...(note && { note }) };
+}
+
+/** Commits the rules before the order, so that the other devices keep their files, too. */
+async function ignoreForGood(
+  { own, replica }: Repository,
+  paths: readonly string[],
+): Promise<void> {
+  const present = paths.filter((path) => replica.view.entry(path) ?? own.dir.stat(path));
+  if (present.length === 0) return;
+  addIgnoreRules(own.dir, present);
+  await own.commit({ message: 'ignore purged files', under: [WN_IGNORE], skipsCheck: true });
 }
 
 function checkMayPurge(replica: Replica): void {

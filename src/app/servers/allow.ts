@@ -48,7 +48,11 @@ export async function allowWorkspace(
  * Runs `work` as the folder's owner if the current user is root. Otherwise the anchor's user
  * couldn't read the new files.
  */
-async function asOwner<T>(root: string, { uid, gid }: Stats, work: () => Promise<T>): Promise<T> {
+export async function asOwner<T>(
+  root: string,
+  { uid, gid }: Stats,
+  work: () => Promise<T>,
+): Promise<T> {
   const [own, ownGroup] = [process.geteuid?.(), process.getegid?.()];
   if (own !== 0 || ownGroup === undefined || uid === own) return work();
   // The standalone file unpacks its addon where only root can read it.

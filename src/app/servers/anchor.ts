@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { nullOn, WnError, rethrowIfBug } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { every } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
@@ -32,6 +32,7 @@ import { AnchorHost } from './anchorHost.js';
 import type { AnchorJobService } from './jobService.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { describeError } from './log.js';
+import { BackgroundTask } from '../../core/backgroundTask.js';
 
 /** When the anchor stops, running exchanges get this long to finish. */
 const ANCHOR_DRAIN_MS = 9_000;
@@ -53,7 +54,7 @@ export interface AnchorOptions {
 }
 
 /** What a board uses of its anchor. */
-export type BoardHost = Pick<AnchorHost, 'workspaces' | 'voters'>;
+export type BoardHost = Pick<AnchorHost, 'workspaces' | 'voters' | 'onRemoval'>;
 
 export interface RunningBoard {
   /** Its address for users. */
@@ -111,9 +112,12 @@ export async function runAnchor(
     damage: () => host.damage.gauges(),
     queues: () => queueGauges(host, options.jobs),
     findings: () => findingGauges(host),
+    space: () => host.space.gauges(),
   });
   const host: AnchorHost = new AnchorHost(asAnchor, folder, key, config, metrics, options.jobs);
   const { log, callers, voters, peers, workspaces } = host;
+  await host.finishRemovals().catch(host.onError);
+  host.space.updateSpareFile();
 
   let state: AnchorState = 'starting';
   const listenAt = parseListenAddress(options.listen);
@@ -129,7 +133,9 @@ export async function runAnchor(
     const address = showAnchorAddress(device, configured ?? showHostPort(listener.place));
     // `wn anchor allow` prints this one, so it has to be an address that others can reach.
     const usesDht = inDht !== null && configured === null;
-    await folder.writeAddress(usesDht ? showAnchorAddress(device, null) : address);
+    const published = usesDht ? showAnchorAddress(device, null) : address;
+    // An anchor must start on a full disk, or nobody could purge there.
+    await folder.writeAddress(published).catch(nullOn('disk_full'));
     return address;
   };
   const address = await publishAddress(config);
@@ -192,14 +198,21 @@ function troubleOf({ disk, stalls, damage, voters }: AnchorHost): AnchorState | 
   return damage.isDamaged ? 'data is damaged' : null;
 }
 
-async function maintainUntilStopped(context: Context, { disk, damage }: AnchorHost): Promise<void> {
+async function maintainUntilStopped(context: Context, host: AnchorHost): Promise<void> {
+  const { disk, space, damage } = host;
   const { clock, trimIdleMemory } = context;
   const stopTrimming = trimIdleMemory && every(clock, TRIM_MS, () => void trimIdleMemory());
-  const stopChecking = every(clock, DISK_CHECK_MS, () => void disk.check());
+  const removing = new BackgroundTask(clock, () => host.finishRemovals(), host.onError);
+  const stopChecking = every(clock, DISK_CHECK_MS, () => {
+    space.updateSpareFile();
+    disk.check();
+    removing.schedule();
+  });
   damage.start();
   await untilStopped(context);
   await damage.stop();
   stopChecking();
+  await removing.stop();
   stopTrimming?.();
 }
 

@@ -5,8 +5,8 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { WnError } from '../../core/errors.js';
-import { parseDevice, type DeviceId } from '../../core/model/ids.js';
+import { orNull, WnError } from '../../core/errors.js';
+import { parseDevice, parseId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import {
@@ -25,6 +25,7 @@ import {
   type ConnectionLimits,
 } from '../../node/net/connectionTable.js';
 import type { Rate } from '../../sync/tokenBucket.js';
+import { parseSize } from '../../core/text/sizes.js';
 
 export interface AnchorConfig {
   /** The public `HOST:PORT`, if it differs from the one that the anchor listens on. */
@@ -39,9 +40,18 @@ export interface AnchorConfig {
    * ever asked may.
    */
   readonly owners: ReadonlySet<DeviceId> | null;
+  /** The most bytes for each workspace that `quotas` doesn't name. */
+  readonly quota: number | null;
+  readonly quotas: ReadonlyMap<WorkspaceId, number>;
+}
+
+export function quotaOf({ quota, quotas }: AnchorConfig, workspace: WorkspaceId): number | null {
+  return quotas.get(workspace) ?? quota;
 }
 
 export const CONFIG_FILE = 'anchor.json';
+
+const WORKSPACE_ID_HEX_CHARS = 64;
 
 const NUMBERS = {
   connections: DEFAULT_CONNECTION_LIMITS.all,
@@ -63,11 +73,15 @@ export function readAnchorConfig(root: string, clock: Clock): AnchorConfig {
   let address: string | null = null;
   let refuse: ReadonlySet<DeviceId> = new Set();
   let owners: ReadonlySet<DeviceId> | null = null;
+  let quota: number | null = null;
+  let quotas: AnchorConfig['quotas'] = new Map();
   for (const [name, value] of Object.entries(readObject(file))) {
     if (Object.hasOwn(NUMBERS, name)) numbers[name as keyof Numbers] = positive(file, name, value);
     else if (name === 'address') address = hostAndPort(file, value);
     else if (name === 'refuse') refuse = devices(file, name, value);
     else if (name === 'owners') owners = devices(file, name, value);
+    else if (name === 'quota') quota = size(file, name, value);
+    else if (name === 'quotas') quotas = sizesByWorkspace(file, value);
     else throw bad(file, `${name} is not a setting`);
   }
   const { connections, connectionsPerAddress, connectionsUnproven } = numbers;
@@ -82,6 +96,8 @@ export function readAnchorConfig(root: string, clock: Clock): AnchorConfig {
     },
     refuse,
     owners,
+    quota,
+    quotas,
   };
 }
 
@@ -122,6 +138,24 @@ function positive(file: string, name: string, value: unknown): number {
   throw bad(file, `${name} is no whole number above 0`);
 }
 
+function size(file: string, name: string, value: unknown): number {
+  const bytes = typeof value === 'string' ? parseSize(value) : value;
+  if (Number.isSafeInteger(bytes) && Number(bytes) > 0) return Number(bytes);
+  throw bad(file, `${name} is no size above 0, such as "5GB"`);
+}
+
+function sizesByWorkspace(file: string, value: unknown): AnchorConfig['quotas'] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw bad(file, 'quotas is no object, such as {"WORKSPACE": "20GB"}');
+  const entries = Object.entries(value).map(([id, bytes]) => {
+    const workspace = orNull(() => parseId(id));
+    if (workspace?.length !== WORKSPACE_ID_HEX_CHARS)
+      throw bad(file, `${id} in quotas is no whole id of a workspace, as wn anchor list prints it`);
+    return [workspace, size(file, `the quota of ${id}`, bytes)] as const;
+  });
+  return new Map(entries);
+}
+
 export function isHostAndPort(text: string): boolean {
   return /^(\[[0-9a-fA-F:.]+\]|[\w.-]+):\d{1,5}$/.test(text);
 }
@@ -145,6 +179,6 @@ function devices(file: string, name: string, value: unknown): ReadonlySet<Device
 
 function bad(file: string, why: string): WnError {
   return new WnError('usage', `${file} can’t be used: ${why}`, {
-    hint: `it can hold: address, owners, refuse, ${Object.keys(NUMBERS).join(', ')}`,
+    hint: `it can hold: address, owners, quota, quotas, refuse, ${Object.keys(NUMBERS).join(', ')}`,
   });
 }

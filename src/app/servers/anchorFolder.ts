@@ -4,11 +4,13 @@
  *   anchor.json    the operator's settings (`anchorConfig.ts`)
  *   device/        the anchor's own key
  *   address        its address at its last start, for `wn anchor allow`
- *   owner          the device that brought the first workspace
+ *   owner          the device that brought the first workspace, or that `wn anchor owner` named
+ *   spare.bin      space that is freed when the disk is full (`node/disk/room.ts`)
  *   lock           held while the anchor runs
  *   WORKSPACE/.wn  a copy without files, for each hosted workspace
+ *   WORKSPACE.removed   an empty file, until that copy is deleted
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { toHex, utf8 } from '../../core/bytes.js';
 import { orNull, tryOr, WnError } from '../../core/errors.js';
@@ -20,8 +22,14 @@ import {
   type DeviceId,
   type WorkspaceId,
 } from '../../core/model/ids.js';
-import { createFileIfAbsent, replaceFileAtomically } from '../../node/disk/durable.js';
-import { toFileError } from '../../node/disk/faults.js';
+import {
+  createFileIfAbsent,
+  FILE_MODE,
+  fsyncFolder,
+  fsyncFolderSync,
+  replaceFileAtomically,
+} from '../../node/disk/durable.js';
+import { toFileError, withFileErrors } from '../../node/disk/faults.js';
 import { tryLock } from '../../node/disk/lock.js';
 import { readText } from '../../node/disk/readFile.js';
 import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
@@ -32,6 +40,8 @@ import type { HostingRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { deviceKeyIn, createDiskPorts } from '../workspace/repository.js';
+
+const REMOVED = '.removed';
 
 export class AnchorFolder {
   constructor(readonly root: string) {}
@@ -64,18 +74,34 @@ export class AnchorFolder {
   }
 
   async writeAddress(address: string): Promise<void> {
-    await replaceFileAtomically(join(this.root, 'address'), utf8(`${address}\n`));
+    if (this.readAddress() !== address) await this.replace('address', address);
+  }
+
+  readOwner(): DeviceId | null {
+    const text = readText(join(this.root, 'owner'));
+    return text === null ? null : orNull(() => parseDevice(text.trimEnd()));
+  }
+
+  writeOwner(device: DeviceId): Promise<void> {
+    return this.replace('owner', showDevice(device));
+  }
+
+  private async replace(name: string, line: string): Promise<void> {
+    const file = join(this.root, name);
+    await replaceFileAtomically(file, utf8(`${line}\n`)).catch((error: unknown) => {
+      throw toFileError(error, file);
+    });
   }
 
   /**
    * For an anchor whose settings name no owners: the first device that comes while it hosts nothing
-   * becomes its owner for good. Returns true for that device.
+   * becomes its owner. Returns true for that device.
    */
   async claimOwnership(device: DeviceId): Promise<boolean> {
     const file = join(this.root, 'owner');
     const isEmpty = this.hosted().length === 0;
     if (isEmpty && (await createFileIfAbsent(file, utf8(`${showDevice(device)}\n`)))) return true;
-    return existsSync(file) && parseDevice(readFileSync(file, 'utf8').trimEnd()) === device;
+    return this.readOwner() === device;
   }
 
   /** Where a workspace is, or would be. */
@@ -92,13 +118,42 @@ export class AnchorFolder {
   /** True also if its folder is unreadable, so that opening the workspace reports the reason. */
   isHosted(workspace: WorkspaceId): boolean {
     const format = join(this.locate(workspace).data, 'format');
-    return tryOr(true, () => statSync(format, { throwIfNoEntry: false }) !== undefined);
+    const exists = tryOr(true, () => statSync(format, { throwIfNoEntry: false }) !== undefined);
+    return exists && !existsSync(this.removalMark(workspace));
   }
 
   hosted(): readonly WorkspaceId[] {
     return readdirSync(this.root)
       .flatMap((name) => orNull(() => parseId(name)) ?? [])
       .filter((workspace) => this.isHosted(workspace));
+  }
+
+  /** From now on, the workspace isn't hosted. The holder of the lock deletes its copy. */
+  beginRemoval(workspace: WorkspaceId): void {
+    const mark = this.removalMark(workspace);
+    withFileErrors(mark, () => {
+      closeSync(openSync(mark, 'a', FILE_MODE));
+      fsyncFolderSync(this.root);
+    });
+  }
+
+  removals(): readonly WorkspaceId[] {
+    return readdirSync(this.root)
+      .filter((name) => name.endsWith(REMOVED))
+      .flatMap((name) => orNull(() => parseId(basename(name, REMOVED))) ?? []);
+  }
+
+  /** The mark goes last, so that a copy which is half deleted is never served. */
+  async finishRemoval(workspace: WorkspaceId): Promise<void> {
+    const { root } = this.locate(workspace);
+    withFileErrors(root, () => rmSync(root, { recursive: true, force: true }));
+    await fsyncFolder(this.root);
+    withFileErrors(root, () => rmSync(this.removalMark(workspace), { force: true }));
+    await fsyncFolder(this.root);
+  }
+
+  private removalMark(workspace: WorkspaceId): string {
+    return this.locate(workspace).root + REMOVED;
   }
 
   /**
@@ -114,6 +169,11 @@ export class AnchorFolder {
     if (this.isHosted(workspace)) {
       await writeJoinCredentials(createDiskPorts(context, location).storage, joining);
       return { renewed: true };
+    }
+    if (existsSync(this.removalMark(workspace))) {
+      throw new WnError('busy', 'the anchor is still removing that workspace', {
+        hint: 'nothing was changed; run the command again in a minute, while the anchor runs',
+      });
     }
     // An interrupted attempt may have left a part of a copy.
     rmSync(location.data, { recursive: true, force: true });

@@ -50,6 +50,10 @@ import {
   refusalError,
   TOO_MANY_SESSIONS_TEXT,
 } from '../../sync/session/refusal.js';
+import { waitAtMost } from '../../core/retry.js';
+import { freeDiskBytes } from '../../node/disk/faults.js';
+import { diskSpaceAt } from '../../node/disk/room.js';
+import { AnchorSpace } from './anchorSpace.js';
 
 /** A worker makes several requests for each job, so it may make this many times more than others. */
 const WORKER_RATE_FACTOR = 4;
@@ -60,12 +64,16 @@ const SESSIONS_PER_CONNECTION = 4;
 /** What one device may have of those sessions. */
 const DEVICE_SESSIONS = { share: 1 / 16, min: 128 };
 
+/** A workspace is deleted after this time, even if something still uses it. */
+const REMOVAL_DRAIN_MS = 20_000;
+
 /** The label `reason` in the log and the metrics. */
 type RefusalReason = 'connection' | 'device' | 'greeting' | 'workspace' | 'denied';
 
 export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly log: ServerLog;
   readonly disk: DiskWatch;
+  readonly space: AnchorSpace;
   readonly stalls: StallWatch;
   readonly damage: AnchorDamageWatch;
   readonly callers: CallerRateLimiter;
@@ -76,6 +84,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   private readonly refusalLines: LogRateLimiter;
   private readonly quotas = new RequestQuotas();
   private readonly signer: Signer;
+  private readonly channels = new Map<Caller, SecureChannel>();
+  private readonly removalListeners = new Set<(workspace: WorkspaceId) => Promise<void>>();
 
   constructor(
     /** A context whose `WN_HOME` is the folder with the anchor's own key. */
@@ -87,7 +97,9 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     private readonly jobs: AnchorJobService,
   ) {
     this.log = new ServerLog(context);
-    this.disk = new DiskWatch(folder.root, context.clock, this.log);
+    this.space = new AnchorSpace(folder, context.clock, () => this.config);
+    const freeBytesMin = (): number => diskSpaceAt(folder.root).reserveBytes / 2;
+    this.disk = new DiskWatch(folder.root, context.clock, this.log, freeDiskBytes, freeBytesMin);
     this.stalls = new StallWatch(context.clock, this.log, () => this.peers.isAny);
     this.refusalLines = new LogRateLimiter(context.clock);
     this.callers = new CallerRateLimiter(context.clock, config);
@@ -95,8 +107,12 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       { ...context, watchWrite: this.watchWrite },
       folder,
       this.onError,
-      (workspace) => void this.voters.erase(workspace).catch(this.onError),
+      (workspace) => {
+        const erasing = this.voters.erase(workspace);
+        erasing.finally(() => this.space.forgetSize(workspace)).catch(this.onError);
+      },
       (workspace) => this.damage.look(workspace),
+      (workspace) => this.space.roomOf(workspace),
     );
     this.damage = new AnchorDamageWatch(context, this.workspaces, this.log, this.onError);
     this.signer = signerFromSeed(key.seed);
@@ -122,6 +138,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const caller = this.callers.add(device, { from, isLinked }, (bytes) =>
       this.metrics.bytes(bytes),
     );
+    this.channels.set(caller, channel);
     try {
       const result = await this.server.answer(channel, caller);
       if (result.kind !== 'unknown_workspace')
@@ -134,6 +151,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       if (result.kind === 'exchange') await this.voters.look(result.workspace);
     } finally {
       stopWatching();
+      this.channels.delete(caller);
       this.callers.remove(caller);
     }
   }
@@ -147,6 +165,30 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const why = TOO_MANY_SESSIONS_TEXT;
     this.logRefusal('connection', { from, why });
     return sendErrorAndClose(channel, refusalError('later', why));
+  }
+
+  /** `listener` must let go of a workspace that is being removed. */
+  readonly onRemoval = (listener: (workspace: WorkspaceId) => Promise<void>): void =>
+    void this.removalListeners.add(listener);
+
+  /** Deletes the workspaces that `wn anchor remove` has marked. The others aren't interrupted. */
+  async finishRemovals(): Promise<void> {
+    const { folder, context } = this;
+    for (const workspace of folder.removals()) {
+      for (const [caller, channel] of this.channels)
+        if (caller.workspace === workspace) channel.close().catch(this.onError);
+      const closing = async (): Promise<void> => {
+        await Promise.all([...this.removalListeners].map((listener) => listener(workspace)));
+        await this.voters.drop(workspace);
+        await this.peers.drop(workspace);
+        await this.workspaces.pool.evict(folder.locate(workspace));
+      };
+      await waitAtMost(context.clock, REMOVAL_DRAIN_MS, closing().catch(this.onError));
+      await folder.finishRemoval(workspace);
+      this.space.forgetSize(workspace);
+      this.damage.look(workspace);
+      this.log.info('removed', { workspace: showId(workspace) });
+    }
   }
 
   /** Switches to a new configuration, also for callers that are already connected. */
@@ -261,6 +303,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
 
   private readonly watchWrite = <T>(write: Promise<T>): Promise<T> =>
     this.stalls.watch(write).catch((error: unknown) => {
+      // The voter repeats its write.
+      this.space.updateSpareFile();
       this.disk.noteError(error);
       throw error;
     });
@@ -323,7 +367,9 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const end = error?.code ?? 'ok';
     this.metrics.session(end);
     const waits = pending > 0 ? 'what waits is ahead of the clock or lacks its past' : null;
-    const why = [problem, waits].filter((each) => each !== null).join('; ') || undefined;
+    const room = report.hasDeclinedChunks && 'some files don’t fit on the disk or in the quota';
+    const why =
+      [problem, waits, room ?? null].filter((each) => each !== null).join('; ') || undefined;
     this.log.info('session', {
       ...who,
       sent,

@@ -43,6 +43,12 @@ export class AnchorPeers {
     getOrInsert(this.byWorkspace, workspace, peers).look();
   }
 
+  /** For a workspace that is no longer hosted. */
+  async drop(workspace: WorkspaceId): Promise<void> {
+    await this.byWorkspace.get(workspace)?.stop();
+    this.byWorkspace.delete(workspace);
+  }
+
   /** True if any workspace here has another anchor. */
   get isAny(): boolean {
     return [...this.byWorkspace.values()].some(({ followers }) => followers.size > 0);

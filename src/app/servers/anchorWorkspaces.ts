@@ -13,6 +13,7 @@ import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorFolder } from './anchorFolder.js';
 import { WorkspacePool, type AcquiredWorkspace, type PooledWorkspace } from './workspacePool.js';
 import { openReplica } from '../../repo/openReplica.js';
+import type { RoomPort } from '../../core/model/room.js';
 
 /** The most workspaces that stay open while nothing uses them. */
 const IDLE_OPEN_MAX = 32;
@@ -30,9 +31,10 @@ export class HostedWorkspacePool {
     onPurge: (workspace: WorkspaceId) => void = () => undefined,
     /** Called when a workspace has met damage, or has healed. */
     onDamage: (workspace: WorkspaceId) => void = () => undefined,
+    roomOf?: (workspace: WorkspaceId) => RoomPort,
   ) {
     const open = async (location: RepositoryLocation): Promise<PooledWorkspace> => {
-      const opened = await openHosted(context, location);
+      const opened = await openHosted(context, location, roomOf?.(folder.workspaceAt(location)));
       const { shared } = opened;
       const look = (): void =>
         void (hasUnfinishedPurges(shared.replica) && onPurge(shared.replica.ws));
@@ -79,8 +81,13 @@ export class HostedWorkspacePool {
 async function openHosted(
   context: Context,
   location: RepositoryLocation,
+  room: RoomPort | undefined,
 ): Promise<PooledWorkspace> {
-  const ports = Object.assign(createDiskPorts(context, location), { heals: true });
+  const ports = Object.assign(
+    createDiskPorts(context, location),
+    { heals: true },
+    room && { room },
+  );
   await checkRepositoryFormat(ports.storage);
   const hasNotes = entriesReached(ports, { successions: [] }) >= 0;
   if (!hasNotes) await giveUpSeatIfRolledBack(ports);

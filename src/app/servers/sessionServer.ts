@@ -70,6 +70,8 @@ export interface Caller {
   isFollowing: boolean;
   /** True if its channel is a link. `signal` then closes it only after its last session. */
   isLink?: boolean;
+  /** The workspace that its greeting has named. */
+  workspace?: WorkspaceId;
 }
 
 /** What differs between `wn serve` and an anchor. */
@@ -147,6 +149,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       return { kind: 'no_greeting', error: greeting.fault };
     }
     const { workspace, device, mode } = greeting.hello;
+    caller.workspace = workspace;
     logDebug(
       context,
       'connection',

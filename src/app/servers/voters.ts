@@ -401,6 +401,19 @@ export class AnchorVoters {
     await (voter === null ? call.channel.close() : voter.accept(call));
   }
 
+  /** For a workspace that is no longer hosted. */
+  async drop(workspace: WorkspaceId): Promise<void> {
+    await Promise.allSettled([this.erasing.get(workspace), this.voters.get(workspace)]);
+    const voting = this.running.get(workspace);
+    if (voting !== undefined) {
+      this.running.delete(workspace);
+      await voting.voter.stop().finally(() => this.forget(workspace, voting));
+    }
+    this.waiting.get(workspace)?.cancelRestart();
+    for (const known of [this.waiting, this.failedForGood, this.seatless, this.diskFailures])
+      known.delete(workspace);
+  }
+
   async stop(): Promise<void> {
     this.stopping.abort();
     for (const lingering of this.lingering.values()) lingering.abort();

@@ -30,6 +30,7 @@ interface Slot<Workspace> {
   readonly location: RepositoryLocation;
   readonly workspace: Promise<Workspace>;
   users: number;
+  onUnused?: () => void;
 }
 
 export class WorkspacePool<Workspace extends PooledWorkspace> {
@@ -73,6 +74,7 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
       if (isReleased) return;
       isReleased = true;
       slot.users -= 1;
+      if (slot.users === 0) slot.onUnused?.();
       this.closeIdle(this.options.idleMax);
     };
     return { ...workspace, release };
@@ -82,6 +84,16 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
   closeIdle(keep: number): void {
     const idle = [...this.slots.values()].filter(({ users }) => users === 0);
     for (const slot of idle.slice(0, Math.max(0, idle.length - keep))) this.close(slot);
+  }
+
+  /** Closes a workspace as soon as its last user has left. `acquire` no longer returns that one. */
+  async evict({ data: key }: RepositoryLocation): Promise<void> {
+    const slot = this.slots.get(key);
+    this.slots.delete(key);
+    if (slot !== undefined && slot.users > 0)
+      await new Promise<void>((resolve) => (slot.onUnused = resolve));
+    if (slot !== undefined) this.close(slot);
+    await this.closing.get(key);
   }
 
   /** Also closes workspaces that are in use. */
@@ -100,9 +112,10 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
     return this.options.open(location);
   }
 
-  private close({ location: { data: key }, workspace }: Slot<Workspace>): void {
-    this.slots.delete(key);
-    const closing = workspace
+  private close(slot: Slot<Workspace>): void {
+    const key = slot.location.data;
+    if (this.slots.get(key) === slot) this.slots.delete(key);
+    const closing = slot.workspace
       // If opening failed, `acquire` has thrown the error.
       .then(
         (opened) => opened.close(),

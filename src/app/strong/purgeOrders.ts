@@ -205,6 +205,7 @@ export async function sendOrders(
   orders: readonly PlannedOrder[],
   basedOn: number | null,
   timeoutMs: number,
+  goesAhead = false,
 ): Promise<void> {
   const { replica } = group.repository;
   const field = { node: purgePlaceholderId(replica.root), path: PURGE_ORDER_PATH };
@@ -223,6 +224,7 @@ export async function sendOrders(
         ],
         placeholders: [...placeholders, placeholder],
         about: 'the purge',
+        goesAhead,
         // Anchors restart their voters while they erase.
         resendMs: waitMs,
       };

@@ -7,7 +7,7 @@ import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { effectsOf } from '../../consensus/strong/outcome.js';
 import { decodeRequest, parseSignedRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
-import { orNull } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
@@ -46,6 +46,7 @@ import {
   type GuardedWrites,
   type WritesRequest,
 } from './sendWrites.js';
+import { refersToChunks } from '../group/requests/basisHere.js';
 
 export interface StrongCommitOptions {
   /** The values of `--expect`. */
@@ -163,9 +164,16 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         'the strong commit',
       stored: { purpose: 'commit', message, overrules, reported } as const,
     };
-    const { strong, ops } = await commitStrong(this.group, proposal, this.options.timeoutMs);
+    const { strong, ops, hasChunks } = await commitStrong(
+      this.group,
+      proposal,
+      this.options.timeoutMs,
+    );
     await recordStrongCommitMessage(this.group, message, strong.index, overrules);
     await this.group.write(() => commitDeferredEdits(own, draft));
+    const { noRoomText } = this.group.route.carrier;
+    if (hasChunks && noRoomText !== null)
+      throw new WnError('partly', `the strong commit is decided, but ${noRoomText}`);
     return { ...NOTHING_COMMITTED, ops, refused, strong };
   }
 
@@ -200,11 +208,15 @@ async function commitStrong(
   group: ConsensusClient,
   proposal: WritesRequest,
   timeoutMs: number,
-): Promise<{ readonly strong: StrongCommitInfo; readonly ops: number }> {
+): Promise<{
+  readonly strong: StrongCommitInfo;
+  readonly ops: number;
+  readonly hasChunks: boolean;
+}> {
   const { signed, settled, effects } = await sendWrites(group, proposal, timeoutMs);
   await group.updateFiles();
   const strong = await acceptedRequestReport(group, settled, signed, proposal.stored?.reported);
-  return { strong, ops: effects.length };
+  return { strong, ops: effects.length, hasChunks: refersToChunks(signed) };
 }
 
 /** The fields whose new value the author can't know beforehand, so the result reports it. */

@@ -4,11 +4,11 @@
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { Decider } from '../../consensus/driver/decider.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
-import { nullOn, WnError } from '../../core/errors.js';
+import { hasCode, nullOn, WnError } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { nodeDeflate } from '../../node/deflate.js';
@@ -75,6 +75,7 @@ import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js'
 import { NO_PROGRESS } from '../../core/progress.js';
 import { cutHistoryError } from '../../repo/damage/record.js';
 import { openReplica } from '../../repo/openReplica.js';
+import { openDiskRoom } from '../../node/disk/room.js';
 
 const PATHS_CACHED_MAX = 1_000;
 
@@ -289,7 +290,7 @@ async function openHere(context: Context, heals: boolean): Promise<Repository> {
 /** Goes on with a purge that was interrupted. If that can't be done now, the command must still run. */
 async function resumePurges({ replica, own }: Repository): Promise<void> {
   if (!hasUnfinishedPurges(replica) && !replica.purges.isDue('files')) return;
-  await own.updateFiles().catch(nullOn('damage', 'busy', 'read_only'));
+  await own.updateFiles().catch(nullOn('damage', 'busy', 'read_only', 'disk_full'));
 }
 
 /** Opens a repository at a known location. The caller closes it. For `heals`, see `ReplicaPorts`. */
@@ -303,7 +304,7 @@ export async function openRepositoryAt(
   const ports = Object.assign(createDiskPorts(context, location, home), { heals, signer });
   await checkRepositoryFormat(ports.storage);
   const replica = await openReplica(ports, context.lockTimeoutMs).catch((error: unknown) => {
-    const isReadOnly = error instanceof WnError && error.code === 'read_only';
+    const isReadOnly = hasCode(error, 'read_only', 'disk_full');
     if (isReadOnly || isNoLocksError(error)) return openForReading(ports, error as WnError);
     throw withSandboxHint(location, error);
   });
@@ -383,6 +384,7 @@ export function createDiskPorts(
   home?: () => string,
 ): DiskPorts {
   const { data } = location;
+  const anchorHome = anchorHomeOf(location);
   checkPrivateFolder(data);
   const index = join(data, 'index');
   const storage = openDiskStorage(data, watchWrite);
@@ -392,10 +394,11 @@ export function createDiskPorts(
   const place = (): string => (mark ??= placeMark(data));
   return {
     storage,
+    room: openDiskRoom(data, anchorHome && dirname(anchorHome)),
     clock,
     rng,
     progress,
-    isBare: anchorHomeOf(location) !== null,
+    isBare: anchorHome !== null,
     deflate: nodeDeflate,
     diamondTypes,
     openIndex: async (wipe) => {

@@ -1,8 +1,9 @@
 /** Lets an anchor host a workspace. */
-import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
+import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { allowWorkspace, type AllowResult } from '../../app/servers/allow.js';
 import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../../app/remotes/connect/address.js';
 import { LITERAL_TICKET_WARNING, readTicketArgument } from '../../app/rights/tickets.js';
+import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
 
 export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResult> {
   static override readonly summary = 'Let an anchor host a workspace';
@@ -22,13 +23,7 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResu
       description: 'The ticket: a file, - for standard input, or the line itself.',
     }),
   };
-  static override readonly flags = {
-    root: Flags.string({
-      required: true,
-      helpValue: 'DIR',
-      description: 'Folder for the anchor’s key and workspaces. It must exist.',
-    }),
-  };
+  static override readonly flags = { root: anchorRootFlag };
   static override readonly examples = [
     'wn invite --act read --expires 52w --out ticket && wn anchor allow ticket --root /var/lib/wn',
   ];

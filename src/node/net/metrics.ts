@@ -24,6 +24,7 @@ export interface AnchorGauges {
   readonly groups: () => readonly GroupGauges[];
   readonly replication: () => Promise<readonly ReplicationGauges[]>;
   readonly damage: () => readonly DamageGauges[];
+  readonly space: () => SpaceGauges;
   /** The queues of jobs, by the label of their workspace. */
   readonly queues: () => Promise<ReadonlyMap<string, readonly QueueGauges[]>>;
   /** The kind of each finding, by the label of its workspace. */
@@ -38,6 +39,16 @@ export interface ReplicationGauges {
     readonly peer: string;
     readonly lagCommits: number;
     readonly msSinceSync: number;
+  }[];
+}
+
+export interface SpaceGauges {
+  readonly freeBytes: number;
+  readonly reserveBytes: number;
+  readonly workspaces: readonly {
+    readonly workspace: string;
+    readonly bytes: number;
+    readonly quotaBytes: number | null;
   }[];
 }
 
@@ -187,6 +198,12 @@ function createWorkspaceGauges(
   const damaged = gauge('wn_anchor_damaged', 'Whether stored data is damaged, and not healed yet.');
   const healed = gauge('wn_anchor_healings', 'How often this anchor’s copy has healed damage.');
   const read = gauge('wn_anchor_scrub_timestamp_seconds', 'End of the last reading of all data.');
+  const size = gauge('wn_anchor_workspace_bytes', 'Space that a workspace takes.');
+  const quota = gauge('wn_anchor_workspace_quota_bytes', 'Space that a workspace may take.');
+  const ofDisk = (name: string, help: string): Gauge =>
+    new prometheus.Gauge({ name, help, registers });
+  const free = ofDisk('wn_anchor_disk_free_bytes', 'Free space on the anchor’s disk.');
+  const reserve = ofDisk('wn_anchor_disk_reserve_bytes', 'Free space at which large files stop.');
   const shown = <T>(workspaces: Iterable<T>): T[] =>
     [...workspaces].slice(0, ANCHOR_GROUP_LABELS_MAX);
 
@@ -195,7 +212,15 @@ function createWorkspaceGauges(
     const replication = await gauges.replication();
     const findings = await gauges.findings();
     const damage = gauges.damage().toSorted((a, b) => Number(b.isDamaged) - Number(a.isDamaged));
+    const space = gauges.space();
     for (const each of all) each.reset();
+    free.set(space.freeBytes);
+    reserve.set(space.reserveBytes);
+    const largestFirst = space.workspaces.toSorted((a, b) => b.bytes - a.bytes);
+    for (const { workspace, bytes, quotaBytes } of shown(largestFirst)) {
+      size.set({ workspace }, bytes);
+      if (quotaBytes !== null) quota.set({ workspace }, quotaBytes);
+    }
     for (const { workspace, ...group } of shown(gauges.groups())) {
       term.set({ workspace }, group.term);
       commit.set({ workspace }, group.commit);

@@ -41,7 +41,7 @@ import {
 import { ChunkPins } from './pins.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
-import { checkRoom, hasRoomFor, takeRoom, type RoomPort } from '../../core/room.js';
+import { checkRoom, hasRoomFor, takeRoom, type RoomPort } from '../../core/model/room.js';
 
 /** Size of one pack when committing a file. Chunks from a peer are stored in smaller packs. */
 const PACK_BYTES_TARGET = 4 * 1024 * 1024;

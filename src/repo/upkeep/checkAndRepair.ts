@@ -299,7 +299,9 @@ export async function gc(
     await dropSaved(replica, savedOlderThanMs, savedBytesMax);
     const { freedBytes: freed, hasSweptChunks } = await sweep(replica);
     let [sealed, before, after] = [0, 0, 0];
-    for (const result of await sealLogs(replica, bytesMin)) {
+    // Sealing needs room for a moment. What the sweep has freed counts even without it.
+    const results = await sealLogs(replica, bytesMin).catch(nullOn('disk_full'));
+    for (const result of results ?? []) {
       if (result.kind === 'kept') continue;
       sealed += 1;
       before += result.before;

@@ -4,7 +4,7 @@
  */
 import { CHUNK_BYTES_MAX, LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { roomFor, type Room } from '../../core/room.js';
+import { roomFor, type Room } from '../../core/model/room.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { currentBlobRefs } from '../blobs/wanted.js';
 import { settingOf } from '../config/setting.js';
@@ -102,7 +102,7 @@ class PlanInUse implements ChunkPlan {
     this.changes = wanted.changes;
     this.leastRoomBytes = room.largeBytes;
     const missing = new Set(wanted.list(Infinity).filter((hash) => !blobs.holds(hash)));
-    const versions = missingVersions(replica, missing);
+    const { versions, unlistedBytes } = missingVersions(replica, missing);
     for (const { hashes } of versions) for (const hash of hashes) missing.delete(hash);
 
     // What is left are small files and lists of chunks. Their sizes aren't known.
@@ -111,7 +111,7 @@ class PlanInUse implements ChunkPlan {
     const fitting = Math.max(0, Math.floor(smallRoom / (CHUNK_BYTES_MAX * factor)));
     const chosen = new Set(small.slice(0, fitting));
     let usedBytes = chosen.size * CHUNK_BYTES_MAX * factor;
-    let missingBytes = small.length * CHUNK_BYTES_MAX;
+    let missingBytes = small.length * CHUNK_BYTES_MAX + unlistedBytes;
     let usesLargeRoom = small.length > FEW_CHUNKS_MAX && fitting > 0;
     const [samples, nodes] = [[] as string[], new Set<NodeId>()];
     for (const { node, ref, hashes, bytesPerChunk } of versions) {
@@ -165,22 +165,26 @@ class PlanInUse implements ChunkPlan {
   }
 }
 
-/** The versions of large files with chunks among `missing`: current ones first, then by size. */
-function missingVersions(replica: Replica, missing: ReadonlySet<string>): MissingVersion[] {
+/**
+ * The versions of large files with chunks among `missing`: current ones first, then by size. Those
+ * whose lists of chunks haven't arrived count in `unlistedBytes`.
+ */
+function missingVersions(replica: Replica, missing: ReadonlySet<string>) {
   const { tables, fold, blobs } = replica;
   const versions: MissingVersion[] = [];
+  let unlistedBytes = 0;
   for (const node of tables.suffixes(key.table('largeFile'))) {
     const current = currentBlobRefs(fold.node(node));
     const all = [...bodyChanges(replica, node)].flatMap(({ ref }) => ref ?? []).concat(current);
     for (const ref of new Map(all.map((each) => [each.hash, each])).values()) {
       const chunks = blobs.chunksOf(ref) ?? [];
+      if (chunks.length === 0) unlistedBytes += ref.size;
       const hashes = [...new Set(chunks.filter((hash) => missing.has(hash)))];
       if (hashes.length === 0) continue;
       const isCurrent = current.some(({ hash }) => hash === ref.hash);
       versions.push({ node, ref, isCurrent, hashes, bytesPerChunk: ref.size / chunks.length });
     }
   }
-  return versions.sort(
-    (a, b) => Number(b.isCurrent) - Number(a.isCurrent) || a.ref.size - b.ref.size,
-  );
+  versions.sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent) || a.ref.size - b.ref.size);
+  return { versions, unlistedBytes };
 }

@@ -28,6 +28,9 @@ export function ownOrderPath(salt: string): Path {
   return `purges/own/${salt}`;
 }
 
+/** The content of that file if the purge leaves its files on disk, whatever the ignore rules say. */
+export const LEAVES_FILES = 'leaves files\n';
+
 /**
  * Removes or releases the purged files. Call it within `keepingPrivate`, before the view is
  * written. `tell` runs before anything changes, so that a kill can't lose the message.
@@ -98,6 +101,11 @@ function isOwnOrder({ replica }: WritePlanInput, { targets }: AcceptedOrder): bo
   return replica.ports.storage.readSync(ownOrderPath(targets.salt), 0, 0) !== null;
 }
 
+function leavesFiles({ replica }: WritePlanInput, { targets }: AcceptedOrder): boolean {
+  const mark = replica.ports.storage.readSync(ownOrderPath(targets.salt));
+  return Buffer.from(mark ?? []).toString() === LEAVES_FILES;
+}
+
 /** `left`: the path stays as it is, because the file goes on as a new one, or isn't there. */
 type Fate = 'removed' | 'lost' | 'aside' | 'ignored' | 'left';
 
@@ -112,7 +120,7 @@ function fateOf(
   const isOwn = isOwnOrder(input, order);
   if ((isOwn && targets.keeps) || statOf(dir, entry.path)?.kind !== entry.type) return 'left';
   if (isIgnored) return 'ignored';
-  if (isOwn) return 'removed';
+  if (isOwn) return leavesFiles(input, order) ? 'ignored' : 'removed';
   // No history has an uncommitted edit, so no order covers it.
   if (compareWithDisk(dir, entry).is !== 'same') return entry.type === 'file' ? 'aside' : 'left';
   const { log } = replica.author;

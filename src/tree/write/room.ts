@@ -1,5 +1,5 @@
 /** Keeps received files from filling the disk's reserve. */
-import { hasRoomFor, noRoomForFileText } from '../../core/room.js';
+import { hasRoomFor, noRoomForFileText } from '../../core/model/room.js';
 import type { Replica } from '../../repo/replica.js';
 import type { WriteStep } from './plan.js';
 

@@ -35,6 +35,10 @@ async function exported(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
     queues: async () =>
       new Map([['w', [{ queue: 'default', due: 0, oldestDueMs: 0, running: 0 }]]]),
     groups: () => [group],
+    space: () => ({
+      ...{ freeBytes: 1, reserveBytes: 1 },
+      workspaces: [{ workspace: 'w', bytes: 1, quotaBytes: 1 }],
+    }),
     findings: async () => new Map([['w', ['pending']]]),
     damage: () => [{ workspace: 'w', isDamaged: false, healings: 1, readAtMs: 1 }],
   });

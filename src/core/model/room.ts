@@ -2,9 +2,9 @@
  * How much more a copy may store. Bulk data stops before the disk is full, because the commands that
  * free space need some themselves. Decisions, purges, the index and short commits use the reserve.
  */
-import { hasReason, WnError } from './errors.js';
-import { LARGE_FILE_BYTES } from './limits.js';
-import { sizeText } from './text/sizes.js';
+import { hasReason, WnError } from '../errors.js';
+import { LARGE_FILE_BYTES } from '../limits.js';
+import { sizeText } from '../text/sizes.js';
 
 export interface Room {
   /** The bytes that large data may still take. Negative inside the reserve, or over the quota. */

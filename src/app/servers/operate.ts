@@ -1,0 +1,168 @@
+/**
+ * What an operator does in an anchor's folder, whether the anchor runs or not: `wn anchor list`,
+ * `wn anchor remove` and `wn anchor owner`. None of them opens a workspace, so they work on a damaged
+ * one and on a full disk.
+ */
+import { existsSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { nullOn, orNull, WnError } from '../../core/errors.js';
+import { parseDevice, showDevice, showId, type WorkspaceId } from '../../core/model/ids.js';
+import { sleep } from '../../core/retry.js';
+import { openDiskStorage } from '../../node/disk/storage.js';
+import { diskSpaceAt, folderBytes, updateAnchorSpareFile } from '../../node/disk/room.js';
+import { parseSshPublicKey } from '../../node/sshPublicKey.js';
+import { readConfigIfValid } from '../../repo/config/api.js';
+import { hasSeatFile } from '../../repo/strong/api.js';
+import type { Context } from '../workspace/context.js';
+import { interruptedError } from '../workspace/failure.js';
+import { asOwner } from './allow.js';
+import { CONFIG_FILE, quotaOf, readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
+import { AnchorFolder } from './anchorFolder.js';
+
+/** A running anchor looks for removals every ten seconds, and then waits for the workspace's users. */
+const REMOVAL_WAIT_MS = 60_000;
+const REMOVAL_POLL_MS = 100;
+/** As many characters as the metrics show of an id. */
+const ID_PREFIX_CHARS_MIN = 12;
+
+export interface ListedWorkspace {
+  readonly workspace: string;
+  /** Null if its settings can't be read. */
+  readonly name: string | null;
+  readonly path: string;
+  readonly bytes: number;
+  readonly quotaBytes: number | null;
+  /** True if the anchor was added to its consensus group. It may have been removed from it since. */
+  readonly mayVote: boolean;
+}
+
+export interface AnchorListing {
+  /** The largest first. */
+  readonly workspaces: readonly ListedWorkspace[];
+  /** Null if the disk doesn't say. */
+  readonly freeBytes: number | null;
+  readonly reserveBytes: number;
+}
+
+export function listWorkspaces(context: Context, root: string): Promise<AnchorListing> {
+  return inAnchorFolder(context, root, async (folder) => {
+    const config = readAnchorConfig(folder.root, context.clock);
+    const workspaces = folder.hosted().map((workspace) => describe(folder, config, workspace));
+    const { freeBytes, reserveBytes } = diskSpaceAt(folder.root);
+    return {
+      workspaces: workspaces.sort((a, b) => b.bytes - a.bytes),
+      freeBytes: Number.isFinite(freeBytes) ? freeBytes : null,
+      reserveBytes,
+    };
+  });
+}
+
+/** Throws `not_found`, `usage`, `interrupted` if `confirm` says no, and `busy`. */
+export function removeWorkspace(
+  context: Context,
+  root: string,
+  given: string,
+  confirm: (workspace: ListedWorkspace) => Promise<boolean>,
+): Promise<ListedWorkspace> {
+  return inAnchorFolder(context, root, async (folder) => {
+    const config = readAnchorConfig(folder.root, context.clock);
+    const workspace = findWorkspace(folder, given);
+    const listed = describe(folder, config, workspace);
+    if (!(await confirm(listed))) throw new WnError('interrupted', 'nothing was removed');
+    folder.beginRemoval(workspace);
+    const { clock, interruption } = context;
+    for (const startMs = clock.monotonicMs(); folder.removals().includes(workspace);) {
+      const unlock = await folder.lock().catch(nullOn('busy'));
+      if (unlock !== null) await folder.finishRemoval(workspace).finally(unlock);
+      else if (interruption.signal.aborted) throw interruptedError('the anchor removes it anyway');
+      else if (clock.monotonicMs() - startMs > REMOVAL_WAIT_MS) throw notRemovedError();
+      else await sleep(clock, REMOVAL_POLL_MS, interruption.signal);
+    }
+    return listed;
+  });
+}
+
+function notRemovedError(): WnError {
+  return new WnError('busy', 'the running anchor hasn’t removed the workspace', {
+    hint: 'it may be an earlier version of wn; restart it, and it removes the workspace then',
+  });
+}
+
+export interface AnchorOwners {
+  /** Empty if the first device that brings a workspace becomes the owner. */
+  readonly owners: readonly string[];
+}
+
+/** With a `key`, makes that device the only owner first. Throws `usage`. */
+export function showOrSetOwner(
+  context: Context,
+  root: string,
+  key: string | undefined,
+): Promise<AnchorOwners> {
+  return inAnchorFolder(context, root, async (folder) => {
+    const config = readAnchorConfig(folder.root, context.clock);
+    if (key !== undefined) {
+      const device = orNull(() => parseSshPublicKey(key)?.device ?? parseDevice(key));
+      if (device === null) {
+        throw new WnError('usage', `${key} isn’t the key of a device`, {
+          hint: 'nothing was changed; give the did:key:… that wn id prints on the new owner’s device',
+        });
+      }
+      if (config.owners !== null) {
+        const file = join(folder.root, CONFIG_FILE);
+        throw new WnError('usage', `${file} names the owners of this anchor`, {
+          hint: 'nothing was changed; change owners in that file, and send the anchor SIGHUP',
+        });
+      }
+      updateAnchorSpareFile(folder.root);
+      await folder.writeOwner(device);
+    }
+    const owners = config.owners ?? [folder.readOwner() ?? []].flat();
+    return { owners: [...owners].map(showDevice) };
+  });
+}
+
+function inAnchorFolder<T>(
+  { cwd }: Context,
+  root: string,
+  work: (folder: AnchorFolder) => Promise<T>,
+): Promise<T> {
+  const folder = new AnchorFolder(resolve(cwd, root));
+  if (!existsSync(folder.home)) {
+    throw new WnError('not_found', `no anchor has run in ${folder.root}`, {
+      hint: 'nothing was changed; give the --root of wn anchor, as a user who may read it',
+    });
+  }
+  return asOwner(folder.root, statSync(folder.root), () => work(folder));
+}
+
+function describe(folder: AnchorFolder, config: AnchorConfig, id: WorkspaceId): ListedWorkspace {
+  const { root, data } = folder.locate(id);
+  return {
+    workspace: showId(id),
+    name: nameOf(folder, id),
+    path: root,
+    bytes: folderBytes(data),
+    quotaBytes: quotaOf(config, id),
+    mayVote: orNull(() => hasSeatFile({ storage: openDiskStorage(data) })) ?? true,
+  };
+}
+
+function nameOf(folder: AnchorFolder, workspace: WorkspaceId): string | null {
+  return (
+    orNull(() => readConfigIfValid(openDiskStorage(folder.locate(workspace).data)))?.name ?? null
+  );
+}
+
+/** Members choose the names, so a name counts only if no id fits, and only if it is unique. */
+function findWorkspace(folder: AnchorFolder, given: string): WorkspaceId {
+  const all = [...folder.hosted(), ...folder.removals()];
+  const isPrefix = given.length >= ID_PREFIX_CHARS_MIN;
+  const byId = all.filter((id) => isPrefix && showId(id).startsWith(given.toLowerCase()));
+  const [found, other] = byId.length > 0 ? byId : all.filter((id) => nameOf(folder, id) === given);
+  if (found !== undefined && other === undefined) return found;
+  const hint = 'nothing was changed; give an id from: wn anchor list --root DIR';
+  throw found === undefined
+    ? new WnError('not_found', `this anchor hosts no workspace ${given}`, { hint })
+    : new WnError('usage', `${given} names several workspaces`, { hint });
+}

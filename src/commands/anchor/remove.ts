@@ -1,0 +1,60 @@
+/** Deletes a workspace from an anchor. */
+import { removeWorkspace, type ListedWorkspace } from '../../app/servers/operate.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
+import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
+import { confirm } from '../../cli/prompt.js';
+import { escapeTerminal } from '../../core/text/escapeTerminal.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { sizeText } from '../../core/text/sizes.js';
+
+export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedWorkspace> {
+  static override readonly summary = 'Delete a workspace from an anchor';
+  static override readonly purpose = 'sync';
+  static override readonly description =
+    'Run this on the anchor’s machine. It deletes the anchor’s copy for good; members keep theirs. ' +
+    'A running anchor goes on with its other workspaces.\n\n' +
+    'The anchor may have the only copy of old versions, and it may vote. So let a member run ' +
+    'wn anchors remove first, which takes care of both.';
+  static override readonly args = {
+    workspace: Args.string({ required: true, description: 'Its id or name, from wn anchor list.' }),
+  };
+  static override readonly flags = {
+    root: anchorRootFlag,
+    yes: Flags.boolean({ description: 'Don’t ask.' }),
+  };
+  static override readonly examples = ['wn anchor remove notes --root /var/lib/wn'];
+  static override readonly result = '{workspace, name, path, bytes, quotaBytes, mayVote}';
+
+  protected execute(): Promise<ListedWorkspace> {
+    const { root, yes } = this.flags;
+    return removeWorkspace(
+      this.context,
+      root,
+      this.args.workspace,
+      async (listed) => yes || this.ask(listed),
+    );
+  }
+
+  private async ask(listed: ListedWorkspace): Promise<boolean> {
+    const lines = [
+      `This deletes the anchor’s copy of ${describe(listed)} for good.`,
+      'It may be the only copy of old versions, and of commits that no device has fetched.',
+      `To keep those: wn -C ${pathAsShellArgument(listed.path)} backup FILE`,
+      ...(listed.mayVote
+        ? ['If the anchor still votes there, let a member run this first: wn anchors remove']
+        : []),
+    ];
+    await this.context.stderr.write(lines.map((line) => `${escapeTerminal(line)}\n`).join(''));
+    return confirm(this.context, { text: `delete ${describe(listed)}`, flag: '--yes' });
+  }
+
+  protected render(removed: ListedWorkspace, out: TextOutput): void {
+    out.line`removed ${describe(removed)}; members keep their copies`;
+    if (removed.mayVote)
+      out.line('if the anchor still voted there, members see what to do with: wn anchors status');
+  }
+}
+
+function describe({ name, workspace, bytes }: ListedWorkspace): string {
+  return `${name ?? workspace} (${sizeText(bytes)})`;
+}
