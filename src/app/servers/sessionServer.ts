@@ -329,6 +329,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       live?.files.schedule();
     };
     let saving = Promise.resolve();
+    const reported = { trouble: false };
     const savePeerFiles = (device: DeviceId | null, trouble: FileTrouble | null): void => {
       if (live !== undefined && device !== null)
         saving = saving.then(() => savePeerFileTrouble(shared.replica, { device }, trouble));
@@ -374,7 +375,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
             mode,
             signal,
             about: () => aboutThisSide(clock, host.isDiskFull?.()),
-            ...(live && { ownFiles: () => ownFileTrouble(live.repository) }),
+            ...(live && { ownFiles: () => troubleToReport(live, reported) }),
             isStalled: host.isStalled,
             live: following,
             voucher: host.voucherFor?.(workspace),
@@ -392,7 +393,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     await Promise.all([
       checkpoints.save(),
       live && savePeerProgram(storage, report),
-      live && finishFiles(live, channel, report, followed === null),
+      live && finishFiles(live, channel, report, followed === null, reported),
       saving,
     ]);
     await host.afterExchange?.(workspace);
@@ -404,12 +405,20 @@ function groupOf({ context, repository, shared }: LiveWorkspace): ConsensusClien
   return new ConsensusClient(context, repository, { shared, write: (work) => shared.write(work) });
 }
 
+/** Notes in `reported` that the caller has heard of trouble, and so must hear of its end. */
+function troubleToReport(live: LiveWorkspace, reported: { trouble: boolean }): FileTrouble | null {
+  const trouble = ownFileTrouble(live.repository);
+  reported.trouble ||= trouble !== null;
+  return trouble;
+}
+
 /** Writes the files, runs the hook, and tells a caller that waits for this how it went. */
 async function finishFiles(
   live: LiveWorkspace,
   channel: SecureChannel,
   { ok, peer, received, blobsReceived }: SyncReport,
   isCallerWaiting: boolean,
+  reported: { readonly trouble: boolean },
 ): Promise<void> {
   const before = peer === null ? null : ownFileTrouble(live.repository);
   // Even if this session brought nothing, another caller's request may have scheduled a file
@@ -422,7 +431,8 @@ async function finishFiles(
   const after = hasFailed
     ? { unwritten: [], total: 0, failure: `updating the files has failed (${error.code})` }
     : ownFileTrouble(live.repository);
-  if (ok && isCallerWaiting && (before ?? after) !== null)
+  // Trouble that the session has reported may have ended with the commits that it brought.
+  if (ok && isCallerWaiting && (reported.trouble || after !== null))
     await channel.send(fileNotice(after)).catch(rethrowIfBug);
   if (hasFailed) throw error;
 }
