@@ -12,6 +12,7 @@ import { hasCode, nullOn, WnError } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { nodeDeflate } from '../../node/deflate.js';
+import { deviceMark } from '../../node/deviceMark.js';
 import { readText } from '../../node/disk/readFile.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { gitIgnoresCase } from '../../node/workDir/gitRules.js';
@@ -31,7 +32,11 @@ import { restoreIndexFile, saveIndexFile } from '../../node/index/indexFiles.js'
 import { COMMITS_PER_INDEX_COPY, openKeyValue, wipeKeyValue } from '../../node/index/keyValue.js';
 import { bootId, inodeIdentity, inodeMark, placeMark } from '../../node/disk/copyIdentity.js';
 import { sharedBootId } from '../../node/disk/sharedBootId.js';
-import { checkPrivateFolder, mayBelongToOtherUser } from '../../node/disk/trustedRoot.js';
+import {
+  checkPrivateFolder,
+  isWritableAsOwner,
+  mayBelongToOtherUser,
+} from '../../node/disk/trustedRoot.js';
 import { openDiskStorage, type NodeStorage } from '../../node/disk/storage.js';
 import { openLastWrittenSeqs } from '../../node/disk/writtenLogs.js';
 import { openFileNameCounters } from '../../node/disk/namedCounters.js';
@@ -290,7 +295,7 @@ async function openHere(context: Context, heals: boolean): Promise<Repository> {
 /** Goes on with a purge that was interrupted. If that can't be done now, the command must still run. */
 async function resumePurges({ replica, own }: Repository): Promise<void> {
   if (!hasUnfinishedPurges(replica) && !replica.purges.isDue('files')) return;
-  await own.updateFiles().catch(nullOn('damage', 'busy', 'read_only', 'disk_full'));
+  await own.updateFiles().catch(nullOn('damage', 'busy', 'read_only', 'disk_full', 'unsafe_mode'));
 }
 
 /** Opens a repository at a known location. The caller closes it. For `heals`, see `ReplicaPorts`. */
@@ -305,7 +310,9 @@ export async function openRepositoryAt(
   await checkRepositoryFormat(ports.storage);
   const replica = await openReplica(ports, context.lockTimeoutMs).catch((error: unknown) => {
     const isReadOnly = hasCode(error, 'read_only', 'disk_full');
-    if (isReadOnly || isNoLocksError(error)) return openForReading(ports, error as WnError);
+    const isOthers = hasCode(error, 'unsafe_mode') && !isWritableAsOwner(location.data);
+    if (isReadOnly || isOthers || isNoLocksError(error))
+      return openForReading(ports, error as WnError);
     throw withSandboxHint(location, error);
   });
   return repositoryFromReplica(context, location, replica);
@@ -375,11 +382,11 @@ export interface DiskPorts extends ReplicaPorts {
 }
 
 type DiskContext = Pick<Context, 'clock' | 'rng' | 'progress' | 'watchWrite'> &
-  Partial<Pick<Context, 'stderr' | 'quiet'>>;
+  Partial<Pick<Context, 'stderr' | 'quiet' | 'userEnv'>>;
 
 /** `home` is the device's home, for copies that write logs of their own. */
 export function createDiskPorts(
-  { clock, rng, progress = NO_PROGRESS, stderr, quiet, watchWrite }: DiskContext,
+  { clock, rng, progress = NO_PROGRESS, stderr, quiet, watchWrite, userEnv }: DiskContext,
   location: RepositoryLocation,
   home?: () => string,
 ): DiskPorts {
@@ -405,7 +412,7 @@ export function createDiskPorts(
       const found = inodeIdentity(data);
       if (found !== (folder ??= found)) throw replacedRepositoryError();
       if (wipe) await wipeKeyValue(index);
-      return openKeyValue(index);
+      return openKeyValue(index, isWritableAsOwner(data));
     },
     onRepair: (message) => {
       if (quiet !== true) void stderr?.write(`${message}\n`).catch(() => undefined);
@@ -424,6 +431,7 @@ export function createDiskPorts(
     get placeMark() {
       return place();
     },
+    deviceMark: () => (userEnv === undefined ? null : deviceMark(userEnv, data)),
     get isOthers() {
       return mayBelongToOtherUser(data);
     },
