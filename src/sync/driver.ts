@@ -222,15 +222,20 @@ class Drive {
         return store.remember(effect.peer, effect.checkpoint);
       case 'settled':
         return this.follow(effect.outcome, effect.peerHolds);
-      case 'moved':
-        return options.live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
-      case 'peerFiles':
-        return options.live?.peerFiles?.(effect.trouble);
-      case 'peerRoom':
-        return options.live?.peerRoom?.(effect.room);
       case 'end':
         return this.end(effect.outcome);
+      default:
+        return this.tellFollower(effect);
     }
+  }
+
+  private tellFollower(
+    effect: Extract<SyncEffect, { do: 'moved' | 'peerFiles' | 'peerRoom' }>,
+  ): void {
+    const { live } = this.options;
+    if (effect.do === 'moved') live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
+    else if (effect.do === 'peerFiles') live?.peerFiles?.(effect.trouble);
+    else live?.peerRoom?.(effect.room);
   }
 
   private end(outcome: SyncOutcome): void {

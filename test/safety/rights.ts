@@ -74,7 +74,7 @@ export const RIGHTS: ChecksByTest = {
   'world/members/revokedFounder': [
     ['app/workspace/revokedFounder.ts', 'startsRoster(data, root.id)', 'false'],
   ],
-  'rights/anchorOwner': [['app/servers/anchorFolder.ts', /parseDevice\(readFileSync.* === device/]],
+  'rights/anchorOwner': [['app/servers/anchorFolder.ts', 'this.readOwner() === device']],
   'scenarios/anchors/anchors: owners': [
     [
       'app/servers/anchorHost.ts',

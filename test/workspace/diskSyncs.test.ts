@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { Readable } from 'node:stream';
 import { writeStreamAtomically } from '../../src/app/copies/bundles.js';
+import { AnchorFolder } from '../../src/app/servers/anchorFolder.js';
 import { migrateOutOfWorktree } from '../../src/app/workspace/location.js';
 import { moveDataBesideFiles } from '../../src/app/workspace/sandbox.js';
 import { Machine } from '../commands/machine.js';
@@ -13,6 +14,12 @@ describe('a power cut after a command', () => {
 
   it('loses no bundle or backup', () =>
     losesNothing(() => writeStreamAtomically(at('backup'), Readable.from([Buffer.from('new')]))));
+
+  it('loses neither step of a workspace’s removal from an anchor', async () => {
+    const [folder, workspace] = [new AnchorFolder(at('')), 'ab'.repeat(32)];
+    await losesNothing(() => folder.beginRemoval(workspace));
+    await losesNothing(() => folder.finishRemoval(workspace));
+  });
 
   describe('in a Git checkout', () => {
     /** Caches and hints. A later command works without them. */

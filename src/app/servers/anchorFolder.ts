@@ -149,6 +149,7 @@ export class AnchorFolder {
     withFileErrors(root, () => rmSync(root, { recursive: true, force: true }));
     await fsyncFolder(this.root);
     withFileErrors(root, () => rmSync(this.removalMark(workspace), { force: true }));
+    // A mark that came back would remove the workspace after an owner has added it again.
     await fsyncFolder(this.root);
   }
 

@@ -15,9 +15,10 @@ export function parseSize(text: string): number | null {
   return Math.round(Number(count) * base ** (UNIT_POWERS.indexOf(unit.toLowerCase()) + 1));
 }
 
-/** `39 B`, `12 KB`, `3.0 MB`. */
+/** `39 B`, `12 KB`, `3.0 MB`, `1.5 GB`. */
 export function sizeText(bytes: number): string {
   if (bytes < 1_000) return `${bytes} B`;
+  if (bytes >= 1_000_000_000) return `${(bytes / 1_000_000_000).toFixed(1)} GB`;
   return bytes < 1_000_000
     ? `${Math.round(bytes / 1_000)} KB`
     : `${(bytes / 1_000_000).toFixed(1)} MB`;

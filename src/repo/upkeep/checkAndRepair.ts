@@ -307,7 +307,7 @@ export async function gc(
       before += result.before;
       after += result.after;
     }
-    if (replica.damage === null) await replica.indexCopy.save();
+    if (replica.damage === null) await replica.indexCopy.save().catch(nullOn('disk_full'));
     const result = { sealed, bytesBefore: before, bytesAfter: after, freed };
     return hasSweptChunks ? result : { ...result, note: CHUNKS_STAY };
   });
