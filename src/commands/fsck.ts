@@ -35,7 +35,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
   };
   static override readonly examples = ['wn fsck', 'wn fsck --full', 'wn fsck --repair'];
   static override readonly result =
-    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, mended, lost?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
+    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, unknown?, mended, lost?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
 
   protected async execute(): Promise<Outcome<RepositoryCheckResult>> {
     const { full, repair, 'accept-loss': acceptsLoss } = this.flags;
@@ -45,6 +45,8 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
 
   protected render(result: RepositoryCheckResult, out: TextOutput): void {
     const { style } = out;
+    for (const file of result.unknown ?? [])
+      out.line`${style.yellow('!')} ${file} is no file of this version of wn, so no check or purge covers it`;
     for (const { file, offset, what, remedy } of result.problems) {
       out.line`${style.red('damage')} ${file}, offset ${offset}: ${what}; ${remedy}`;
     }

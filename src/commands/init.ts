@@ -5,7 +5,7 @@ import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { makeWorkspace, replaceWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
 import { countWithNoun, firstFew } from '../app/results/counted.js';
-import { FORMER_FOLDER } from '../app/copies/setDataAside.js';
+import { FORMER_FOLDER } from '../app/workspace/purgeLeftovers.js';
 import { declareBacklog } from '../app/tasks/backlog.js';
 import {
   defaultTaskFolder,

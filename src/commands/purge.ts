@@ -56,7 +56,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, tags, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked, note?}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, tags, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<PurgeResult | PurgeStatus | ResultWithExitCode<PurgeResult>> {
     const { path: paths = [] } = this.args;
@@ -151,11 +151,11 @@ function renderStatus({ devices, remotes, left }: PurgeStatus, out: TextOutput):
     const state = erased ? 'erased' : 'not yet; run: wn sync';
     out.line`remote ${name}: ${state}${note === undefined ? '' : ` (${note})`}`;
   }
-  for (const { name, erased, revoked } of devices) {
+  for (const { name, erased, revoked, note } of devices) {
     const open = revoked
       ? 'has no right any more, so it keeps what it has'
       : 'no report yet; it erases at its next sync';
-    out.line`device ${name}: ${erased ? 'erased' : open}`;
+    out.line`device ${name}: ${erased ? 'erased' : (note ?? open)}`;
   }
   out.line('backups, bundles, snapshots and Git history keep what they have');
 }

@@ -48,7 +48,7 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
     'wn stats --prometheus > /var/lib/node_exporter/wn.prom',
   ];
   static override readonly result =
-    '{commits, pending, held, ops: {local, eventual, strong}, levels: {alone, merged, decided, mergedInOneFile, shares}, logs, devices, worknodes: {files, folders, symlinks, hidden}, conflicts, bytes: {logs, blobs, index, tree}, largeFiles: {current, oldVersions, olderThan30Days, versionsNotHere, files: [{path, deleted, current, oldVersions}]}, advice?: {fields, unclear, uncontested, schema, conversions}, findings?}';
+    '{commits, pending, held, ops: {local, eventual, strong}, levels: {alone, merged, decided, mergedInOneFile, shares}, logs, devices, worknodes: {files, folders, symlinks, hidden}, conflicts, bytes: {logs, blobs, index, tree, strong, aside, other}, largeFiles: {current, oldVersions, olderThan30Days, versionsNotHere, files: [{path, deleted, current, oldVersions}]}, advice?: {fields, unclear, uncontested, schema, conversions}, findings?}';
 
   protected async execute(): Promise<StatsResult> {
     const repository = await this.flushedRepository();

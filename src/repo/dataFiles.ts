@@ -15,10 +15,14 @@ export type PurgeRule =
   /** The file's own code writes it again without the purged parts. */
   | 'rewrite'
   | 'remove'
-  /** Removes it if its name or its bytes have the id or a name of a purged worknode. */
-  | 'remove if affected'
+  /** Removes it if its name has the id of a purged worknode. */
+  | 'remove by id'
+  /** Removes it if its bytes have a name that a purged worknode has ever had. */
+  | 'remove by name'
   /** It may be the only copy of somebody's work. So it stays, and the purge says where it is. */
-  | 'report';
+  | 'report'
+  /** Like `report`, if the file is kept under a path that a purged worknode has ever had. */
+  | 'report by path';
 
 /** What happens if a file is damaged or lost. */
 export type DamageRule =
@@ -67,6 +71,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'content', purge: 'remove', damage: 'harmless', leftover: {} },
     {
+      'hooks/preview/': 'the files that a check sees',
       'mending/': 'the copy in which earlier versions made a repair',
     },
   ),
@@ -100,39 +105,42 @@ export const DATA_FILES: readonly DataFileRow[] = [
     {
       'strong/set-aside/ strong/forks/': 'records of a damaged or forked ledger',
       'tree/replaced tree/stale-saves.json': 'versions that an editor may still show',
+      'conflict-notes.json': 'what the conflicts file shows',
       'tree/sent': 'files as a strong commit has sent them',
     },
   ),
   ...rows(
-    { holds: 'content', purge: 'report', damage: 'lost' },
+    { holds: 'content', purge: 'report by path', damage: 'lost' },
     {
       'aside/':
         'local edits that were [put aside](../guide/settings.md#servers), by time and under their paths',
-      'purges/edits/': 'local edits of purged files',
     },
   ),
   ...rows(
-    { holds: 'content', purge: 'remove if affected', damage: 'harmless' },
+    { holds: 'content', purge: 'report', damage: 'lost' },
+    { 'purges/edits/': 'local edits of purged files' },
+  ),
+  ...rows(
+    { holds: 'content', purge: 'remove by id', damage: 'harmless' },
     {
       'tree/saved/': 'files that a pull replaced while they had uncommitted edits',
       'former-texts/':
         'texts from before [a commit was completed](sync-protocol.md#refused-and-incomplete-commits)',
-      'conflict-notes.json': 'what the conflicts file shows',
     },
   ),
   ...rows(
     { holds: 'content', purge: 'remove', damage: 'harmless' },
     {
+      'damage/refused/': 'commits that were refused for their signature',
       'damage/files/': 'damaged files, until their content is back',
-      'hooks/*.log hooks/failed hooks/refused hooks/preview/':
-        'the output of [hooks](../reference/hooks.md), and the files that a check sees',
+      'hooks/*.log hooks/failed hooks/refused': 'the output of [hooks](../reference/hooks.md)',
       'remotes/*.segments remotes/*.downloads/':
         'this copy’s newest segments in a storage, and unfinished downloads',
       'remotes/trouble/': 'what other copies couldn’t write',
     },
   ),
   ...rows(
-    { holds: 'names', purge: 'remove if affected', damage: 'harmless' },
+    { holds: 'names', purge: 'remove by name', damage: 'harmless' },
     {
       'held-back holds.json commit-failed': 'what automatic commits have left out, and why',
       'up.json problems-*.json remotes/*.failed':
@@ -142,8 +150,6 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'unanswered-releases': 'releases whose outcome is unknown',
       'tree/saves.json':
         'commits that were made for the user, and that [a strong commit can still decide](../guide/up.md#strong-commits)',
-      'published.json':
-        'for `publish.link`: the last state that was tried, why it failed, and the age of old folders',
     },
   ),
   ...rows(
@@ -151,6 +157,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
     {
       'hooks/noted hooks/due':
         'the paths for which `hooks.arrived` hasn’t succeeded yet, ended by NUL',
+      'published.json':
+        'for `publish.link`: the last state that was tried, why it failed, and the age of old folders',
       'tree/unexplained.json': 'files that may be newer than the history',
       'tree/version-copies.json': 'the other versions that `wn` has written beside files',
     },
@@ -230,4 +238,12 @@ export function rowOfDataFile(path: Path): DataFileRow | null {
 function expressionOf(pattern: string): string {
   const names = pattern.replaceAll('.', '\\.').replaceAll('*', '[^/]*');
   return pattern.endsWith('/') ? names : `${names}$`;
+}
+
+/** A file that may be somebody's only copy counts as `aside`, wherever it is. */
+export function partOfDataFile(path: Path): DataPart {
+  const row = rowOfDataFile(path);
+  if (row === null || row.leftover !== undefined) return 'other';
+  if (row.purge.startsWith('report')) return 'aside';
+  return DATA_PARTS.find((part) => path.startsWith(`${part}/`)) ?? 'other';
 }

@@ -30,6 +30,7 @@ import { CommitIntake } from './intake.js';
 import { reportRebuild, InProcessSharedLock } from './lock.js';
 import type { FileAppend } from './log/append.js';
 import { catchIndexDamage, INDEX_REBUILT, openSuccessor } from './openIndex.js';
+import type { PurgedNames } from './purge/names.js';
 import type { PurgeLedgerPort } from './purge/state.js';
 import {
   completeIndex,
@@ -144,6 +145,9 @@ export class Replica extends ReplicaState {
   get ledger(): LedgerPort | undefined {
     return (this.openLedger ??= this.ports.ledger?.(this));
   }
+
+  /** Erases the traces of purged files outside the repository. Runs under the lock. */
+  onErasing?: (names: PurgedNames) => Promise<void>;
 
   purgeLedger(): Promise<PurgeLedgerPort> {
     if (this.ports.purgeLedger !== undefined) return this.ports.purgeLedger(this);

@@ -221,6 +221,37 @@ describe('delivery to a server', function () {
     assert.doesNotMatch(snapshot(`${link}.states`).join(), /leak/);
   });
 
+  it('says "erased" only once no published folder has the purged file', async () => {
+    const leftOnWeb = async (): Promise<string> =>
+      (await web.run('purge', '--status')).result.left.join('\n');
+    const isReported = async (): Promise<boolean> => {
+      for (const each of [web, web, desk]) await each.run('sync');
+      return (await desk.run('purge', '--status')).result.devices.every(
+        ({ erased }: Json) => erased,
+      );
+    };
+    await release({ 'leak.conf': 'hunter2\n' });
+    await web.ok('sync');
+    await web.ok('config', 'publish.link', `${link}-2`);
+    await web.ok('sync');
+    fs.appendFileSync(join(`${link}-2`, 'leak.conf'), 'an edit\n');
+    await web.run('config', 'hooks.check', 'false');
+    await desk.ok('purge', 'leak.conf', '--yes');
+    await web.run('sync');
+    assert.match(
+      await leftOnWeb(),
+      /live-2\.states; .*switched.*live\.states; delete that folder/s,
+    );
+    await web.ok('config', 'hooks.check', '--unset');
+    fs.rmSync(`${link}.states`, { recursive: true });
+    await web.ok('sync');
+    assert.match(await leftOnWeb(), /^your version .*aside.*leak\.conf$/);
+    assert.equal(await isReported(), false);
+    fs.rmSync(join(web.folder, '.wn/aside'), { recursive: true });
+    assert.equal(await isReported(), true);
+    assert.doesNotMatch(snapshot(`${link}-2.states`).join(), /hunter2/);
+  });
+
   it('keeps a file of purge --keep in each tag that had it, and releases nothing else', async () => {
     await release({ 'd/auth.conf': 'deny all;\n# hunter2\n', 'a.conf': 'v2\n' });
     await desk.ok('tag', 'v2');

@@ -11,6 +11,8 @@ import {
   gc,
   restoreDamagedFormat,
   restoreInvalidConfig,
+  rowOfDataFile,
+  sweepFiles,
   type CompactionResult,
 } from '../../repo/upkeep/api.js';
 import { checkLogs, type LogKey, type LogProblem } from '../../repo/log/api.js';
@@ -62,6 +64,8 @@ export interface RepositoryCheckResult extends RepairResult {
   readonly losses?: readonly string[];
   /** The number of chunks that haven't arrived yet. That is no damage. Absent if there are none. */
   readonly missing?: number;
+  /** Files in the repository's data that this version doesn't know. That is no damage either. */
+  readonly unknown?: readonly string[];
   /**
    * How the files on disk differ from the workspace. Present if the repair rebuilt the tree state.
    */
@@ -215,6 +219,7 @@ async function check(
     const { problems } = result;
     const frontier = result.frontier.map(showId);
     const missing = replica.wanted.list(Infinity).length;
+    const unknown = (await replica.ports.storage.list('')).filter((file) => !rowOfDataFile(file));
     const losses = lossFindings(replica).map(damageText);
     // Records the ledger's damage as `wn doctor` does, so that `wn status` finds it, too.
     if (problems[0]?.file === LEDGER_LOG_PATH)
@@ -224,6 +229,7 @@ async function check(
       ...(losses.length > 0 && { losses }),
       frontier,
       ...(missing > 0 && { missing }),
+      ...nonEmpty({ unknown }),
     };
   } finally {
     await replica.close();
@@ -271,13 +277,15 @@ async function unlockedPorts(
 const SEAL_BYTES_MIN = 16 * 1024;
 
 export async function packRepository(context: Context): Promise<CompactionResult> {
+  // Opening may need space, as for the index after a reboot.
+  const ports = await unlockedPorts(context, findRepository(context.cwd, context.env));
+  const early = await withWriterLock(ports, context.lockTimeoutMs, () => sweepFiles(ports.storage));
   const { replica, work } = await openCurrentRepository(context);
-  await work.flushGroup();
   const pack = () => gc(replica, SEAL_BYTES_MIN, OVERWRITTEN_FILES_KEPT_MS);
   // First, because the update of the files may need the space that this frees.
   const packed = await replica.transact(pack, context.lockTimeoutMs);
   await work.compact();
-  return packed;
+  return { ...packed, freed: early + packed.freed };
 }
 
 /**

@@ -10,9 +10,8 @@ import { isUpRunning } from '../remotes/connect/upLinks.js';
 import { PRIVATE_RECORD_PATH } from '../../tree/private/record.js';
 import type { Context } from '../workspace/context.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../workspace/location.js';
+import { FORMER_FOLDER } from '../workspace/purgeLeftovers.js';
 import { createDiskPorts } from '../workspace/repository.js';
-
-export const FORMER_FOLDER = '.wn-former';
 
 /** Puts the data back if `beginAgain` fails without leaving a new copy. Throws `busy` or `exists`. */
 export async function withDataSetAside<Made extends { readonly note?: string }>(

@@ -1,5 +1,4 @@
 /** `wn purge --status`: who has erased, as far as this copy knows. Contacts nobody. */
-import { join } from 'node:path';
 import { RIGHT_BITS } from '../../caps/acts.js';
 import { isRunnerCap } from '../../caps/cap.js';
 import { showWallTime } from '../../core/model/hlc.js';
@@ -18,7 +17,8 @@ import { capsEverGranted } from '../results/capabilities.js';
 import { damageText, dataLosses } from '../results/damage.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import type { Repository } from '../workspace/repository.js';
-import { hasReportedErasure, newestPurge, takePurgeNotices } from '../workspace/afterPurge.js';
+import { erasureReportOf, newestPurge, takePurgeNotices } from '../workspace/afterPurge.js';
+import { purgeLeftovers } from '../workspace/purgeLeftovers.js';
 import { hasLateContent } from '../strong/latePurges.js';
 import { mayPurge } from '../strong/purgeOrders.js';
 
@@ -36,6 +36,8 @@ export interface PurgeStatus {
     readonly name: string;
     readonly erased: boolean;
     readonly revoked: boolean;
+    /** Present if the device has erased its history, and has something else left. */
+    readonly note?: string;
   }[];
   readonly remotes: readonly {
     readonly name: string;
@@ -49,6 +51,8 @@ export interface PurgeStatus {
 }
 
 const DAMAGE_NOTE = 'damage there may keep it from erasing; run there: wn fsck --repair';
+const PARTLY_NOTE =
+  'has erased its history, but has edits or copies of the files; to list them, run there: wn purge --status';
 const GIT_NOTE = 'the host keeps replaced commits until it prunes them';
 
 /** `failures` has the errors of an exchange that has just run, by remote. */
@@ -71,14 +75,16 @@ export async function purgeStatus(
   const { storage } = replica.ports;
   const remotes = replica.config.remotes.filter(({ url }) => !meansAllLanMembers(url));
   const atRemotes = new Set(remotes.map(({ name }) => lastDeviceAtRemote(storage, name)));
+  const reportOf = (device: DeviceId) => erasureReportOf(replica, device, newest);
   const devices = replica.authority
     .allDevices()
     .filter((device) => device !== replica.device && holders.show(device).kind === 'device')
     .filter((device) => !isRunnerOrAnchor(replica, device))
-    .filter((device) => !atRemotes.has(device) || hasReportedErasure(replica, device, newest))
+    .filter((device) => !atRemotes.has(device) || reportOf(device) !== null)
     .map((device) => ({
       name: nameOf(device),
-      erased: hasReportedErasure(replica, device, newest),
+      erased: reportOf(device) === 'erased',
+      ...(reportOf(device) === 'partly' && { note: PARTLY_NOTE }),
       revoked: replica.authority.capsInForce(device, replica.ports.clock.wallMs()).length === 0,
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -111,8 +117,8 @@ async function remoteState(
   return { name, erased, ...(note !== undefined && { note }) };
 }
 
-async function leftHere({ replica, location }: Repository): Promise<readonly string[]> {
-  const edits = await replica.ports.storage.list('purges/edits');
+async function leftHere(repository: Repository): Promise<readonly string[]> {
+  const { replica } = repository;
   const next = mayPurge(replica)
     ? 'run: wn sync'
     : 'run wn sync, then the same on a device that may purge';
@@ -126,9 +132,6 @@ async function leftHere({ replica, location }: Repository): Promise<readonly str
     ...((await hasLateContent(replica))
       ? [`hidden content of purged files, such as changes that came late; ${next}`]
       : []),
-    ...edits.map(
-      (path) =>
-        `your version of a purged file; delete it when you are done: ${join(location.data, path)}`,
-    ),
+    ...(await purgeLeftovers(repository)).map(({ text }) => text),
   ];
 }

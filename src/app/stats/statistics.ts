@@ -1,6 +1,13 @@
 /** Statistics of a repository. Reads the index and the ledger, but no commits. */
 import type { Storage } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
+import {
+  DATA_PARTS,
+  partOfDataFile,
+  sizeOfFiles,
+  temporaryFiles,
+  type DataPart,
+} from '../../repo/upkeep/api.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { countLevels, type Levels } from './levels.js';
 
@@ -17,7 +24,7 @@ export interface Stats {
   readonly devices: number;
   readonly worknodes: Worknodes;
   readonly conflicts: number;
-  readonly bytes: Readonly<Record<'logs' | 'blobs' | 'index' | 'tree', number>>;
+  readonly bytes: Readonly<Record<DataPart, number>>;
 }
 
 interface Worknodes {
@@ -40,12 +47,7 @@ export async function collectStats(replica: Replica): Promise<Stats> {
     ...view.waiting(),
     worknodes: await progress.interruptible(() => countWorknodes(replica)),
     conflicts: countConflicts(replica),
-    bytes: {
-      logs: await bytesBelow(storage, 'logs'),
-      blobs: await bytesBelow(storage, 'blobs'),
-      index: await bytesBelow(storage, 'index'),
-      tree: await bytesBelow(storage, 'tree'),
-    },
+    bytes: await bytesByPart(storage),
   };
 }
 
@@ -74,8 +76,11 @@ function countWorknodes({ index, root }: Replica): Worknodes {
   return counts;
 }
 
-async function bytesBelow(storage: Storage, folder: string): Promise<number> {
-  let bytes = 0;
-  for (const path of await storage.list(folder)) bytes += (await storage.size(path)) ?? 0;
+/** The parts add up to all files of the repository. */
+async function bytesByPart(storage: Storage): Promise<Stats['bytes']> {
+  const bytes = Object.fromEntries(DATA_PARTS.map((part) => [part, 0])) as Record<DataPart, number>;
+  for (const path of await storage.list(''))
+    bytes[partOfDataFile(path)] += (await storage.size(path)) ?? 0;
+  bytes.other += await sizeOfFiles(storage, await temporaryFiles(storage));
   return bytes;
 }

@@ -2,7 +2,7 @@
  * What follows a purge in a copy with files: removes the notes that quote the purged files, tells
  * the user, and reports the erasure to the other devices.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { STRONG_STAMP_AGE_MAX_MS } from '../../consensus/limits.js';
 import { utf8 } from '../../core/bytes.js';
@@ -12,79 +12,66 @@ import { hlcMs } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Path, Storage } from '../../core/ports.js';
-import { withFileErrors } from '../../node/disk/faults.js';
-import { upLogFile } from '../../node/home.js';
+import { ignoringSystemErrors } from '../../node/disk/faults.js';
+import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { commitsNewestFirst, frontierNow, type AcceptedOrder } from '../../repo/history/api.js';
 import { isRunner } from '../../repo/introduction.js';
+import { hasUnerasedCommits, namesOfPaths, type PurgedNames } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
+import { editsOfPurgedFiles, eraseTraces } from '../../repo/upkeep/api.js';
 import { readJsonCache } from '../../sync/remoteFiles.js';
 import type { PurgedFiles } from '../../tree/commit/purgedFiles.js';
-import { previewFolder } from './checkPreview.js';
+import type { PurgeStep } from '../../tree/commit/purgeStep.js';
 import type { Context } from './context.js';
-import type { RepositoryLocation } from './location.js';
+import { purgeLeftovers, type CopyWithPurges } from './purgeLeftovers.js';
 
-interface PurgedCopy {
-  readonly replica: Replica;
-  readonly location: RepositoryLocation;
+interface PurgedCopy extends CopyWithPurges {
   readonly signer: () => Promise<Signer>;
 }
 
 const NOTICES = 'purges/notices';
+/** Exists until this copy has reported that it has erased all. Has the last report, or is empty. */
+const UNREPORTED = 'purges/unreported';
 
-/** Caches and messages that may name any file. Each is written again when it is next needed. */
-const NOTES_WITH_PATHS = [
-  'held-back',
-  'commit-failed',
-  'holds.json',
-  'up.json',
-  'problems-up.json',
-  'problems-schedule.json',
-  'tree/taken-in',
-  'tree/saves.json',
-  'tree/unwritten',
-];
+/** `partly`: something is left that only the device's user can remove. */
+export type ErasureReport = 'erased' | 'partly';
 
-/** Runs under the lock, before the purged files leave the folder. */
-export async function afterPurge(
-  context: Context,
-  repository: PurgedCopy,
-  files: PurgedFiles,
-): Promise<void> {
+/** Runs under the lock. */
+export async function afterPurge(context: Context, copy: PurgedCopy, at: PurgeStep): Promise<void> {
+  if (at.step === 'erasing') removePurgedLogLines(context, at.names);
+  else if (at.step === 'releasing') await noteReleasedFiles(copy, at.files);
+  else await reportErasureIfDue(copy);
+}
+
+async function noteReleasedFiles(repository: PurgedCopy, files: PurgedFiles): Promise<void> {
   const { replica, location } = repository;
   const { storage } = replica.ports;
-  const namesPurged = (text: string): boolean => files.paths.some((path) => text.includes(path));
-  for (const file of NOTES_WITH_PATHS) {
-    if (namesPurged(Buffer.from((await storage.read(file)) ?? []).toString()))
-      await storage.remove(file);
-  }
-  await removeHookTraces(repository);
-  for (const file of await storage.list('remotes/trouble')) await storage.remove(file);
-  removeLogLines(upLogFile(context.env), namesPurged);
-  const notices = noticesOf(files, (path) => join(location.data, path));
+  // Notes may have been written since the history was erased, and a file may have had another name here.
+  if (!replica.purges.isDue('logs')) await eraseTraces(replica, namesOfPaths(files.paths));
+  const setAside = [...(await editsOfPurgedFiles(storage)), ...files.setAside];
+  const notices = noticesOf({ ...files, setAside }, (path) => join(location.data, path));
   if (notices.length > 0) {
     const all = new Set([...(await readNotices(storage)), ...notices]);
     await storage.replace(NOTICES, utf8(JSON.stringify([...all])));
   }
-  await reportErasure(repository);
+  await storage.replace(UNREPORTED, new Uint8Array());
 }
 
-/** A hook's output may quote any file, and a kill during a check leaves a copy of the files. */
-async function removeHookTraces({ replica, location }: PurgedCopy): Promise<void> {
-  for (const name of ['check.log', 'arrived.log', 'refused', 'failed'])
-    await replica.ports.storage.remove(`hooks/${name}`);
-  const preview = previewFolder(location);
-  withFileErrors(preview, () => rmSync(preview, { recursive: true, force: true }));
-}
-
-/** Writes into the same file, since `wn up` has it open. */
-function removeLogLines(file: string, isChosen: (line: string) => boolean): void {
-  try {
-    const lines = readFileSync(file, 'utf8').split('\n');
-    const left = lines.filter((line) => !isChosen(line));
-    if (left.length < lines.length) writeFileSync(file, left.join('\n'));
-  } catch {
-    // Without `wn up`, and under systemd, there is no such file.
+/** Removes the lines that name a purged file from the logs of `wn up` and of schedules. */
+function removePurgedLogLines({ env }: Context, names: PurgedNames): void {
+  const schedules = join(deviceHomeFolder(env), 'schedules');
+  const logs = (ignoringSystemErrors(() => readdirSync(schedules)) ?? [])
+    .filter((name) => name.endsWith('.log'))
+    .map((name) => join(schedules, name));
+  for (const file of [upLogFile(env), ...logs]) {
+    // Under systemd, there is no such file.
+    ignoringSystemErrors(() => {
+      const lines = readFileSync(file, 'utf8').split('\n');
+      const left = lines.filter((line) => !names.areIn(line));
+      // Into the same file, since `wn up` has it open.
+      if (left.length < lines.length) writeFileSync(file, left.join('\n'));
+    });
   }
 }
 
@@ -119,27 +106,45 @@ export function newestPurge({ purges }: Replica): AcceptedOrder | undefined {
   return purges.all.findLast(({ targets }) => targets.nodes.length + targets.messages.length > 0);
 }
 
-function reportMessage({ id }: AcceptedOrder): string {
-  return `carry out purge ${showId(id).slice(0, 10)}`;
+function reportMessage({ id }: AcceptedOrder, report: ErasureReport): string {
+  const rest = report === 'partly' ? ', except for what wn purge --status lists there' : '';
+  return `carry out purge ${showId(id).slice(0, 10)}${rest}`;
+}
+
+/** Null if the last report still holds, or while `wn` itself has more to erase. */
+async function dueReport(copy: PurgedCopy): Promise<ErasureReport | null> {
+  const { replica } = copy;
+  const { purges, ports } = replica;
+  const last = ports.storage.readSync(UNREPORTED, 0, 0) && ports.storage.readSync(UNREPORTED);
+  if (last === null || purges.isDue('logs') || purges.isDue('files')) return null;
+  const left = await purgeLeftovers(copy);
+  if (hasUnerasedCommits(replica) || left.some(({ needsUser }) => !needsUser)) return null;
+  const report = left.length === 0 ? 'erased' : 'partly';
+  return Buffer.from(last).toString() === report ? null : report;
+}
+
+async function reportErasureIfDue(copy: PurgedCopy): Promise<void> {
+  const report = await dueReport(copy);
+  if (report === null) return;
+  await commitReport(copy, report);
+  const { storage } = copy.replica.ports;
+  await (report === 'erased'
+    ? storage.remove(UNREPORTED)
+    : storage.replace(UNREPORTED, utf8(report)));
 }
 
 /**
  * Makes the commit by which `wn purge --status` knows that this device has erased. Earlier programs
  * hold that commit, so their `wn status` asks for an update.
  */
-async function reportErasure({ replica, signer }: PurgedCopy): Promise<void> {
+async function commitReport({ replica, signer }: PurgedCopy, report: ErasureReport): Promise<void> {
   const order = newestPurge(replica);
-  if (
-    order === undefined ||
-    isRunner(replica) ||
-    replica.purges.isDue('logs') ||
-    hasReportedErasure(replica, replica.device, order)
-  )
-    return;
+  if (order === undefined || isRunner(replica)) return;
+  if (erasureReportOf(replica, replica.device, order) === report) return;
   try {
     const key = await signer();
     checkSignerOwnsCopy(replica.device, key);
-    const draft = await replica.author.draft(reportMessage(order));
+    const draft = await replica.author.draft(reportMessage(order, report));
     draft.add({ op: 'format', version: FORMAT_WITH_PURGES });
     replica.author.commit(draft);
   } catch (error) {
@@ -150,17 +155,19 @@ async function reportErasure({ replica, signer }: PurgedCopy): Promise<void> {
   await replica.flush(await signer());
 }
 
-export function hasReportedErasure(
+/** The device's newest report on this order. Null if there is none. */
+export function erasureReportOf(
   { history, fold }: Replica,
   device: DeviceId,
   order: AcceptedOrder,
-): boolean {
+): ErasureReport | null {
   const own = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev === device);
   for (const ref of commitsNewestFirst(history, new Map(own))) {
     // A day allows for clocks that differ.
     if (hlcMs(ref.record.hlc) < order.timeMs - STRONG_STAMP_AGE_MAX_MS) break;
-    const groups = fold.groups.of(history.commit(ref));
-    if (groups.some((group) => group?.msg === reportMessage(order))) return true;
+    const messages = fold.groups.of(history.commit(ref)).map((group) => group?.msg);
+    for (const report of ['erased', 'partly'] as const)
+      if (messages.includes(reportMessage(order, report))) return report;
   }
-  return false;
+  return null;
 }

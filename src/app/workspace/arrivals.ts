@@ -37,6 +37,8 @@ export interface Publisher {
   publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null>;
   /** Why the newest state isn't shown. Null if it is. `wasTried` is false before any attempt. */
   readonly problem: (Pick<WnError, 'message' | 'hint'> & { readonly wasTried: boolean }) | null;
+  /** The folders of states that may have purged files. `isInUse` is false for an earlier link. */
+  foldersBeforePurge(): readonly { readonly folder: string; readonly isInUse: boolean }[];
   /** Runs `hooks.arrived`, and records what it builds in the published folder. */
   aroundHook<T>(run: () => Promise<T>): Promise<T>;
   /** Compares the published folder with its state, at the cost of a scan. Changes nothing. */

@@ -55,6 +55,8 @@ interface PublishRecord extends OldFoldersRecord {
   readonly problem: PublishProblem | null;
   /** The state that was last published. */
   readonly shown?: ShownState | undefined;
+  /** For each link that this copy has published at, its `purges`. Absent in earlier versions. */
+  readonly links?: Readonly<Record<string, number>>;
 }
 
 interface ChosenState {
@@ -119,6 +121,19 @@ export class LinkPublisher implements Publisher {
     return this.publishLocked(link, waits ? null : key, exclusive).finally(unlock);
   }
 
+  foldersBeforePurge(): ReturnType<Publisher['foldersBeforePurge']> {
+    const record = this.readRecord();
+    const links = {
+      ...(this.isOn() && { [this.folder()]: record?.purges ?? 0 }),
+      ...record?.links,
+    };
+    return Object.entries(links).flatMap(([path, purges]) => {
+      const link = new PublishedLink(path);
+      const isErased = purges >= this.work.replica.purges.all.length || link.names().length === 0;
+      return isErased ? [] : { folder: link.folders, isInUse: path === this.folder() };
+    });
+  }
+
   async aroundHook<T>(run: () => Promise<T>): Promise<T> {
     const { link } = this;
     const current = link.current();
@@ -148,6 +163,8 @@ export class LinkPublisher implements Publisher {
     const last = this.readRecord();
     const served = arrivals.isDue && link.names().length > 0 ? last?.served : link.current();
     let key = seenKey ?? '';
+    /** The number of purges that the chosen state knows of. */
+    let purges = 0;
     let shown = last?.shown?.link === link.path ? last.shown : undefined;
     const attempt = async (): Promise<void> => {
       await link.makeRoom();
@@ -159,6 +176,7 @@ export class LinkPublisher implements Publisher {
       if (seenKey === null) return repairFormer();
       const chooseNewest = (): ChosenState => {
         key = this.stateKey() ?? '';
+        purges = work.replica.purges.all.length;
         return this.newestState();
       };
       shown = await this.show(link, damaged, exclusive, chooseNewest).catch(
@@ -172,17 +190,30 @@ export class LinkPublisher implements Publisher {
     const error = await attempt().catch(asErrorAt(link));
     if (error?.code === 'interrupted') throw error;
     const failure = error ? notPublishedError(context, link, work.followed.name, error) : null;
-    const old = { retired: last?.retired ?? {}, purges: last?.purges ?? 0, served };
+    const old = {
+      retired: last?.retired ?? {},
+      purges: last?.links?.[link.path] ?? last?.purges ?? 0,
+      served,
+    };
+    const isPublished =
+      failure === null && seenKey !== null && work.replica.purges.all.length === purges;
+    const cleaned = await this.oldFolders(link).cleanUp(old, isPublished);
     const record: PublishRecord = {
       key,
       folder: link.current(),
       problem: failure && { message: failure.message, hint: failure.hint },
       shown,
-      ...(await this.oldFolders(link).cleanUp(old, failure === null && seenKey !== null)),
+      ...cleaned,
+      links: { ...last?.links, [link.path]: cleaned.purges },
     };
     await work.replica.ports.storage
       .replace(RECORD, encodeCheckedJson(record), false)
       .catch(rethrowIfBug);
+    // The report of the erasure has waited for this.
+    if (old.purges < work.replica.purges.all.length)
+      await exclusive(() =>
+        work.replica.transact(() => work.onPurge({ step: 'updated' }), work.lockTimeoutMs),
+      ).catch(rethrowIfBug);
     return failure;
   }
 
@@ -307,7 +338,13 @@ export class LinkPublisher implements Publisher {
   }
 
   private oldFolders(link: PublishedLink): OldFolders {
-    return new OldFolders(link, this.work, this.copy.location.data, this.arrivals);
+    return new OldFolders(
+      link,
+      this.work,
+      this.copy.location.data,
+      this.arrivals,
+      this.readRecord()?.purges ?? 0,
+    );
   }
 
   /** The disk's time at which wn last ended its work on the folders. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { rethrowIfBug } from '../../core/errors.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { copyFileDurably, type PublishedLink } from '../../node/disk/publishedLink.js';
+import { noteEditsOfPurgedFiles } from '../../repo/upkeep/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { newAsideFolder } from '../../tree/write/editsInTheWay.js';
 import type { Arrivals } from './arrivals.js';
@@ -26,6 +27,8 @@ export class OldFolders {
     private readonly work: WorkCopy,
     private readonly data: string,
     private readonly arrivals: Pick<Arrivals, 'isDue'>,
+    /** `OldFoldersRecord.purges` of the last record. */
+    private readonly erasedPurges: number,
   ) {}
 
   /** The newest old folder stays. So does the one that a service has loaded, until the hook succeeds. */
@@ -55,7 +58,8 @@ export class OldFolders {
       else retired[name] = nowMs;
     }
     // Until a switch succeeds, the current folder still has the purged file.
-    return { retired, served, purges: isPublished ? purges : record.purges };
+    const isErased = isPublished && !(isPurged && Object.keys(retired).length > 0);
+    return { retired, served, purges: isErased ? purges : record.purges };
   }
 
   /** Copies the edited and the added files of a folder into the repository. */
@@ -68,8 +72,23 @@ export class OldFolders {
     const paths = edits.map(([path]) => path);
     for (const path of paths)
       await copyFileDurably(join(folder.path, path), join(this.data, aside, path));
+    await noteEditsOfPurgedFiles(
+      replica.ports.storage,
+      this.purgedAmong(paths).map((path) => `${aside}/${path}`),
+    );
     onAside(paths, aside);
     await folder.noteSaved(new Map(edits));
+  }
+
+  /** The names are erased by now, so each path counts that the purge may have ended or replaced. */
+  private purgedAmong(paths: readonly string[]): readonly string[] {
+    const { purges, view } = this.work.replica;
+    const orders = purges.all
+      .slice(this.erasedPurges)
+      .filter(({ targets }) => targets.nodes.length > 0);
+    return paths.filter((path) =>
+      orders.some(({ targets }) => targets.keeps || view.entry(path) === null),
+    );
   }
 
   /** A service may have written into the folder after the switch. False if the folder stays. */

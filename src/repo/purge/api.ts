@@ -3,3 +3,4 @@ export { readableCommits } from './chunks.js';
 export { hasUnerasedCommits, listingsOfCommit } from './standIns.js';
 export type { PurgeLedgerPort } from './state.js';
 export { includesOrder, isOrderLog } from './transfer.js';
+export { namesOfPaths, type PurgedNames } from './names.js';

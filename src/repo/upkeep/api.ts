@@ -29,3 +29,6 @@ export {
   type RevokedChange,
 } from './quarantine.js';
 export { readScrubState, scrub, SCRUB_INTERVAL_MS, SCRUB_PASS_MS } from './scrub.js';
+export { editsOfPurgedFiles, eraseTraces, noteEditsOfPurgedFiles } from './purgeTraces.js';
+export { sizeOfFiles, sweepFiles, temporaryFiles } from './sweep.js';
+export { DATA_PARTS, partOfDataFile, rowOfDataFile, type DataPart } from '../dataFiles.js';

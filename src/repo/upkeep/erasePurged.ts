@@ -5,10 +5,11 @@
  */
 import { WnError } from '../../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
-import type { Path } from '../../core/ports.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
 import { findDamagedCommits } from './healSegments.js';
+import { eraseTraces } from './purgeTraces.js';
+import { namesInHistory } from '../purge/names.js';
 import { sweep } from './sweep.js';
 import { damage } from '../log/records.js';
 import {
@@ -27,8 +28,6 @@ import {
 } from '../purge/chunks.js';
 import { purgedBlobRefs, withStandIns } from '../purge/standIns.js';
 import { OrderIntake } from '../purge/transfer.js';
-import { REFUSED_FOLDER } from '../badSignatures.js';
-import { SET_ASIDE_FOLDER } from '../damage/record.js';
 
 /** True if `finishPurges` has work to do. Cheap in a workspace without purges. */
 export function hasUnfinishedPurges(replica: Replica): boolean {
@@ -56,12 +55,13 @@ export async function finishPurges(replica: Replica): Promise<void> {
     if ((!logs && !ledger) || (await findDamagedCommits(replica))) return;
     const port = await replica.purgeLedger();
     const ofLost = port.purgedBlobRefsIn(await port.lostRecords());
+    // First, because the steps below erase the names.
+    if (logs) await eraseTraces(replica, await namesInHistory(replica, replica.root));
     if (logs || ofLost.length > 0) await eraseChunks(replica, ofLost);
     if (ledger && (await port.erase())) await purges.noteDone('ledger');
     if (!logs) return;
     // A new file, because the old index keeps deleted texts in its free pages.
     await replica.renewInNewFile(() => eraseLogs(replica));
-    await removeCopies(replica);
     await purges.noteDone('logs');
   });
 }
@@ -142,17 +142,4 @@ class SegmentRewrite {
     await stageSegments(storage, layOutSegment(this.commits).streams);
     await installStagedSegments(storage);
   }
-}
-
-/** Removes saved versions of purged files, and the caches that may hold their commits. */
-async function removeCopies({ ports: { storage }, purges }: Replica): Promise<void> {
-  const isOfPurged = (file: Path): boolean =>
-    (file.match(/\b[0-9a-f]{32}\b/g) ?? []).some((node) => purges.scope.nodes.has(node));
-  const files = [
-    ...(await storage.list('tree/saved')).filter(isOfPurged),
-    ...(await storage.list('remotes')).filter((file) => file.endsWith('.segments')),
-    ...(await storage.list(SET_ASIDE_FOLDER)),
-    ...(await storage.list(REFUSED_FOLDER)),
-  ];
-  for (const file of files) await storage.remove(file);
 }

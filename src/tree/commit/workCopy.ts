@@ -59,7 +59,8 @@ import type { DetectedMoves } from '../scan/moves.js';
 import { forbiddenChanges, withoutForbiddenChanges } from './forbidden.js';
 import { withBasesAfterCommit } from '../text/editedBase.js';
 import { commitFormMerges } from './mergeForms.js';
-import { finishPurgedFiles, releasePurgedFiles, type PurgedFiles } from './purgedFiles.js';
+import { finishPurgedFiles, releasePurgedFiles } from './purgedFiles.js';
+import type { PurgeStep } from './purgeStep.js';
 import { addScanToDraft, type ScanToDraftResult } from './record.js';
 import { uniteNewNotes } from './uniteNewNotes.js';
 import { noteUnrecordedModes } from '../write/applyPrivacy.js';
@@ -107,8 +108,8 @@ export class WorkCopy {
    * editor may save again before it reloads, and only a committed version can be that save's base.
    */
   commitsEachSave = false;
-  /** Runs under the lock, before purged files leave the folder. */
-  onPurge: (files: PurgedFiles) => Promise<void> = () => Promise.resolve();
+  /** Runs under the lock. */
+  onPurge: (step: PurgeStep) => Promise<void> = () => Promise.resolve();
   hooks: WorkCopyHooks | null = null;
   onAside: AsideListener = () => undefined;
   followed: FollowedTag;
@@ -134,6 +135,7 @@ export class WorkCopy {
     private readonly grouped = false,
   ) {
     this.followed = new FollowedTag(replica);
+    replica.onErasing = (names) => this.onPurge({ step: 'erasing', names });
   }
 
   /** The replica as the folder should show it: the present, or the state of a followed tag. */
@@ -197,6 +199,7 @@ export class WorkCopy {
     const isPurging = await this.beginPurges(state);
     const finished = await this.materialise(state);
     if (isPurging) await finishPurgedFiles(this.materialiseInput(state));
+    if (!this.replica.purges.isEmpty) await this.onPurge({ step: 'updated' });
     const result = await work(state, finished);
     if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);
     await state.compact();
@@ -213,7 +216,9 @@ export class WorkCopy {
     this.awaitedKeptFiles = isDue ? awaitedKeptFiles(replica, state, this.followed.name) : null;
     if (!isDue || this.awaitedKeptFiles !== null) return false;
     const input = this.materialiseInput(state);
-    await keepingPrivate(input, () => releasePurgedFiles(input, this.onPurge));
+    await keepingPrivate(input, () =>
+      releasePurgedFiles(input, (files) => this.onPurge({ step: 'releasing', files })),
+    );
     return true;
   }
 

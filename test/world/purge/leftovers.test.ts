@@ -1,0 +1,99 @@
+/** "Erased" is said of a copy only once none of its files has the secret. */
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { DATA_FILES } from '../../../src/repo/dataFiles.js';
+import { inWorld } from '../load.js';
+import type { SimMachine, SimWorld } from '../world.js';
+import { binaryWith, BUCKET, invite, secretsIn } from './secrets.js';
+
+async function startPair(world: SimWorld): Promise<[SimMachine, SimMachine]> {
+  const ann = world.machine('ann');
+  ann.write('conf/db.conf', 'password=SECRET-word\nport=1\n');
+  ann.write('web/db.conf', 'port=1\n');
+  ann.write('a.md', 'a\n');
+  await ann.ok('init', '--no-recovery-key');
+  await ann.ok('commit', '--force', '-m', 'import');
+  await ann.ok('remote', 'add', 'bucket', BUCKET);
+  await ann.ok('sync');
+  const ben = await invite(ann, 'ben');
+  await ben.ok('sync');
+  return [ann, ben];
+}
+
+async function stateOfBen(ann: SimMachine, ben: SimMachine) {
+  for (const each of [ben, ben, ann]) await each.run('sync');
+  return (await ann.ok('purge', '--status')).devices[0];
+}
+
+describe('what a purge leaves in a copy', () => {
+  for (const since of ['nothing', 'a rename', 'a delete']) {
+    it(`is named until the user deletes it: an edit that was put aside, and then ${since}`, () =>
+      inWorld(async (world) => {
+        const [ann, ben] = await startPair(world);
+        await ben.ok('config', 'receive.localEdits', 'aside');
+        for (const [machine, port] of [
+          [ben, 2],
+          [ann, 3],
+        ] as const) {
+          machine.write('conf/db.conf', `password=SECRET-word\nport=${port}\n`);
+          machine.write('web/db.conf', `port=${port}\n`);
+        }
+        await ann.ok('commit', '--force', '-m', 'ports');
+        await ann.ok('sync');
+        await ben.ok('pull');
+        if (since === 'a rename') await ann.ok('mv', 'conf', 'etc');
+        if (since === 'a delete') {
+          rmSync(join(ann.folder, 'conf/db.conf'));
+          await ann.ok('commit', '-m', 'remove');
+        }
+        for (const each of [ann, ben]) await each.ok('sync');
+        await ann.ok('purge', since === 'a rename' ? 'etc/db.conf' : 'conf/db.conf', '--yes');
+
+        const partly = await stateOfBen(ann, ben);
+        assert.equal(partly.erased, false);
+        assert.match(partly.note, /run there: wn purge --status/);
+        const { left } = await ben.ok('purge', '--status');
+        assert.equal(left.length, 1, 'the edit of the other db.conf is no leftover');
+        const file = left[0].split(': ').at(-1);
+        assert.match(file, /aside.*conf.db\.conf$/);
+        rmSync(file);
+        assert.equal((await stateOfBen(ann, ben)).erased, true);
+        assert.deepEqual(secretsIn(world), []);
+      }));
+  }
+
+  it('has no chunk of a commit that was refused, and nothing that a kill has left', () =>
+    inWorld(async (world) => {
+      const [ann] = await startPair(world);
+      await ann.ok('set', 'a.md', 'owner=ann', '--strong');
+      ann.write('dump.bin', binaryWith('SECRET-first', 200_000));
+      const expect = ['--expect', 'a.md#owner=ben'];
+      assert.equal((await ann.run('commit', '--strong', '--force', ...expect)).exit, 14);
+      ann.write('dump.bin', binaryWith('SECRET-second', 200_000));
+      await ann.ok('commit', '--force', '-m', 'dump');
+      for (const path of ['dry-run/logs/a', 'hooks/preview/a', 'strong/.wn-tmp-1'])
+        ann.write(`.wn/${path}`, 'SECRET-second');
+      await ann.ok('purge', 'dump.bin', '--yes');
+      assert.deepEqual(secretsIn(world, /SECRET-(first|second)/), []);
+    }));
+
+  it('has no note with a name that the file had earlier', () =>
+    inWorld(async (world) => {
+      const [ann] = await startPair(world);
+      ann.write('SECRET-name.md', 'text\n');
+      await ann.ok('commit', '--force', '-m', 'add');
+      await ann.ok('mv', 'SECRET-name.md', 'plain.md');
+      const notes = DATA_FILES.filter(({ purge }) => purge === 'remove by name')
+        .flatMap(({ patterns }) => patterns)
+        .map((pattern) => `.wn/${pattern.replace('*', 'x')}`);
+      for (const path of notes) ann.write(path, `not JSON: ${JSON.stringify('SECRET-name.md')}`);
+      await ann.ok('purge', 'plain.md', '--yes');
+      assert.deepEqual(secretsIn(world, /SECRET-name/), []);
+    }));
+
+  it('is decided for each file that can hold content', () => {
+    const kept = DATA_FILES.filter(({ holds, purge }) => holds === 'content' && purge === 'keep');
+    assert.deepEqual(kept, []);
+  });
+});
