@@ -8,6 +8,8 @@ import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/resul
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
+import type { RunnerAccess, RunnerRead } from '../app/runner/access.js';
+import { hasCode } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { isIdPrefix, nodeByPrefix } from '../repo/history/api.js';
 import { stateAtMoment, type FoldedState } from '../repo/past/api.js';
@@ -48,6 +50,9 @@ import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 
 type ShowResult = WorknodeResult | ShownCommit | TagDetails;
+
+/** Git's `REV:PATH`. */
+const VERSION = /^((?:[^:{]|\{[^}]*\})*):(.*)$/s;
 
 interface NamedVersion {
   readonly revision: Revision;
@@ -164,12 +169,24 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
 
   private showWithoutCopy(): Promise<WorknodeResult | undefined> {
     const { context, flags } = this;
-    const path = pathFromTop(this.what ?? '.');
+    const { what = '.' } = this;
+    const [, rev, below = ''] = (flags.at === undefined && VERSION.exec(what)) || [];
+    const path = pathFromTop(rev === undefined ? what : below || '.');
     if (flags.raw) this.checkMayPrintBytes();
-    return withTicket(context, flags, ['at', 'receipt'], async ({ access, token }) => {
+    return withTicket(context, flags, ['receipt'], async ({ access, token }) => {
       // A command under a claim must see what the earlier holders have handed in.
-      const read = { path, strong: flags.strong || token !== undefined, timeoutMs: flags.timeout };
-      if (!flags.raw) return access.show(read);
+      const how = { strong: flags.strong || token !== undefined, timeoutMs: flags.timeout };
+      // As in a copy, a file whose name has a colon comes first.
+      const isVersion =
+        rev !== undefined && !(await hasPath(access, { ...how, path: what, at: null }));
+      const read = isVersion
+        ? { ...how, path, at: rev || 'HEAD' }
+        : { ...how, path: pathFromTop(what), at: flags.at ?? null };
+      if (!flags.raw) {
+        const shown = await access.show(read);
+        if (!isVersion || context.json || context.stdout.isTty || shown.type === 'folder')
+          return shown;
+      }
       await access.readFile(read, (piece) => context.stdout.write(piece));
       return undefined;
     });
@@ -215,7 +232,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
   /** Reads Git's `REV:PATH`, unless a file or a task has that name. */
   private async versionNamed(repository: Repository): Promise<NamedVersion | null> {
     const { what = '' } = this;
-    const [, at, path] = /^((?:[^:{]|\{[^}]*\})*):(.*)$/s.exec(what) ?? [];
+    const [, at, path] = VERSION.exec(what) ?? [];
     if (at === undefined || this.flags.at !== undefined || this.flags.receipt) return null;
     if (nodeAtPath(repository, repository.replica, what) ?? taskNamedOrNull(repository, what))
       return null;
@@ -401,6 +418,16 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
       renderChanges(result, this.#view, out);
     }
   }
+}
+
+function hasPath(access: RunnerAccess, read: RunnerRead): Promise<boolean> {
+  return access.show(read).then(
+    () => true,
+    (error: unknown) => {
+      if (hasCode(error, 'not_found')) return false;
+      throw error;
+    },
+  );
 }
 
 function tooManyWords(words: readonly string[]): WnError {

@@ -1,22 +1,23 @@
 /** Sets, lists, shows, moves and deletes tags. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { ConsensusClient } from '../app/group/client.js';
-import { capForTags, moveTag, type MovedTag } from '../app/history/moveTag.js';
+import type { MovedTag } from '../app/history/moveTag.js';
+import { carryOutTagOrder, type TagOrder } from '../app/history/tagOrder.js';
 import {
   checkTagName,
-  shownState,
   stateOfRevision,
-  tagDetails,
-  type TagDetails,
+  tagListing,
+  type TagListing,
 } from '../app/history/tagStates.js';
-import { rivalsText, shortStateId, tagResult, type TagResult } from '../app/results/tag.js';
-import type { Repository } from '../app/workspace/repository.js';
+import { rivalsText, shortStateId, type TagResult } from '../app/results/tag.js';
+import { requireRightToTag } from '../app/runner/identity.js';
+import { hasCode, withHint } from '../core/errors.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { renderTagDetails, renderTagMoves } from '../cli/render/tag.js';
-import { listTags, type TagState } from '../repo/tags/api.js';
 
-type TagCommandResult = { readonly items: readonly TagResult[] } | TagDetails | MovedTag;
+type TagCommandResult = TagListing | MovedTag;
 
 const CHANGING = ['force', 'delete', 'message', 'expect'];
 
@@ -31,6 +32,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'files anyway, give @ as the revision.\n\n' +
     'With --force, wn moves a tag. NAME@{1} is the tag’s previous place, so a rollback is: wn tag ' +
     '--force NAME NAME@{1}\n\n' +
+    'Before a move to the place of a tag, wn pulls from the remotes, and names those that don’t answer.\n\n' +
     'If two devices move a tag at once, the later move wins, and wn status names the other. With ' +
     '--strong, the consensus group accepts only the first. All later moves of that tag then go ' +
     'through the group.\n\n' +
@@ -63,6 +65,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     strong: Flags.boolean({
       description: 'Let the consensus group decide. With --list or --show, ask the group first.',
     }),
+    ...ticketFlags,
   };
   static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
@@ -72,48 +75,67 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn tag live v1.3 --strong --expect v1.2',
     'wn tag --show live',
     'wn tag --list "v1.*"',
+    'wn tag --force live staging --ticket env:WN_TICKET',
   ];
   static override readonly result =
-    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item';
+    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item';
 
   protected async execute(): Promise<TagCommandResult> {
     const { name, rev } = this.args;
-    const { list, show, strong, timeout, force, message, expect } = this.flags;
+    const { list, show, force, message, expect } = this.flags;
     const isDelete = this.flags.delete;
     if (name === undefined && (show || force || isDelete || (message ?? expect) !== undefined))
       throw new WnError('usage', 'the tag’s name is missing', { hint: 'to list the tags: wn tag' });
     if (rev !== undefined && (list || show || isDelete))
       throw new WnError('usage', `one word too many: ${rev}`, { hint: 'name one tag at a time' });
-    const repository = await this.flushedRepository();
-    const { replica } = repository;
-    if (name !== undefined && !list && !show) return this.move(repository, name);
-    if (strong) {
-      const group = new ConsensusClient(this.context, repository);
-      await group.refresh(timeout);
-      await group.updateFiles();
-    }
-    if (name !== undefined && show)
-      return replica.progress.interruptible(() => tagDetails(replica, name));
-    const tags = listTags(replica).filter((tag) => matchesPattern(tag.name, name ?? '*'));
-    return { items: tags.map((tag) => tagResult(replica, tag)) };
+    if (name !== undefined && !list && !show) return this.move(name);
+    const listing = await this.listing(show ? (name ?? null) : null);
+    if (!('items' in listing)) return listing;
+    return { items: listing.items.filter((tag) => matchesPattern(tag.name, name ?? '*')) };
   }
 
-  private async move(repository: Repository, name: string): Promise<MovedTag> {
+  private async listing(name: string | null): Promise<TagListing> {
     const { context, flags } = this;
+    const { strong, timeout: timeoutMs } = flags;
+    if (flags.ticket !== undefined) {
+      return withTicket(context, flags, [], ({ access, token }) =>
+        access.listTags({ name, strong: strong || token !== undefined, timeoutMs }),
+      );
+    }
+    const repository = await this.flushedRepository();
     const { replica } = repository;
-    const { rev } = this.args;
-    if (!flags.delete) checkTagName(name, context.clock.wallMs());
-    // Before the hints about uncommitted changes, which wouldn't help this device.
-    capForTags(replica, flags.strong);
-    const stateOf = async (text: string): Promise<TagState> =>
-      stateOfRevision(replica, await revisionArgument(context, replica, text));
-    const expected = flags.expect === undefined ? undefined : (await stateOf(flags.expect)).id;
-    const state = flags.delete
-      ? null
-      : await (rev === undefined ? shownState(repository, name) : stateOf(rev));
-    const { force, strong, token, timeout, message = null } = flags;
-    const request = { name, state, message, force, strong, expected, token, timeout };
-    return moveTag(context, repository, request);
+    if (strong) {
+      const group = new ConsensusClient(context, repository);
+      await group.refresh(timeoutMs);
+      await group.updateFiles();
+    }
+    return replica.progress.interruptible(() => tagListing(replica, name));
+  }
+
+  private async move(name: string): Promise<MovedTag> {
+    const { context, flags } = this;
+    const { force, strong, token, timeout, message = null, expect = null } = flags;
+    const [rev, isDelete] = [this.args.rev ?? null, flags.delete];
+    if (!isDelete) checkTagName(name, context.clock.wallMs());
+    const order = { name, rev, isDelete, expect, message, force, strong, token, timeout };
+    if (flags.ticket !== undefined) return this.moveWithoutCopy(order);
+    const repository = await this.flushedRepository();
+    const { replica } = repository;
+    return carryOutTagOrder(context, repository, order, async (text) =>
+      stateOfRevision(replica, await revisionArgument(context, replica, text)),
+    );
+  }
+
+  private moveWithoutCopy(order: TagOrder): Promise<MovedTag> {
+    return withTicket(this.context, this.flags, [], ({ runner, access, token }) => {
+      requireRightToTag(runner, order.strong);
+      return access.moveTag({ ...order, token });
+    }).catch((error: unknown) => {
+      if (!hasCode(error, 'unknown_outcome')) throw error;
+      // Running a rollback again could take it back.
+      const hint = `the tag may have moved or not; to find out, with the same --ticket: wn tag --show ${order.name} --strong`;
+      throw withHint(error, hint);
+    });
   }
 
   protected render(result: TagCommandResult, out: TextOutput): void {

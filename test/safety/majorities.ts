@@ -31,12 +31,20 @@ export const MAJORITIES: ChecksByTest = {
     ['consensus/driver/leadership.ts', /(?<=const isOutvoted = ).*(?=;)/],
   ],
   'group/majorities': [
-    ['app/group/voterCommits.ts', /isMajority\(configuration, \(id\) => holds.*(?=;)/],
+    ['app/group/voterCommits.ts', /isMajority\(configuration, \(id\) => counts.*(?=;)/],
     ['app/group/voterCommits.ts', 'isMajority(configuration, (id) => !failed.has(id))'],
     ['app/group/remote.ts', 'isMajority(configuration, (id) => signatures.has(id))'],
     ['app/group/membership.ts', /isMajority\(configuration, .*(?=;)/],
     ['app/workspace/ledgerForks.ts', /isMajority\(configuration, .*(?=;)/],
     ['app/anchors/changeMembers.ts', '(status?.commit ?? -1) >= index'],
+  ],
+  'world/runner/routes': [
+    [
+      'app/runnerHost/answerRunner.ts',
+      'voters.confirm(all, commits, timeoutMs)',
+      'Promise.resolve(true)',
+    ],
+    ['app/runner/temporaryCopy.ts', 'isSafe ?', 'true ?'],
   ],
   'scenarios/anchors/anchors: add-and-remove': [
     ['app/anchors/addAndRemove.ts', 'isMajorityOf(await Promise.all(asked), Boolean)'],

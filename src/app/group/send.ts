@@ -5,8 +5,9 @@
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
-import { hasCode, WnError } from '../../core/errors.js';
+import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
 import { retry } from '../../core/retry.js';
+import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
 import type { ConsensusClient } from './client.js';
 import { storeAndSettleRequest, settleRequest, type PendingRequest } from './pendingRequests.js';
 import { effectsOrThrow } from './requests/refusals.js';
@@ -48,6 +49,13 @@ export async function sendStrongRequest(
   const { actions, expects = [], handsIn = false, goesAhead = false, placeholders = [] } = request;
   const nonce = request.nonce ?? newNonce(replica);
   const options = { actions, expects, handsIn, goesAhead, placeholders, nonce };
+  // Others know a runner's name only from a commit, and a strong request is none.
+  if (isSilentRunner(replica)) {
+    const { lockTimeoutMs } = group.context;
+    await group
+      .write(() => commitDeviceIntroduction(replica, signer, lockTimeoutMs))
+      .catch(rethrowIfBug);
+  }
   const signed = signProposal(replica, await group.ledger(), await signer(), options);
   const retryIf = ({ code }: WnError): boolean => code === 'unknown_outcome';
   const policy = { backOff: REDIAL_BACK_OFF, retryIf, forMs: resendMs };

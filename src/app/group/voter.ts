@@ -27,7 +27,6 @@ import type { Progress } from '../../consensus/raft/progress.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { basisOfRecords } from '../../consensus/ledger/recordBases.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
-import type { Basis } from '../../consensus/strong/basis.js';
 import { attestLastChange } from '../../consensus/strong/fresh.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type {
@@ -277,9 +276,9 @@ export class Voter implements Decider {
     }
   }
 
-  /** Sends commits to the other voters. Resolves true as soon as a majority has them. */
-  spread(commits: Basis, timeoutMs: number): Promise<boolean> {
-    return this.options.commits.spread(this.configuration, commits, timeoutMs);
+  /** This voter's sync sessions with the others. */
+  get commits(): VoterCommits {
+    return this.options.commits;
   }
 
   /** Brings the replica up to date with the ledger. A busy voter otherwise does that with a delay. */

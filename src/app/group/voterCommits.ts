@@ -13,7 +13,11 @@ import { frontierOfLogHeads } from '../../repo/runs.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
+import { openLedger } from '../workspace/ledger.js';
 import { syncWithMember } from './callMember.js';
+
+const CONFIRM_PAUSE_MS = 100;
+export const NO_MAJORITY_TEXT = 'no majority of the anchors has the commit yet';
 
 /** The sessions with one other voter. They run one at a time. */
 interface Peer {
@@ -40,12 +44,31 @@ export class VoterCommits {
   /** Sends commits to all voters. Resolves true as soon as a majority has them. */
   async spread(configuration: Configuration, commits: Basis, timeoutMs: number): Promise<boolean> {
     if (commits.size === 0) return true;
-    const holds = (id: MemberId): boolean => includesAll(this.peer(id).holds, commits);
-    const others = this.othersIn(configuration);
-    const isEnough = (): boolean =>
-      isMajority(configuration, (id) => holds(id) || !others.some((one) => one.id === id));
-    const lacking = others.filter(({ id }) => !holds(id));
+    const lacking = this.othersIn(configuration).filter(({ id }) => !this.holds(id, commits));
+    const isEnough = (): boolean => this.isAtMajority(configuration, commits);
     return this.syncUntil(configuration, lacking, isEnough, timeoutMs);
+  }
+
+  /**
+   * Like `spread`, for commits that no entry will name. A voter may answer and yet hold a commit back,
+   * so this goes on until a majority has said that it has them.
+   */
+  async confirm(configuration: Configuration, commits: Basis, timeoutMs: number): Promise<boolean> {
+    const { clock } = this.context;
+    const untilMs = clock.monotonicMs() + timeoutMs;
+    while (await this.spread(configuration, commits, untilMs - clock.monotonicMs())) {
+      if (this.isAtMajority(configuration, commits)) return true;
+      if (clock.monotonicMs() + CONFIRM_PAUSE_MS >= untilMs) break;
+      await sleep(clock, CONFIRM_PAUSE_MS, this.stopping.signal);
+    }
+    return false;
+  }
+
+  /** Resolves true once this copy has all commits that a majority had before the call. */
+  gather(configuration: Configuration, timeoutMs: number): Promise<boolean> {
+    const isEnough = (synced: ReadonlySet<MemberId>): boolean =>
+      this.isMajorityWith(configuration, (id) => synced.has(id));
+    return this.syncUntil(configuration, this.othersIn(configuration), isEnough, timeoutMs);
   }
 
   /**
@@ -72,6 +95,20 @@ export class VoterCommits {
     await Promise.allSettled([...this.peers.values()].map(({ next, running }) => next ?? running));
   }
 
+  private holds(id: MemberId, commits: Basis): boolean {
+    return includesAll(this.peer(id).holds, commits);
+  }
+
+  private isAtMajority(configuration: Configuration, commits: Basis): boolean {
+    return this.isMajorityWith(configuration, (id) => this.holds(id, commits));
+  }
+
+  /** Counts the voters that can't be called, such as this one, and the others that `counts` accepts. */
+  private isMajorityWith(configuration: Configuration, counts: (id: MemberId) => boolean): boolean {
+    const others = this.othersIn(configuration);
+    return isMajority(configuration, (id) => counts(id) || !others.some((one) => one.id === id));
+  }
+
   /** The other voters that can be called. A founder that still votes has no address. */
   private othersIn({ voters, outgoing }: Configuration): readonly Member[] {
     const all = new Map([...voters, ...outgoing].map((member) => [member.id, member]));
@@ -86,19 +123,20 @@ export class VoterCommits {
   private async syncUntil(
     configuration: Configuration,
     members: readonly Member[],
-    isEnough: () => boolean,
+    isEnough: (synced: ReadonlySet<MemberId>) => boolean,
     timeoutMs?: number,
   ): Promise<boolean> {
-    const failed = new Set<MemberId>();
+    const [synced, failed] = [new Set<MemberId>(), new Set<MemberId>()];
     const over = new AbortController();
     let succeed!: (isDone: true) => void;
     const enough = new Promise<true>((resolve) => (succeed = resolve));
     const check = async (): Promise<void> => {
-      if (await this.shared.read(isEnough)) succeed(true);
+      if (await this.shared.read(() => isEnough(synced))) succeed(true);
     };
     const sessions = members.map(async (member) => {
-      if (await this.syncWith(member)) await check();
-      else failed.add(member.id);
+      if (!(await this.syncWith(member))) return void failed.add(member.id);
+      synced.add(member.id);
+      await check();
     });
     const all = Promise.all([check(), ...sessions]).then(() =>
       isMajority(configuration, (id) => !failed.has(id)),
@@ -132,5 +170,23 @@ export class VoterCommits {
     const peer = this.peers.get(id) ?? { holds: new Map(), running: Promise.resolve(), next: null };
     this.peers.set(id, peer);
     return peer;
+  }
+}
+
+/** Runs `work` with the sessions of a running voter, or else with sessions that end with it. */
+export async function withVoterCommits<T>(
+  context: Context,
+  shared: SharedReplica,
+  running: VoterCommits | null,
+  work: (voters: VoterCommits, configuration: Configuration) => Promise<T>,
+): Promise<T> {
+  const { configuration } = (await openLedger(shared.replica)).state;
+  if (running !== null) return work(running, configuration);
+  const voters = new VoterCommits(context, shared);
+  try {
+    return await work(voters, configuration);
+  } finally {
+    voters.stop();
+    await voters.stopped();
   }
 }

@@ -23,7 +23,7 @@ import {
 } from '../../repo/tags/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { ConsensusClient } from '../group/client.js';
-import { newNonce } from '../group/requests/requests.js';
+import { newNonce, type Proposal } from '../group/requests/requests.js';
 import { sendStrongRequest } from '../group/send.js';
 import { noSuchTag } from '../results/revision.js';
 import { shortStateId, tagMoveResult, type TagMoveResult } from '../results/tag.js';
@@ -52,6 +52,8 @@ export interface MovedTag extends TagMoveResult {
   readonly previous: string | null;
   /** False if the tag named these files already. */
   readonly changed: boolean;
+  /** The remotes that couldn't be asked for newer moves, each with the reason. */
+  readonly unchecked?: readonly string[];
 }
 
 /** Throws `denied`, `exists`, `not_found`, and for a strong move `conflict` or `no_quorum`. */
@@ -61,27 +63,16 @@ export async function moveTag(
   request: TagRequest,
 ): Promise<MovedTag> {
   const { replica } = repository;
-  const { name, expected } = request;
+  const { name } = request;
   const [seen] = movesOfTag(replica, name);
-  const isStrong = request.strong || seen?.entry != null;
-  if (expected !== undefined && !isStrong) {
-    throw new WnError('usage', '--expect works only with --strong', {
-      hint: 'add --strong, so that the group compares and moves in one step',
-    });
-  }
+  const isStrong = needsGroup(request, seen);
   const cap = capForTags(replica, isStrong);
   const work = await workCopyAfterClaimCheck(context, repository, request);
   const group = isStrong ? new ConsensusClient(context, repository) : null;
   await group?.refresh(request.timeout);
   await group?.updateFiles();
-  const [before] = movesOfTag(replica, name);
-  const after = lastDecision(replica, name);
-  if (expected === undefined ? before?.hlc !== seen?.hlc : before?.state?.id !== expected)
-    throw movedMeanwhile(replica, name);
-  const previous = before?.state ? showId(before.state.id) : null;
-  if (before !== undefined && isThereAlready(replica, before, { ...request, strong: isStrong }))
-    return { name, ...tagMoveResult(replica, before), previous, changed: false };
-  requireAllowed(before, request);
+  const { before, after, previous, unchanged } = checkMove(replica, request, seen);
+  if (unchanged !== null) return unchanged;
   const proposal = group && { nonce: toHex(newNonce(replica)), after };
   await commitMove(work, { name, cap, state: request.state, proposal }, request.message, before);
   if (group !== null && proposal !== null) await decide(group, request, proposal);
@@ -91,6 +82,44 @@ export async function moveTag(
   for (const move of movesOfTag(replica, name))
     if (isOwn(move)) return { name, ...tagMoveResult(replica, move), previous, changed: true };
   throw movedMeanwhile(replica, name);
+}
+
+/** `seen` is the tag's last move that the user knows. Throws `usage`. */
+export function needsGroup({ strong, expected }: TagRequest, seen: TagMove | undefined): boolean {
+  if (strong || seen?.entry != null) return true;
+  if (expected === undefined) return false;
+  throw new WnError('usage', '--expect works only with --strong', {
+    hint: 'add --strong, so that the group compares and moves in one step',
+  });
+}
+
+interface CheckedMove extends Pick<MovedTag, 'previous'> {
+  readonly before: TagMove | undefined;
+  /** The entry that last decided the tag. */
+  readonly after: number;
+  /** The command's result, if the tag names these files already. */
+  readonly unchanged: MovedTag | null;
+}
+
+/** Compares a move with the tag's present place. Throws `conflict`, `exists` or `not_found`. */
+export function checkMove(
+  replica: Replica,
+  request: TagRequest,
+  seen: TagMove | undefined,
+): CheckedMove {
+  const { name, expected } = request;
+  const [before] = movesOfTag(replica, name);
+  if (expected === undefined ? before?.hlc !== seen?.hlc : before?.state?.id !== expected)
+    throw movedMeanwhile(replica, name);
+  const previous = before?.state ? showId(before.state.id) : null;
+  const checked = { before, after: lastDecision(replica, name), previous };
+  const strong = needsGroup(request, seen);
+  if (before !== undefined && isThereAlready(replica, before, { ...request, strong })) {
+    const unchanged = { name, ...tagMoveResult(replica, before), previous, changed: false };
+    return { ...checked, unchanged };
+  }
+  requireAllowed(before, request);
+  return { ...checked, unchanged: null };
 }
 
 /** Throws `denied`. */
@@ -145,36 +174,39 @@ async function commitMove(
 }
 
 /** The entry that last wrote the tag's placeholder; 0 if none has. */
-function lastDecision(replica: Replica, name: string): number {
+export function lastDecision(replica: Replica, name: string): number {
   const { strong } = replica.view.record(placeholderOfTag(replica, name));
   return strong?.fields.get(pathKey(DECISION_PATH))?.index ?? 0;
+}
+
+/** The write by which the group accepts a proposal, unless it has decided the tag again since. */
+export function decisionOn(
+  replica: Replica,
+  name: string,
+  { nonce, after }: NonNullable<StoredMove['proposal']>,
+): Required<Pick<Proposal, 'actions' | 'expects' | 'placeholders'>> {
+  const field = { node: placeholderOfTag(replica, name), path: DECISION_PATH };
+  return {
+    actions: [{ action: 'set', ...field, type: register.number, value: fromHex(nonce) }],
+    expects: [
+      after === 0 ? { expect: 'unowned', ...field } : { expect: 'index', ...field, index: after },
+    ],
+    placeholders: [{ parent: replica.root, name: placeholderNameOfTag(name) }],
+  };
 }
 
 async function decide(
   group: ConsensusClient,
   { name, timeout }: TagRequest,
-  { nonce, after }: NonNullable<StoredMove['proposal']>,
+  proposal: NonNullable<StoredMove['proposal']>,
 ): Promise<void> {
   const { replica } = group.repository;
-  const field = { node: placeholderOfTag(replica, name), path: DECISION_PATH };
+  const request = { ...decisionOn(replica, name, proposal), about: `the tag ${name}` };
   try {
-    await sendStrongRequest(
-      group,
-      {
-        actions: [{ action: 'set', ...field, type: register.number, value: fromHex(nonce) }],
-        expects: [
-          after === 0
-            ? { expect: 'unowned', ...field }
-            : { expect: 'index', ...field, index: after },
-        ],
-        placeholders: [{ parent: replica.root, name: placeholderNameOfTag(name) }],
-        about: `the tag ${name}`,
-      },
-      timeout,
-    );
+    await sendStrongRequest(group, request, timeout);
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
-    if (error.code === 'conflict' && lastDecision(replica, name) !== after)
+    if (error.code === 'conflict' && lastDecision(replica, name) !== proposal.after)
       throw movedMeanwhile(replica, name);
     if (error.code !== 'unknown_outcome') throw error;
     // Running `wn tag -f NAME NAME@{1}` again could take the rollback back.
@@ -184,7 +216,7 @@ async function decide(
   await group.updateFiles();
 }
 
-function movedMeanwhile(replica: Replica, name: string): WnError {
+export function movedMeanwhile(replica: Replica, name: string): WnError {
   const [now] = movesOfTag(replica, name);
   if (now === undefined) {
     return new WnError('conflict', `there is no tag ${name}`, {

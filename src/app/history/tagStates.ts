@@ -6,6 +6,7 @@ import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
 import {
   describeMoment,
   findTag,
+  listTags,
   placesOfTag,
   type Tag,
   type TagState,
@@ -79,6 +80,14 @@ export function stateOfRevision(replica: Replica, revision: Revision): Promise<T
     const id = hashOfFiles(stateAtMomentSync(replica, revision));
     return { id, ...describeMoment(replica, revision) };
   });
+}
+
+export type TagListing = { readonly items: readonly TagResult[] } | TagDetails;
+
+/** The details of one tag, or all tags if `name` is null. */
+export function tagListing(replica: Replica, name: string | null): TagListing {
+  if (name !== null) return tagDetails(replica, name);
+  return { items: listTags(replica).map((tag) => tagResult(replica, tag)) };
 }
 
 export interface TagDetails extends TagResult {

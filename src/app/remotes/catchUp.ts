@@ -3,13 +3,14 @@
  * tasks, and a push before it releases a claim. If a remote fails or is slow, the command continues
  * without it.
  */
+import { isMajorityOf } from '../../consensus/strong/configuration.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { unlockKeyAtTerminal, type Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { decidingRemoteOf } from './decidingStorage.js';
-import { exchangeWithRemotes, type ExchangeOptions } from './exchangeAll.js';
+import { exchangeWithRemotes, type ExchangeOptions, type ExchangeResult } from './exchangeAll.js';
 import { throughUpLinks } from './linked.js';
 import { fileHasUnsentChanges, remoteStatuses } from './remotes.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
@@ -34,6 +35,28 @@ export function catchUpBeforeRefresh(
 ): Promise<readonly string[]> {
   const except = decidingRemoteOf(repository)?.name;
   return exchangeWithAll(context, repository, 'pull', withinMs, { except });
+}
+
+/**
+ * Like `catchUpWithRemotes`, for a command whose effect depends on what it fetches. It gives up a remote
+ * only after `idleMs` of silence. It also returns a line for each thing that was left unread, and for
+ * each anchor that failed, unless a majority of the anchors has answered.
+ */
+export async function catchUpFully(
+  context: Context,
+  repository: Repository,
+  idleMs: number,
+): Promise<readonly string[]> {
+  const limits = { connectMs: idleMs, idleMs };
+  const done = await exchangeUnattended(context, repository, 'pull', null, limits);
+  if (done === null || done instanceof WnError) return failureLines(done);
+  const { remotes, knownAnchors = [] } = repository.replica.config;
+  const anchors = done.ends.filter(({ name }) =>
+    remotes.some((remote) => remote.name === name && knownAnchors.includes(remote.url)),
+  );
+  const hasMajority = anchors.length === 0 || isMajorityOf(anchors, ({ error }) => error === null);
+  const ends = hasMajority ? done.ends : done.ends.map(({ coveredBy: _, ...end }) => end);
+  return [...failureLines({ ...done, ends }), ...(done.gaps ?? []).map(({ message }) => message)];
 }
 
 /** Returns true if a remote has all changes to this file, or if there is no remote. */
@@ -67,8 +90,24 @@ async function exchangeWithAll(
   repository: Repository,
   mode: 'pull' | 'push',
   withinMs: number,
-  { except, ...more }: Pick<ExchangeOptions, 'shared'> & { except?: string | undefined } = {},
+  options: CatchUpOptions = {},
 ): Promise<readonly string[]> {
+  const more = { connectMs: withinMs, ...options };
+  return failureLines(await exchangeUnattended(context, repository, mode, withinMs, more));
+}
+
+type CatchUpOptions = Pick<ExchangeOptions, 'shared' | 'connectMs' | 'idleMs'> & {
+  readonly except?: string | undefined;
+};
+
+/** Null if there is nobody to ask. Without `withinMs`, goes on for as long as data flows. */
+async function exchangeUnattended(
+  context: Context,
+  repository: Repository,
+  mode: 'pull' | 'push',
+  withinMs: number | null,
+  { except, ...more }: CatchUpOptions,
+): Promise<ExchangeResult | WnError | null> {
   const all = await currentRemotes(repository.replica, more.shared);
   const named = all.filter(({ name, url }) => name !== except && !meansAllLanMembers(url));
   const remotes = await throughUpLinks(repository, named, false);
@@ -78,19 +117,18 @@ async function exchangeWithAll(
     mode === 'pull' &&
     !more.shared &&
     (await searchesLanItself(repository.replica));
-  if (remotes.length === 0 && !isLanOnly) return [];
+  if (remotes.length === 0 && !isLanOnly) return null;
   await unlockKeyAtTerminal(context);
   const { signal } = context.interruption;
   const ending = new AbortController();
   const end = (): void => ending.abort();
-  const cancel = context.clock.after(withinMs, end);
+  const cancel = withinMs === null ? null : context.clock.after(withinMs, end);
   // Only a new interruption aborts the exchange. A program that was already told to stop must still
   // push its remaining commits.
   signal.addEventListener('abort', end);
   const unattended = { ...withInterruptSignal(context, ending.signal), interactive: false };
   const options = {
     backOffAfterRefusedLogin: true,
-    connectMs: withinMs,
     withFailover: true,
     lan: isLanOnly ? { name: 'lan', remembered: false, required: false } : null,
     ...more,
@@ -99,7 +137,12 @@ async function exchangeWithAll(
     rethrowIfBug,
   );
   signal.removeEventListener('abort', end);
-  cancel();
+  cancel?.();
+  return done;
+}
+
+function failureLines(done: ExchangeResult | WnError | null): readonly string[] {
+  if (done === null) return [];
   if (done instanceof WnError) return [done.message];
   const failures = done.ends.flatMap(({ name, error, coveredBy }) => {
     if (error === null || coveredBy !== undefined) return [];

@@ -2,15 +2,25 @@
 import { WnError } from '../../core/errors.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';
+import type { MovedTag } from '../history/moveTag.js';
+import type { TagOrder } from '../history/tagOrder.js';
+import type { TagListing } from '../history/tagStates.js';
 import type { CommitCommandResult } from '../results/committed.js';
 import type { WorknodeResult } from '../results/worknode.js';
 import type { Outcome } from '../workspace/outcome.js';
 
 export interface RunnerRead {
   readonly path: string;
+  /** A revision, such as a tag. Null for the present files. */
+  readonly at: string | null;
   /** Asks the group first, so that the answer has all that was decided or handed in before. */
   readonly strong: boolean;
   readonly timeoutMs: number;
+}
+
+export interface RunnerTagRead extends Pick<RunnerRead, 'strong' | 'timeoutMs'> {
+  /** The tag whose details are wanted. Null lists all tags. */
+  readonly name: string | null;
 }
 
 export interface RunnerChange {
@@ -41,7 +51,7 @@ export interface RunnerClaimOptions extends LeaseOptions {
   readonly warn: Warn;
 }
 
-/** Paths begin at the workspace's top. A change is stored at a remote once its call resolves. */
+/** Paths begin at the workspace's top. A majority has a change once its call resolves. */
 export interface RunnerAccess {
   show(read: RunnerRead): Promise<WorknodeResult>;
   /** Passes a file's bytes to `write`, piece by piece. */
@@ -49,6 +59,9 @@ export interface RunnerAccess {
   setFields(change: RunnerChange): Promise<Outcome<CommitCommandResult>>;
   /** The result has the path if the file is a task. */
   create(file: RunnerNewFile): Promise<Outcome<RunnerCommitResult>>;
+  listTags(read: RunnerTagRead): Promise<TagListing>;
+  /** Resolves the order's revisions after it has fetched all moves that a majority has. */
+  moveTag(order: TagOrder): Promise<MovedTag>;
   /** `sinceMs` is the monotonic time from which the lease counts. */
   claim(
     path: string,

@@ -5,27 +5,37 @@
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { requestId } from '../../consensus/strong/request.js';
 import type { Proof, Request } from '../../consensus/strong/types.js';
-import { utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { toHex, utf8 } from '../../core/bytes.js';
+import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
-import { showWallTime } from '../../core/model/hlc.js';
-import { logId, showDevice, type NodeId } from '../../core/model/ids.js';
-import { isPlaceholderWrite } from '../../core/model/strong.js';
+import { showTime, showWallTime } from '../../core/model/hlc.js';
+import { logId, rootNode, showDevice, showId, type NodeId } from '../../core/model/ids.js';
+import { isPlaceholderWrite, namePlaceholderId } from '../../core/model/strong.js';
 import { retry } from '../../core/retry.js';
 import { Draft } from '../../repo/draft.js';
+import { placeholderNameOfTag, tagOp } from '../../repo/tags/api.js';
 import { initialContent } from '../../tree/commit/edit.js';
 import type { StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
 import { schemaOfText } from '../../tree/fields/committedSchema.js';
 import { firstFieldOps } from '../../tree/fields/fieldOps.js';
-import { taskFileIn } from '../../tree/tasks/newTask.js';
 import { firstTextOps } from '../../tree/text/textOps.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import { claimWhenFree, nullIfNoQueue, type ClaimWatch } from '../claims/wait.js';
 import { refusalFor } from '../group/requests/refusals.js';
+import type { MovedTag } from '../history/moveTag.js';
+import type { TagOrder } from '../history/tagOrder.js';
+import type { TagListing } from '../history/tagStates.js';
 import { commitCommandResult } from '../results/committed.js';
 import type { WorknodeResult } from '../results/worknode.js';
-import type { CommitPlace, HostFacts, RunnerAnswer } from '../runnerHost/calls.js';
+import {
+  UNKNOWN_CALL_TEXT,
+  type CommitPlace,
+  type HostFacts,
+  type RunnerAnswer,
+  type RunnerQuestion,
+} from '../runnerHost/calls.js';
+import { reservationsNode } from '../runnerHost/reservations.js';
 import { OvertakenError, retryLostRaces } from '../strong/sendWrites.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
 import { notice, type Context } from '../workspace/context.js';
@@ -37,21 +47,25 @@ import type {
   RunnerClaimOptions,
   RunnerNewFile,
   RunnerRead,
+  RunnerTagRead,
 } from './access.js';
 import { AnchorCalls } from './anchorCalls.js';
 import {
   checkFieldsPlan,
+  checkTagDecision,
   onlyAction,
   plannedRequest,
   provenOutcome,
   signAsRunner,
   type ProvenClaim,
 } from './checkPlans.js';
-import type { Runner } from './identity.js';
+import { requireRightToTag, type Runner } from './identity.js';
+import { fileOfTask, scopeOf, tryReserving } from './newTask.js';
 import { signRunnerCommits, type RunnerCommits } from './ownCommits.js';
 
 /** A job can't ask for an outcome later, so it asks for this many time-outs more than a copy. */
 const RESEND_TIMEOUTS = 6;
+const OLD_ANCHOR_TEXT = 'an anchor runs an earlier version of wn';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 type Decision = RunnerAnswer<'submit'> & { readonly proof: Proof; readonly request: string };
@@ -74,14 +88,26 @@ export class AnchorAccess implements RunnerAccess {
 
   async show(read: RunnerRead): Answer<'show'> {
     await this.reach(read.strong, read.timeoutMs);
-    return this.anchors.call<'show', WorknodeResult>('show', read, read);
+    const { at } = read;
+    if (at === null) return this.anchors.call<'show', WorknodeResult>('show', read, read);
+    return this.anchors
+      .call<'showAt', WorknodeResult>('showAt', { ...read, at }, read)
+      .catch(needsCopyIfOld);
   }
 
   async readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void> {
     await this.reach(read.strong, read.timeoutMs);
     let first: string | undefined;
     for (let offset = 0; ;) {
-      const { hash, size, bytes } = await this.anchors.call('read', { ...read, offset }, read);
+      const { hash, size, bytes } = await (read.at === null
+        ? this.anchors.call('read', { ...read, offset }, read)
+        : this.anchors
+            .call('readAt', { ...read, at: read.at, offset }, read)
+            .catch((error: unknown) => {
+              // A temporary copy would print the beginning again.
+              if (offset > 0) throw error;
+              return needsCopyIfOld(error);
+            }));
       // Only a change of anchor can lead to another version.
       if (hash !== (first ??= hash) || (bytes.byteLength === 0 && offset < size)) {
         throw new WnError('conflict', `${read.path} was changed while it was being read`, {
@@ -131,23 +157,50 @@ export class AnchorAccess implements RunnerAccess {
     if (utf8(file.body).byteLength > TEXT_BYTES_MAX) throw new NeedsCopy('the text is very long');
     await this.reach(token !== undefined, timeoutMs);
     if (token !== undefined) await this.confirmClaim(token, timeoutMs);
-    const plan = await this.anchors.call('planFile', file, file);
-    const { draft, path } = this.draftOfFile(file, plan);
+    const made = title === null ? file : await this.nameTask(file, title);
+    const plan = await this.anchors.call('planFile', made, made);
+    const draft = this.draftOfFile(made, plan);
     const ops = draft.size;
     const claim = token === undefined ? null : (this.claims.get(token) ?? null);
     const { last } = await this.store(plan.place, draft, claim, timeoutMs);
     const result = commitCommandResult({ ...NOTHING_COMMITTED, commit: last, ops });
-    if (token !== undefined) {
-      await this.lease('handIn', token, null, timeoutMs).catch((error: unknown) => {
-        const why = rethrowIfBug(error).message;
-        throw new WnError('partly', `the commit is made, but not handed in: ${why}`, {
-          hint: 'don’t repeat the command; the next holder may begin without the commit',
-          cause: error,
-          result,
-        });
-      });
-    }
+    if (token !== undefined) await this.handIn(token, result, timeoutMs);
+    const { path } = made;
     return title === null || result instanceof ResultWithExitCode ? result : { ...result, path };
+  }
+
+  async listTags(read: RunnerTagRead): Answer<'listTags'> {
+    await this.reach(read.strong, read.timeoutMs);
+    return this.anchors.call<'listTags', TagListing>('listTags', read, read).catch(needsCopyIfOld);
+  }
+
+  async moveTag(order: TagOrder): Answer<'moveTag'> {
+    const { runner } = this;
+    const { name, message, token, timeout: timeoutMs } = order;
+    await this.reach(order.strong || token !== undefined, timeoutMs);
+    if (token !== undefined) await this.confirmClaim(token, timeoutMs);
+    const plan = await this.anchors.call('planTag', order, { timeoutMs }).catch(needsCopyIfOld);
+    if (plan.move === null) return plan.unchanged as MovedTag;
+    const { place, state, previous, after } = plan.move;
+    requireRightToTag(runner, after !== null);
+    const proposal = after === null ? null : { nonce: toHex(this.newNonce()), after };
+    const draft = this.newDraft(message);
+    draft.add(
+      tagOp(rootNode(runner.ticket.ws), { name, cap: runner.caps.at(-1)!.id, state, proposal }),
+    );
+    const claim = token === undefined ? null : (this.claims.get(token) ?? null);
+    const { last } = await this.store(place, draft, claim, timeoutMs);
+    const index =
+      proposal && (await this.decideTag({ name, commit: last.id, proposal }, timeoutMs));
+    const moved: MovedTag = {
+      ...{ name, state: state && showId(state.id), commit: showId(last.id) },
+      ...{ device: showDevice(runner.signer.publicKey), deviceName: runner.name },
+      ...{ time: showTime(last.header.hlc), msg: message },
+      ...(index === null ? { level: 'local' } : { level: 'strong', index }),
+      ...{ previous, changed: true },
+    };
+    if (token !== undefined && index === null) await this.handIn(token, moved, timeoutMs);
+    return moved;
   }
 
   async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
@@ -217,7 +270,7 @@ export class AnchorAccess implements RunnerAccess {
     this.facts ??= await anchors.facts(timeoutMs).catch((error: unknown) => {
       const { code, cause } = rethrowIfBug(error);
       if (code !== 'no_quorum') throw error;
-      if (anchors.hasMetOldAnchor) throw new NeedsCopy('an anchor runs an earlier version of wn');
+      if (anchors.hasMetOldAnchor) throw new NeedsCopy(OLD_ANCHOR_TEXT);
       if (anchors.given.length < this.runner.ticket.addresses.length)
         throw new NeedsCopy('no anchor answers');
       const why = cause instanceof WnError ? cause.message : 'no answer came in time';
@@ -295,6 +348,68 @@ export class AnchorAccess implements RunnerAccess {
     return plan.path;
   }
 
+  /** Throws `partly`, with the result of the commit. */
+  private async handIn(token: number, result: unknown, timeoutMs: number): Promise<void> {
+    await this.lease('handIn', token, null, timeoutMs).catch((error: unknown) => {
+      const why = rethrowIfBug(error).message;
+      throw new WnError('partly', `the commit is made, but not handed in: ${why}`, {
+        hint: 'don’t repeat the command; the next holder may begin without the commit',
+        cause: error,
+        result,
+      });
+    });
+  }
+
+  /** Has the group accept a stored proposal, and returns the index of that entry. Throws `conflict`. */
+  private async decideTag(
+    asked: Omit<RunnerQuestion<'planDecision'>, 'nonce'>,
+    timeoutMs: number,
+  ): Promise<number> {
+    const { name, proposal } = asked;
+    const placeholder = namePlaceholderId(
+      rootNode(this.runner.ticket.ws),
+      placeholderNameOfTag(name),
+    );
+    const plan = (nonce: Uint8Array): Promise<Request> =>
+      this.anchors.call('planDecision', { ...asked, nonce }, { timeoutMs }, (draft) =>
+        checkTagDecision(plannedRequest(draft, nonce), placeholder, proposal),
+      );
+    const request = await plan(this.newNonce()).catch(needsCopyIfOld);
+    const resendMs = RESEND_TIMEOUTS * timeoutMs;
+    const decision = await this.decide(request, `the tag ${name}`, timeoutMs, resendMs);
+    if (decision.proof.outcome.outcome === 'accepted') return decision.proof.entry.index;
+    // A second plan fails with the name of the device that was faster.
+    const why = await plan(this.newNonce()).catch(rethrowIfBug);
+    throw hasCode(why, 'conflict') ? why : rejectionOf(decision);
+  }
+
+  private async nameTask(file: RunnerNewFile, title: string): Promise<RunnerNewFile> {
+    const { context, runner, anchors } = this;
+    const { timeoutMs } = file;
+    const question = { ...file, title, scope: scopeOf(runner) };
+    const reserve = async (): Promise<RunnerAnswer<'planTask'>> => {
+      const nonce = this.newNonce();
+      const asked = { ...question, reserves: true, nonce };
+      const plan = await anchors.call('planTask', asked, file, (it) => {
+        const request = plannedRequest(it.draft ?? new Uint8Array(), nonce);
+        onlyAction(request, 'set', ({ node }) => node === reservationsNode(question.scope));
+        return { ...it, request };
+      });
+      const decision = await this.decide(plan.request, title, timeoutMs, timeoutMs);
+      if (decision.proof.outcome.outcome !== 'accepted') throw rejectionOf(decision);
+      return plan;
+    };
+    const hasGroup = anchors.knowsVoters || this.facts?.isAnchor === false;
+    const reserved = hasGroup
+      ? await tryReserving(context, runner, reserve).catch(needsCopyIfOld)
+      : null;
+    const unreserved = { ...question, reserves: false, nonce: this.newNonce() };
+    const plan =
+      reserved ?? (await anchors.call('planTask', unreserved, file).catch(needsCopyIfOld));
+    const name = { ...plan, isReserved: reserved !== null };
+    return fileOfTask(file, schemaOfText(plan.schema), name, context.rng);
+  }
+
   /** Throws `fenced`, or `no_quorum`: only the renewal may be in doubt, not the change. */
   private async confirmClaim(token: number, timeoutMs: number): Promise<void> {
     await this.lease('renew', token, null, timeoutMs).catch((error: unknown) => {
@@ -332,27 +447,19 @@ export class AnchorAccess implements RunnerAccess {
     }
   }
 
-  private draftOfFile(
-    file: RunnerNewFile,
-    plan: RunnerAnswer<'planFile'>,
-  ): { readonly draft: Draft; readonly path: string } {
-    const schema = schemaOfText(plan.schema);
-    let taken = Math.min(plan.taken, TAKEN_NAMES_MAX);
-    const lookUps = { nextNumber: () => plan.number, isTaken: () => taken-- > 0 };
-    const task = file.title === null ? null : taskFileIn(schema, file.title, lookUps);
-    const made = task === null ? file : { ...file, path: task.path, body: task.body + file.body };
+  private draftOfFile(file: RunnerNewFile, plan: RunnerAnswer<'planFile'>): Draft {
     const draft = this.newDraft(file.message);
-    const names = made.path.split('/').slice(-1 - plan.missing);
+    const names = file.path.split('/').slice(-1 - plan.missing);
     const node = names.reduce(
       (parent, name, at) =>
         draft.create(parent, name, file.folder || at < names.length - 1 ? 'folder' : 'file'),
       plan.parent,
     );
-    const { quoted, edits } = initialContent(schema, made);
+    const { quoted, edits } = initialContent(schemaOfText(plan.schema), file);
     const log = logId(this.runner.signer.publicKey, plan.place.epoch);
     for (const op of [...firstTextOps(node, quoted), ...firstFieldOps(node, edits.set, log)])
       draft.add(op);
-    return { draft, path: made.path };
+    return draft;
   }
 
   private async store(
@@ -383,8 +490,9 @@ export class AnchorAccess implements RunnerAccess {
   }
 }
 
-/** Bounds the search for a task's name, which an anchor's answer steers. */
-const TAKEN_NAMES_MAX = 1_000_000;
+function needsCopyIfOld(error: unknown): never {
+  throw rethrowIfBug(error).message === UNKNOWN_CALL_TEXT ? new NeedsCopy(OLD_ANCHOR_TEXT) : error;
+}
 
 /** The error of a proven rejection, in the anchor's words if they fit it. */
 function rejectionOf(

@@ -8,11 +8,12 @@ import { decodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { decodeEntryData } from '../../consensus/strong/entry.js';
 import { decodeRequest, encodeRequest, signRequests } from '../../consensus/strong/request.js';
 import type { Action, Proof, Request, SignedRequest } from '../../consensus/strong/types.js';
-import { equalBytes } from '../../core/bytes.js';
+import { equalBytes, toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { asValue, type Value } from '../../crdt/value.js';
 import { markLocation } from '../../repo/fold/api.js';
+import type { StoredMove } from '../../repo/tags/api.js';
 import { relativeKeys } from '../../tree/commit/setFields.js';
 import { keyOfField } from '../../tree/commit/strongDraft.js';
 import { applyAssignments, type Assignment } from '../../tree/fields/assignments.js';
@@ -48,6 +49,27 @@ export function onlyAction<Kind extends Action['action']>(
   const own = action as Extract<Action, { readonly action: Kind }>;
   if (more.length > 0 || action?.action !== kind || !isAsked(own)) throw wrongPlan();
   return own;
+}
+
+/** Throws `invalid` unless the request accepts the proposal, and only if no other move was faster. */
+export function checkTagDecision(
+  request: Request,
+  placeholder: NodeId,
+  { nonce, after }: NonNullable<StoredMove['proposal']>,
+): Request {
+  onlyAction(
+    request,
+    'set',
+    ({ node, value }) =>
+      node === placeholder && value instanceof Uint8Array && toHex(value) === nonce,
+  );
+  const isGuarded = request.expects.some((one) =>
+    after === 0
+      ? one.expect === 'unowned' && one.node === placeholder
+      : one.expect === 'index' && one.node === placeholder && one.index === after,
+  );
+  if (!isGuarded) throw wrongPlan();
+  return request;
 }
 
 export function signAsRunner({ signer, caps }: Runner, request: Request): SignedRequest {

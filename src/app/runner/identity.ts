@@ -3,11 +3,13 @@
  * key and the job's name. So all such jobs are one device: the list of devices doesn't grow with
  * them, and a command can go on under a claim that an earlier command has made.
  */
+import { hasRights, RIGHT_BITS } from '../../caps/acts.js';
 import type { CapChain } from '../../caps/attenuate.js';
 import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { hash, signerFromSeed, type Signer } from '../../core/model/crypto.js';
+import { capAllowsTags } from '../../repo/tags/api.js';
 import { checkDeviceName } from '../rights/devices.js';
 import type { Context } from '../workspace/context.js';
 import { readTextArgument } from '../workspace/input.js';
@@ -59,5 +61,15 @@ async function readTicket(context: Context, source: string): Promise<string> {
   if (!literal) return text;
   throw new WnError('usage', 'other users of this machine can see a ticket in an argument', {
     hint: SOURCE_HINT,
+  });
+}
+
+/** Throws `denied`. Every copy would ignore the move of a job that lacks the right. */
+export function requireRightToTag({ caps }: Runner, isStrong: boolean): void {
+  const { cap } = caps.at(-1)!;
+  if (capAllowsTags(cap) && (!isStrong || hasRights(cap.act, RIGHT_BITS.strong))) return;
+  const right = capAllowsTags(cap) ? 'strong' : 'execute';
+  throw new WnError('denied', `the ticket lacks the right ${right} in the whole workspace`, {
+    hint: 'nothing was changed; servers deploy what a tag names, so make a ticket with that right: wn invite --act write,strong,execute',
   });
 }

@@ -44,6 +44,9 @@ class AnchorsOrCopy implements RunnerAccess {
   setFields: RunnerAccess['setFields'] = (...asked) =>
     this.ask((access) => access.setFields(...asked));
   create: RunnerAccess['create'] = (...asked) => this.ask((access) => access.create(...asked));
+  listTags: RunnerAccess['listTags'] = (...asked) =>
+    this.ask((access) => access.listTags(...asked));
+  moveTag: RunnerAccess['moveTag'] = (...asked) => this.ask((access) => access.moveTag(...asked));
   claim: RunnerAccess['claim'] = (...asked) => this.ask((access) => access.claim(...asked));
   renew: RunnerAccess['renew'] = (...asked) => this.ask((access) => access.renew(...asked));
   release: RunnerAccess['release'] = (token, timeoutMs) =>
@@ -81,7 +84,8 @@ function wordedForRunner(error: WnError): WnError {
     return reworded(message, `the group may have accepted it or not; ${next}`);
   }
   // A storage's refusal of the login has its own advice.
-  if (code === 'denied' && /^nothing was changed$|wn (?:request|join|invite)/.test(hint)) {
+  const isAboutRights = /^nothing was changed$|wn (?:request|join|invite)/.test(hint);
+  if (code === 'denied' && isAboutRights && !hint.endsWith(',execute')) {
     const text = details['reason'] === 'right' ? 'the ticket lacks the right for that' : message;
     const next =
       'if the ticket is revoked or has too few rights, make a new one: wn invite --act write,strong';

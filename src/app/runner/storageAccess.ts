@@ -13,8 +13,10 @@ import { parentPath, whyBadName, whyUnsafePath, baseName } from '../../tree/path
 import { STORAGE_TIME_MARGIN_MS } from '../group/storage/storageLeases.js';
 import { waiterPauseMs } from '../group/storage/storagePace.js';
 import type { LeaseOptions } from '../claims/claims.js';
+import type { TagOrder } from '../history/tagOrder.js';
 import { decidingRemoteOf, placeOf, storageAddressOf } from '../remotes/decidingStorage.js';
 import { commitCommandResult } from '../results/committed.js';
+import { mayBeReserved } from '../runnerHost/reservations.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { interruptedError } from '../workspace/failure.js';
@@ -24,8 +26,10 @@ import type {
   RunnerClaimOptions,
   RunnerNewFile,
   RunnerRead,
+  RunnerTagRead,
 } from './access.js';
 import type { Runner } from './identity.js';
+import { scopeOf } from './newTask.js';
 import { TemporaryCopy } from './temporaryCopy.js';
 import { appendSlot, type PlannedSlot, type SlotTime } from './summary/appendSlot.js';
 import type { FollowedSummary } from './summary/followSummary.js';
@@ -79,6 +83,14 @@ export class StorageAccess implements RunnerAccess {
     return (await this.openCopy()).readFile(read, write);
   }
 
+  async listTags(read: RunnerTagRead): Answer<'listTags'> {
+    return (await this.openCopy()).listTags(read);
+  }
+
+  async moveTag(order: TagOrder): Answer<'moveTag'> {
+    return (await this.openCopy()).moveTag(order);
+  }
+
   async setFields(change: RunnerChange): Answer<'setFields'> {
     const { path, strong, message, expect, assignments, timeoutMs } = change;
     const isDraw =
@@ -96,9 +108,11 @@ export class StorageAccess implements RunnerAccess {
   async create(file: RunnerNewFile): Answer<'create'> {
     if (!isPlainText(file)) return (await this.openCopy()).create(file);
     const body = withFinalNewline(file.body);
-    const done = await this.bySummary([], file.timeoutMs, (planner) =>
-      planner.addText({ ...file, body }),
-    );
+    const done = await this.bySummary([], file.timeoutMs, (planner, { state }) => {
+      if (mayBeReserved(state, scopeOf(this.runner), file.path, this.context.clock.wallMs()))
+        throw new SummaryMiss(`another job may be adding ${file.path}`);
+      return planner.addText({ ...file, body });
+    });
     if (done !== null) return commitCommandResult(done);
     const copy = await this.openCopy();
     const noteFolder = (commit: Commit): void =>

@@ -6,19 +6,26 @@ import { withHint, WnError } from '../../core/errors.js';
 import { DEVICE_LOGS_MAX } from '../../core/limits.js';
 import type { Commit } from '../../core/model/commit.js';
 import { forEachPiece } from '../../core/progress.js';
+import { sleep } from '../../core/retry.js';
 import { loadOrCreateDeviceKey } from '../../node/home.js';
-import { commitDeviceIntroduction } from '../../repo/introduction.js';
+import { Draft } from '../../repo/draft.js';
+import { frontierNow } from '../../repo/history/api.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
-import { newTaskFile } from '../../tree/tasks/newTask.js';
 import { renewClaim, type LeaseOptions } from '../claims/claims.js';
 import { pushAndReleaseClaim } from '../claims/handIn.js';
 import { claimTask } from '../claims/wait.js';
 import { joinWorkspace } from '../copies/adopt.js';
 import { ConsensusClient } from '../group/client.js';
+import { sendStrongRequest } from '../group/send.js';
+import { NO_MAJORITY_TEXT, withVoterCommits } from '../group/voterCommits.js';
+import { moveTag } from '../history/moveTag.js';
+import { catchUpOnTags, type TagOrder } from '../history/tagOrder.js';
+import { tagListing } from '../history/tagStates.js';
+import { catchUpWithRemotes } from '../remotes/catchUp.js';
 import {
   decidingRemoteOf,
   secondAddressCommand,
@@ -34,6 +41,7 @@ import { assignFields } from '../strong/assignFields.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { withHandIn } from '../strong/withHandIn.js';
 import { notice, type Context } from '../workspace/context.js';
+import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import { openRepositoryAt, type Repository } from '../workspace/repository.js';
@@ -43,10 +51,19 @@ import type {
   RunnerClaimOptions,
   RunnerNewFile,
   RunnerRead,
+  RunnerTagRead,
 } from './access.js';
 import type { Runner } from './identity.js';
 import { makeJobFolder } from './jobFolder.js';
 import { fileForRunner, nodeForRunner, showForRunner } from '../runnerHost/reading.js';
+import {
+  NameReservations,
+  PATH_RESERVED_MS,
+  requireOnlyFileAt,
+  type TaskName,
+} from '../runnerHost/reservations.js';
+import { stateForRunner, tagRequestForRunner } from '../runnerHost/tags.js';
+import { fileOfTask, scopeOf, tryReserving } from './newTask.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 
@@ -88,20 +105,43 @@ export class TemporaryCopy implements RunnerAccess {
 
   async show(read: RunnerRead): Answer<'show'> {
     await this.catchUp(read);
+    const { replica } = this.repository;
+    const state = await stateForRunner(replica, read.at);
     // This copy skips large files on purpose, and fetches one to print it.
-    const { missing: _, ...shown } = showForRunner(this.repository.replica, read.path);
+    const { missing: _, ...shown } = showForRunner(replica, state, read);
     return shown;
   }
 
   async readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void> {
     const { context, repository } = this;
     const { replica } = repository;
-    const { path } = read;
     await this.catchUp(read);
-    const blob = replica.view.blobOf(nodeForRunner(replica, path));
+    const state = await stateForRunner(replica, read.at);
+    const blob = state.view.blobOf(nodeForRunner(state, read.path, read.at));
     if (blob !== null && !replica.view.holdsBlob(blob))
       await fetchBlobsOrThrow(context, repository, [blob]);
-    await forEachPiece(replica.progress, 'writing', fileForRunner(replica, path), write);
+    const file = fileForRunner(await stateForRunner(replica, read.at), read);
+    await forEachPiece(replica.progress, 'writing', file, write);
+  }
+
+  async listTags(read: RunnerTagRead): Answer<'listTags'> {
+    await this.catchUp(read);
+    const listing = tagListing(this.repository.replica, read.name);
+    return 'missing' in listing ? { ...listing, missing: 0 } : listing;
+  }
+
+  async moveTag(order: TagOrder): Answer<'moveTag'> {
+    const { context, repository } = this;
+    checkRoomForLog(repository.replica);
+    // The copy has come from one address of the ticket, which may be behind the others.
+    const unchecked = await catchUpOnTags(context, repository, order);
+    if (order.token !== undefined) await this.group.refresh(order.timeout);
+    const request = await tagRequestForRunner(repository.replica, order);
+    const moved = await withHandIn(context, () => moveTag(context, repository, request));
+    const failure =
+      moved.changed && moved.level === 'local' ? await this.push(order.timeout) : null;
+    if (failure !== null) throw failure;
+    return unchecked.length === 0 ? moved : { ...moved, unchecked };
   }
 
   async setFields(change: RunnerChange): Answer<'setFields'> {
@@ -114,26 +154,21 @@ export class TemporaryCopy implements RunnerAccess {
   /** `onStored` gets the ordinary commit, once a remote has it. */
   async create(file: RunnerNewFile, onStored?: (commit: Commit) => void): Answer<'create'> {
     const { context, repository } = this;
-    const { replica, work } = repository;
-    const { title, body } = file;
-    const task =
-      title === null
-        ? null
-        : newTaskFile(replica, work, { title, body, priority: undefined, blockedBy: [] });
-    const request = { ...file, ...(task && { path: task.path, body: task.body }) };
+    const { title } = file;
+    const made = title === null ? await this.reservePath(file) : await this.nameTask(file, title);
     const commit = async (): Promise<CommitOutcome> =>
-      createWorknode(work, request, committerOf(context, repository, levelFlagsOf(file)));
+      createWorknode(repository.work, made, committerOf(context, repository, levelFlagsOf(file)));
     const outcome = await this.commitAndSend(file, commit);
+    requireOnlyFileAt(repository.replica, made.path);
     if (outcome.commit !== null) onStored?.(outcome.commit);
     const result = commitCommandResult(outcome);
-    return task === null || result instanceof ResultWithExitCode
+    return title === null || result instanceof ResultWithExitCode
       ? result
-      : { ...result, path: task.path };
+      : { ...result, path: made.path };
   }
 
   async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
     nodeForRunner(this.repository.replica, path);
-    await this.introduce();
     return claimTask(this.group, { path }, options);
   }
 
@@ -151,7 +186,7 @@ export class TemporaryCopy implements RunnerAccess {
   }
 
   /** If the workspace has moved to anchors, the ticket's place may never get another change. */
-  private async catchUp({ strong, timeoutMs }: RunnerRead): Promise<void> {
+  private async catchUp({ strong, timeoutMs }: RunnerRead | RunnerTagRead): Promise<void> {
     const { context, repository, runner } = this;
     if (strong) return void (await this.group.refresh(timeoutMs));
     const anchors = await anchorAddresses(repository.replica);
@@ -169,35 +204,80 @@ export class TemporaryCopy implements RunnerAccess {
       );
   }
 
-  /** Gives the device its name in `wn log`. The next request to the group sends that commit. */
-  private async introduce(): Promise<void> {
-    const { replica, signer } = this.repository;
-    await commitDeviceIntroduction(replica, signer);
+  private async nameTask(file: RunnerNewFile, title: string): Promise<RunnerNewFile> {
+    const { context, runner } = this;
+    const { work } = this.repository;
+    const choose = () => this.reservations().forTask(work, title);
+    const fileOf = (name: TaskName, isReserved: boolean): RunnerNewFile =>
+      fileOfTask(file, work.schema(), { ...name, isReserved }, context.rng);
+    const unreserved = fileOf(choose(), false);
+    await this.checkNewFile(unreserved);
+    const reserved = await tryReserving(context, runner, async () => {
+      await this.group.refresh(file.timeoutMs);
+      const { proposal, ...name } = choose();
+      await sendStrongRequest(this.group, { ...proposal, about: title }, file.timeoutMs);
+      return name;
+    });
+    return reserved === null ? unreserved : fileOf(reserved, true);
+  }
+
+  /** Throws `exists`. If another job has reserved the path, waits to see whether its file comes. */
+  private async reservePath(file: RunnerNewFile): Promise<RunnerNewFile> {
+    const { context, repository, runner, group } = this;
+    const { path, timeoutMs } = file;
+    if (file.strong || file.folder) return file;
+    const { clock, interruption } = context;
+    const untilMs = clock.monotonicMs() + PATH_RESERVED_MS;
+    await this.checkNewFile(file);
+    await tryReserving(context, runner, async () => {
+      await group.refresh(timeoutMs);
+      while (this.reservations().has(path) && clock.monotonicMs() < untilMs) {
+        await this.checkNewFile(file);
+        await sleep(clock, RESERVED_POLL_MS, interruption.signal);
+        if (interruption.signal.aborted) throw interruptedError();
+        await catchUpWithRemotes(context, repository, timeoutMs);
+      }
+      const proposal = this.reservations().forPath(path);
+      await sendStrongRequest(group, { ...proposal, about: path }, timeoutMs);
+    });
+    return file;
+  }
+
+  private reservations(): NameReservations {
+    return new NameReservations(this.repository.replica, scopeOf(this.runner));
+  }
+
+  /** Throws what `wn new` throws, so that a command that will fail reserves nothing. */
+  private async checkNewFile(file: RunnerNewFile): Promise<void> {
+    const { replica, work, own } = this.repository;
+    const draft = new Draft(replica.device, replica.ports.rng, null);
+    await createWorknode(work, file, { change: (_message, fill) => own.plan(draft, fill) });
   }
 
   private async commitAndSend(
-    { strong, message }: RunnerChange,
+    { message, timeoutMs }: RunnerChange,
     commit: () => Promise<CommitOutcome>,
   ): Promise<CommitOutcome> {
     checkRoomForLog(this.repository.replica);
-    if (strong) await this.introduce();
     const outcome = await withHandIn(this.context, commit);
     if (outcome.commit === null && message === null) return outcome;
-    const failure = await this.push();
+    const failure = await this.push(timeoutMs);
     // The group has the change itself. Only its message is lost with this copy.
     if (failure === null || outcome.commit === null) return outcome;
     throw failure;
   }
 
-  /** Null if a remote has this copy's commits. */
-  private async push(): Promise<WnError | null> {
+  /** Null if this copy's commits are where the group decides: at a majority, or in its storage. */
+  private async push(timeoutMs: number): Promise<WnError | null> {
     const { context, repository } = this;
     const remotes = await currentRemotes(repository.replica);
     const options = { withFailover: true };
     const pushed = await exchangeWithRemotes(context, repository, remotes, 'push', options);
     const { ends, refusedCommits } = pushed;
-    if (ends.some(({ error, rejectedByPeer }) => error === null && rejectedByPeer.length === 0))
-      return null;
+    const takers = ends
+      .filter(({ error, rejectedByPeer }) => error === null && rejectedByPeer.length === 0)
+      .map(({ name }) => name);
+    if (takers.length > 0) return this.confirmStored(takers, timeoutMs);
     const cause = ends.find(({ error }) => error !== null)?.error;
     const why = cause?.message ?? refusedCommitsText(refusedCommits) ?? 'no remote has taken it';
     return new WnError(cause?.code ?? 'denied', `the change wasn’t stored: ${why}`, {
@@ -205,7 +285,31 @@ export class TemporaryCopy implements RunnerAccess {
       cause,
     });
   }
+
+  /** `takers` are the remotes that have taken the commits. */
+  private async confirmStored(
+    takers: readonly string[],
+    timeoutMs: number,
+  ): Promise<WnError | null> {
+    const { context, repository, group } = this;
+    const { history, device } = repository.replica;
+    const deciding = decidingRemoteOf(repository);
+    if (deciding !== null) {
+      const message = `${deciding.name} decides, and doesn’t have the commit yet`;
+      return takers.includes(deciding.name) ? null : new WnError('unknown_outcome', message);
+    }
+    const own = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev === device);
+    const isSafe = await withVoterCommits(
+      context,
+      group.route.carrier.shared,
+      null,
+      (voters, all) => voters.confirm(all, new Map(own), timeoutMs),
+    );
+    return isSafe ? null : new WnError('unknown_outcome', NO_MAJORITY_TEXT);
+  }
 }
+
+const RESERVED_POLL_MS = 1_000;
 
 /** Leaves room for jobs that run at the same time. */
 const JOB_LOGS_MAX = DEVICE_LOGS_MAX - 256;

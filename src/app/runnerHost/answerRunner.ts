@@ -3,8 +3,8 @@ import type { CallOptions, Decider } from '../../consensus/driver/decider.js';
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
 import { STRONG_RPC_IDLE_MS, STRONG_RPC_TIMEOUT_MS_MAX } from '../../consensus/limits.js';
 import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
-import type { Basis } from '../../consensus/strong/basis.js';
 import { decodeRequest, requestId } from '../../consensus/strong/request.js';
+import type { Configuration } from '../../consensus/strong/types.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { WnError, rethrowIfBug, type ErrorCode } from '../../core/errors.js';
 import { CBOR_BYTES_MAX } from '../../core/limits.js';
@@ -13,17 +13,24 @@ import { decodePayload } from '../../core/model/frame.js';
 import { logId, type DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { sleep } from '../../core/retry.js';
+import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { denied } from '../../repo/rights/api.js';
+import { movesOfTag } from '../../repo/tags/api.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
 import type { CommitRun, IngestResult } from '../../sync/session/store.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
+import { existsAlreadyError } from '../../tree/commit/edit.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { GATEWAY_HOPS_MAX } from '../group/gateway.js';
 import { claimOn, tokenOfEntry } from '../group/requests/claimsHere.js';
 import { effectsOrThrow } from '../group/requests/refusals.js';
+import { NO_MAJORITY_TEXT, type VoterCommits } from '../group/voterCommits.js';
+import { checkMove, needsGroup } from '../history/moveTag.js';
+import { isDecidedByGroup } from '../history/tagOrder.js';
+import { tagListing } from '../history/tagStates.js';
 import {
   expectationHolds,
   failedExpectationText,
@@ -44,6 +51,8 @@ import type { RunnerLog, RunnerLogPool } from './logPool.js';
 import { CallChannel } from './callChannel.js';
 import { RunnerPlanner, type PlannedPlace } from './planning.js';
 import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
+import { requireOnlyFileAt } from './reservations.js';
+import { stateForRunner, tagRequestForRunner } from './tags.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;
@@ -57,6 +66,8 @@ export interface RunnerHost {
   readonly signal: AbortSignal;
   /** One for all connections of the server. */
   readonly logs: RunnerLogPool;
+  /** Also for all connections: the new files that are being stored, as workspace and path. */
+  readonly adding: Set<string>;
   /** Asked for each call, because an anchor may begin or stop voting. */
   decider(): Promise<Decider>;
   /** Checks the job's right again, since it can end during a connection. */
@@ -64,8 +75,10 @@ export interface RunnerHost {
   /** Applies the entries that a voter has decided but not yet folded. */
   applyEntries(): Promise<void>;
   ingest(runs: readonly CommitRun[]): Promise<IngestResult>;
-  /** Resolves true once a majority of the voters has the commits, or if this host is no anchor. */
-  spread(commits: Basis, timeoutMs: number): Promise<boolean>;
+  /** Lends sync sessions with the voters, whether this host votes or not. */
+  withVoters<T>(
+    work: (voters: VoterCommits, configuration: Configuration) => Promise<T>,
+  ): Promise<T>;
   /** True while ending the connection would interrupt nothing. */
   setIdle(isIdle: boolean): void;
 }
@@ -101,11 +114,13 @@ type Handlers = {
   ) => Promise<RunnerAnswer<Call>>;
 };
 
+type PathRead = RunnerQuestion<'show'> & { readonly at: string | null };
+
 class RunnerSession implements Handlers {
   private readonly replica: Replica;
   private readonly planner: RunnerPlanner;
   /** The log that this job may write to, with the deps of its planned commit. */
-  private log: RunnerLog | null = null;
+  private log: (RunnerLog & { readonly newPath: string | null }) | null = null;
   /** The file that the job reads, so that the next piece needn't begin at its start. */
   private reading: FileCursor | null = null;
 
@@ -147,17 +162,37 @@ class RunnerSession implements Handlers {
     }
   }
 
-  show: Handlers['show'] = async ({ path, strong }, limits) => {
-    await (strong ? this.refresh(limits) : this.host.applyEntries());
-    return this.host.shared.read(() => showForRunner(this.replica, path));
+  show: Handlers['show'] = (question, limits) => this.showPath({ ...question, at: null }, limits);
+  showAt: Handlers['showAt'] = (question, limits) => this.showPath(question, limits);
+  read: Handlers['read'] = (question, limits) => this.readPiece({ ...question, at: null }, limits);
+  readAt: Handlers['readAt'] = (question, limits) => this.readPiece(question, limits);
+
+  listTags: Handlers['listTags'] = async ({ name, strong }, limits) => {
+    await this.beforeReading(strong, true, limits);
+    return this.host.shared.read(() => tagListing(this.replica, name));
   };
 
-  read: Handlers['read'] = async ({ path, strong, offset }, limits) => {
-    const { host, reading } = this;
-    if (reading?.path === path && reading.offset === offset)
-      return host.shared.read(() => reading.next(offset));
-    await (strong ? this.refresh(limits) : host.applyEntries());
-    return host.shared.read(() => (this.reading = new FileCursor(this.replica, path)).next(offset));
+  planTag: Handlers['planTag'] = async (question, limits) => {
+    const { host, replica } = this;
+    await this.gather(limits);
+    const isStrong = await host.shared.read(() => isDecidedByGroup(replica, question.name));
+    if (question.strong || isStrong) await this.refresh(limits);
+    return host.shared.read(async () => {
+      const order = { ...question, token: undefined, timeout: limits.timeoutMs };
+      const [seen] = movesOfTag(replica, order.name);
+      const request = await tagRequestForRunner(replica, order);
+      const isProposal = needsGroup(request, seen);
+      const { unchanged, previous, after } = checkMove(replica, request, seen);
+      if (unchanged !== null) return { unchanged, move: null };
+      const { place } = this.inOwnLog((log) => this.planner.commit(log, replica.root));
+      const move = { place, state: request.state, previous, after: isProposal ? after : null };
+      return { unchanged, move };
+    });
+  };
+
+  planDecision: Handlers['planDecision'] = async (question, limits) => {
+    const ledger = await this.refresh(limits);
+    return this.host.shared.read(() => this.planner.decision(ledger, question));
   };
 
   planFields: Handlers['planFields'] = async (question, limits) => {
@@ -246,22 +281,84 @@ class RunnerSession implements Handlers {
     const run = { dev: host.device, epoch, firstSeq: seq, prev, cap: prev && cap, payloads };
     const [log, last] = [logId(host.device, epoch), seq + payloads.length - 1];
     await host.shared.read(() => checkAllowed(replica, run));
-    const [rejected] = (await host.ingest([run])).rejected;
+    const isPlanned = taken?.epoch === epoch && taken.seq === seq;
+    const newPath = isPlanned ? taken.newPath : null;
+    const [rejected] = (await this.ingestUnlessTaken(run, newPath)).rejected;
     if (rejected !== undefined && rejected.followsGap !== true)
       throw new WnError('failed', `the host has refused the commit: ${rejected.why}`);
     const isFolded = await host.shared.read(() => (replica.history.log(log)?.folded ?? -1) >= last);
     if (!isFolded) throw new WnError('unknown_outcome', 'the commit’s past isn’t here yet');
-    if (!(await host.spread(new Map([[log, last]]), timeoutMs)))
-      throw new WnError('unknown_outcome', 'no majority of the anchors has the commit yet');
-    if (taken?.epoch === epoch && taken.seq === seq)
-      host.logs.giveBack(replica, { ...taken, seq: last + 1 });
+    const commits = new Map([[log, last]]);
+    if (!(await host.withVoters((voters, all) => voters.confirm(all, commits, timeoutMs))))
+      throw new WnError('unknown_outcome', NO_MAJORITY_TEXT);
+    if (isPlanned) host.logs.giveBack(replica, { ...taken, seq: last + 1 });
+    if (newPath !== null) await host.shared.read(() => requireOnlyFileAt(replica, newPath));
     return {};
   };
+
+  planTask: Handlers['planTask'] = async (question, limits) => {
+    const ledger = question.reserves ? await this.refresh(limits) : null;
+    return this.host.shared.read(() => this.planner.task(ledger, question));
+  };
+
+  /** Throws `exists` if another job has taken the new file's path since the plan. */
+  private async ingestUnlessTaken(run: CommitRun, newPath: string | null): Promise<IngestResult> {
+    const { host, replica } = this;
+    if (newPath === null) return host.ingest([run]);
+    const key = `${replica.ws} ${newPath}`;
+    await host.shared.read(() => {
+      if (host.adding.has(key) || replica.view.entry(newPath) !== null)
+        throw existsAlreadyError(newPath);
+      host.adding.add(key);
+    });
+    return host.ingest([run]).finally(() => host.adding.delete(key));
+  }
+
+  private async showPath(read: PathRead, limits: CallOptions): Promise<RunnerAnswer<'show'>> {
+    const { host, replica } = this;
+    await this.beforeReading(read.strong, read.at !== null, limits);
+    return host.shared.read(async () =>
+      showForRunner(replica, await stateForRunner(replica, read.at), read),
+    );
+  }
+
+  private async readPiece(
+    read: PathRead & { readonly offset: number },
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'read'>> {
+    const { host, replica, reading } = this;
+    const { path, at, offset } = read;
+    if (reading?.read.path === path && reading.read.at === at && reading.offset === offset)
+      return host.shared.read(() => reading.next(offset));
+    await this.beforeReading(read.strong, at !== null, limits);
+    return host.shared.read(async () => {
+      this.reading = new FileCursor(await stateForRunner(replica, at), read);
+      return this.reading.next(offset);
+    });
+  }
+
+  /** The group doesn't know of a tag's ordinary moves, so a strong read of a tag asks the voters, too. */
+  private async beforeReading(
+    isStrong: boolean,
+    needsTags: boolean,
+    limits: CallOptions,
+  ): Promise<void> {
+    if (isStrong && needsTags) await this.gather(limits);
+    await (isStrong ? this.refresh(limits) : this.host.applyEntries());
+  }
+
+  /** Resolves once the replica has all commits that a majority had before the call. */
+  private async gather({ timeoutMs }: CallOptions): Promise<void> {
+    const { host } = this;
+    if (!(await host.withVoters((voters, all) => voters.gather(all, timeoutMs))))
+      throw new WnError('no_quorum', 'no majority of the anchors has said where the tags are');
+    await host.applyEntries();
+  }
 
   private inOwnLog<Plan extends PlannedPlace>(plan: (log: RunnerLog) => Plan): Plan {
     const log = this.host.logs.take(this.replica, this.host.device);
     const planned = plan(log);
-    this.log = { ...log, named: planned.named };
+    this.log = { ...log, named: planned.named, newPath: planned.newPath ?? null };
     return planned;
   }
 
@@ -312,10 +409,10 @@ class FileCursor {
   private readonly pieces: Iterator<Uint8Array>;
 
   constructor(
-    replica: Replica,
-    readonly path: string,
+    state: FoldedState,
+    readonly read: PathRead,
   ) {
-    this.file = fileForRunner(replica, path);
+    this.file = fileForRunner(state, read);
     this.pieces = this.file.pieces()[Symbol.iterator]();
   }
 

@@ -24,6 +24,7 @@ import {
 import { asValue } from '../../core/encoding/value.js';
 import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../core/errors.js';
 import { HLC_CODEC } from '../../core/model/commit.js';
+import { TAG_STATE_CODEC } from '../../repo/tags/api.js';
 import { toFieldValue } from '../../tree/fields/field.js';
 import { encodeJson } from '../workspace/outcome.js';
 
@@ -103,13 +104,14 @@ const FIELD = record('field', {
   },
 });
 
+const PIECE = record('piece', { hash: text('hash'), size: uint('size'), bytes: bytes('piece') });
+const REVISION = text('revision');
+const TAG = text('tag');
+
 const CALLS = {
   show: [record('show', { path: PATH, strong: flag }), JSON_OBJECT],
   /** Returns the next piece from `offset` on. */
-  read: [
-    record('read', { path: PATH, strong: flag, offset: uint('offset') }),
-    record('piece', { hash: text('hash'), size: uint('size'), bytes: bytes('piece') }),
-  ],
+  read: [record('read', { path: PATH, strong: flag, offset: uint('offset') }), PIECE],
   /** Null if the change needs an ordinary commit. */
   planFields: [
     record('planFields', {
@@ -165,7 +167,7 @@ const CALLS = {
       ...{ place: COMMIT_PLACE, schema: SCHEMA },
       /** The last folder on the path that exists, and the number of missing ones below it. */
       ...{ parent: NODE_ID_CODEC, missing: uint('missing folders') },
-      /** For a task: its number, and how many of its possible names are taken. */
+      /** For a task of an earlier version: its number, and how many of its possible names are taken. */
       ...{ number: uint('number'), taken: uint('taken names') },
     }),
   ],
@@ -181,11 +183,61 @@ const CALLS = {
   ],
   /** See `Decider.waitInQueue`. */
   queue: [record('queue', { path: PATH, ...WAITER_FIELD_CODECS }), nullable(QUEUE_PLACE_CODEC)],
+  /** Chooses a task's name. With `reserves`, no other job has it, and the request reserves it. */
+  planTask: [
+    record('planTask', {
+      ...{ title: text('title'), type: nullable(text('type')), assignments: TEXTS },
+      ...{ scope: NODE_ID_CODEC, reserves: flag, nonce: NONCE },
+    }),
+    record('plan of a task', {
+      ...{ draft: nullable(DRAFT), schema: SCHEMA },
+      ...{ number: uint('number'), taken: uint('taken names') },
+    }),
+  ],
+  showAt: [record('showAt', { path: PATH, at: REVISION, strong: flag }), JSON_OBJECT],
+  readAt: [
+    record('readAt', { path: PATH, at: REVISION, strong: flag, offset: uint('offset') }),
+    PIECE,
+  ],
+  /** Returns the details of a tag, or without a name the list of all. */
+  listTags: [record('listTags', { name: nullable(TAG), strong: flag }), JSON_OBJECT],
+  /** Has either the result of a move that changes nothing, or the plan of a move. */
+  planTag: [
+    record('planTag', {
+      ...{ name: TAG, rev: nullable(REVISION), isDelete: flag, expect: nullable(REVISION) },
+      ...{ force: flag, strong: flag, message: nullable(text('message')) },
+    }),
+    record('plan of a tag', {
+      unchanged: nullable(JSON_OBJECT),
+      move: nullable(
+        record('move', {
+          ...{
+            place: COMMIT_PLACE,
+            state: nullable(TAG_STATE_CODEC),
+            previous: nullable(text('state')),
+          },
+          /** If the group must decide: the entry that last decided the tag, or 0. */
+          after: nullable(uint('index')),
+        }),
+      ),
+    }),
+  ],
+  /** Returns the request that accepts the proposal in `commit`. Fails if another move was faster. */
+  planDecision: [
+    record('planDecision', {
+      ...{ name: TAG, commit: hex('commit'), nonce: NONCE },
+      proposal: record('proposal', { nonce: hex('nonce', 16), after: uint('index') }),
+    }),
+    DRAFT,
+  ],
 } as const;
 
 export type RunnerCall = keyof typeof CALLS;
 export type RunnerQuestion<Call extends RunnerCall> = Decoded<(typeof CALLS)[Call][0]>;
 export type RunnerAnswer<Call extends RunnerCall> = Decoded<(typeof CALLS)[Call][1]>;
+
+/** Jobs recognise an anchor of an earlier version by these words, so they must not change. */
+export const UNKNOWN_CALL_TEXT = 'a call that this version doesn’t know';
 
 const ENVELOPE = record('call', {
   number: uint('number of a call'),
@@ -219,7 +271,7 @@ export function decodeCall(value: Canonical): {
 } {
   const { number, timeoutMs, question } = ENVELOPE.decode(value);
   const call = Object.keys(CALLS)[number] as RunnerCall | undefined;
-  if (call === undefined) throw new WnError('invalid', 'a call that this version doesn’t know');
+  if (call === undefined) throw new WnError('invalid', UNKNOWN_CALL_TEXT);
   return { call, timeoutMs, question: codecsOf(call)[0].decode(question) };
 }
 

@@ -24,6 +24,7 @@ import { nextTaskNumber, taskFileIn } from '../../tree/tasks/newTask.js';
 import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import { claimOn, nodeOfToken } from '../group/requests/claimsHere.js';
 import { requestWithoutCaps, type Proposal } from '../group/requests/requests.js';
+import { decisionOn, lastDecision, movedMeanwhile } from '../history/moveTag.js';
 import { needsGroupForFields } from '../strong/assignFields.js';
 import { expectWithoutStrongError } from '../strong/commitLevel.js';
 import { parseExpectation } from '../strong/expectations.js';
@@ -33,11 +34,14 @@ import { mayOverrule } from '../strong/strongCommit.js';
 import type { CommitPlace, RunnerAnswer, RunnerQuestion } from './calls.js';
 import type { RunnerLog } from './logPool.js';
 import { nodeForRunner, pathFromTop } from './reading.js';
+import { NameReservations } from './reservations.js';
 
 /** A place for a commit, and the log as it is once a commit there has named the deps. */
 export interface PlannedPlace {
   readonly place: CommitPlace;
   readonly named: Frontier;
+  /** The path of the file or folder that the commit is to add. */
+  readonly newPath?: string;
 }
 
 export class RunnerPlanner {
@@ -119,6 +123,16 @@ export class RunnerPlanner {
     return { draft: this.draft(ledger, proposal), path: lastKnownPath(this.replica.view, node) };
   }
 
+  /** Throws what `wn new --task` throws, so that a command that will fail reserves nothing. */
+  task(ledger: Ledger | null, question: RunnerQuestion<'planTask'>): RunnerAnswer<'planTask'> {
+    const { replica, work } = this;
+    const { scope, title, nonce } = question;
+    this.file({ ...question, path: '', folder: false });
+    const { proposal, ...name } = new NameReservations(replica, scope).forTask(work, title);
+    const draft = ledger && this.draft(ledger, { ...proposal, nonce });
+    return { ...name, draft, schema: committedSchemaText(replica) };
+  }
+
   /** Throws what `wn new` throws. Returns the plan once it has the log. */
   file(
     question: RunnerQuestion<'planFile'>,
@@ -142,7 +156,24 @@ export class RunnerPlanner {
     const parent = view.entry(folder)?.node ?? root;
     const facts = { parent, missing, number, taken, schema: committedSchemaText(replica) };
     const needsEntry = newestStrongDependency(view.record(parent).strong) > 0;
-    return (log) => ({ ...facts, ...this.place(log, logsConcernedBy(replica, draft), needsEntry) });
+    return (log) => ({
+      ...facts,
+      newPath: file.path,
+      ...this.place(log, logsConcernedBy(replica, draft), needsEntry),
+    });
+  }
+
+  /** Throws `conflict` if the group has decided the tag again since the proposal. */
+  decision(
+    ledger: Ledger,
+    { name, commit, proposal, nonce }: RunnerQuestion<'planDecision'>,
+  ): Uint8Array {
+    const { replica } = this;
+    if (lastDecision(replica, name) !== proposal.after) throw movedMeanwhile(replica, name);
+    // The request must rest on the proposal, so that no copy gets the decision without it.
+    if (replica.history.find(commit) === null)
+      throw new WnError('unreachable', 'the proposal hasn’t reached this anchor yet');
+    return this.draft(ledger, { ...decisionOn(replica, name, proposal), nonce });
   }
 
   commit(log: RunnerLog, node: NodeId | null): PlannedPlace {

@@ -1,7 +1,9 @@
 /** Answers a job's reads, in an anchor or in the job's temporary copy. */
 import { posix } from 'node:path';
+import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
@@ -21,26 +23,49 @@ export function pathFromTop(argument: string): string {
   });
 }
 
+interface PathAtRevision {
+  readonly path: string;
+  /** The revision of the state that is read. Null for the present files. */
+  readonly at: string | null;
+}
+
 /** Throws `not_found`. */
-export function nodeForRunner({ view, root }: Replica, path: string): NodeId {
-  const node = path === '' ? root : view.entry(path)?.node;
+export function nodeForRunner(
+  { view }: FoldedState,
+  path: string,
+  at: string | null = null,
+): NodeId {
+  const node = path === '' ? view.root : view.entry(path)?.node;
   if (node !== undefined) return node;
-  throw new WnError('not_found', `nothing at ${path} in this workspace`, {
+  const message =
+    at === null ? `nothing at ${path} in this workspace` : `nothing was at ${path} in ${at}`;
+  throw new WnError('not_found', message, {
     hint: 'with --ticket, a path begins at the top of the workspace; a new file is known once it is synced',
   });
 }
 
-export function showForRunner(replica: Replica, path: string): WorknodeResult {
-  return worknodeResult(replica, replica, nodeForRunner(replica, path), committedSchema(replica));
+export function showForRunner(
+  replica: Replica,
+  state: FoldedState,
+  { path, at }: PathAtRevision,
+): WorknodeResult {
+  return worknodeResult(replica, state, nodeForRunner(state, path, at), committedSchema(replica));
 }
 
-/** Throws `not_found`. */
-export function fileForRunner(replica: Replica, path: string): RenderedFile {
-  const node = nodeForRunner(replica, path);
-  const shown = path === '' ? null : renderNode(replica, node, path);
+/** Of a symlink, gives the target. Throws `not_found`. */
+export function fileForRunner(
+  state: FoldedState,
+  { path, at }: PathAtRevision,
+): Pick<RenderedFile, 'hash' | 'size' | 'pieces'> {
+  const node = nodeForRunner(state, path, at);
+  const shown = path === '' ? null : renderNode(state, node, path);
   if (shown?.type === 'file') return shown;
+  if (shown?.type === 'symlink') {
+    const target = utf8(shown.target);
+    return { hash: shown.hash, size: target.byteLength, pieces: () => [target] };
+  }
   throw new WnError('not_found', `not a file, or not all of it is there: ${path || '.'}`, {
     hint: 'wn show without --raw says what is there; the device that added a file sends its content with wn sync',
-    details: replica.view.blobOf(node) === null ? {} : { missing: true },
+    details: state.view.blobOf(node) === null ? {} : { missing: true },
   });
 }

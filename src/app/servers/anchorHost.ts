@@ -23,6 +23,7 @@ import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/strong/api.js'
 import type { SyncReport } from '../../sync/driver.js';
 import { ANY_WORKSPACE } from '../../sync/session/frames.js';
 import { denyAndClose, sendErrorAndClose, type Greeting } from '../../sync/session/readHello.js';
+import type { VoterCommits } from '../group/voterCommits.js';
 import { ALLOW_HOSTING_HINT } from '../remotes/advice.js';
 import { answerHostingRequest, type HostingRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
@@ -276,10 +277,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       hasSoundDisk: () => !this.isDiskFull() && !this.isStalled(),
     });
 
-  readonly spreadCommits: NonNullable<SessionHost<HostedWorkspace>['spreadCommits']> = async (
-    { shared },
-    ...sent
-  ) => (await this.voters.of(shared.replica.ws))?.spread(...sent) ?? true;
+  readonly voterCommitsFor = async ({ shared }: HostedWorkspace): Promise<VoterCommits | null> =>
+    (await this.voters.of(shared.replica.ws))?.commits ?? null;
 
   /**
    * Commits the anchor's name and capability, if it hasn't yet. Members get them with their next

@@ -37,7 +37,7 @@ import { QueueGate } from '../group/waiterQueues.js';
 import { serveRpc } from '../../consensus/driver/rpcServer.js';
 import { answerSeatCall } from '../anchors/seatCall.js';
 import { ConsensusClient } from '../group/client.js';
-import type { Basis } from '../../consensus/strong/basis.js';
+import { withVoterCommits, type VoterCommits } from '../group/voterCommits.js';
 import { answerRunner, type RunnerHost } from '../runnerHost/answerRunner.js';
 import { RunnerLogPool } from '../runnerHost/logPool.js';
 import { checkForDamage } from '../workspace/healing.js';
@@ -104,12 +104,8 @@ export interface SessionHost<Workspace extends ServedWorkspace> {
   readonly beforeExchange?: (workspace: Workspace) => Promise<void>;
   /** Runs once both sides are up to date, also if the caller stays to follow. Must not reject. */
   readonly afterExchange?: (workspace: Workspace) => Promise<void>;
-  /** Resolves true once a majority of the voters has the commits. Only an anchor does that. */
-  readonly spreadCommits?: (
-    workspace: Workspace,
-    commits: Basis,
-    timeoutMs: number,
-  ) => Promise<boolean>;
+  /** The sessions of the host's voter with the other voters. Null if none runs. */
+  readonly voterCommitsFor?: (workspace: Workspace) => Promise<VoterCommits | null>;
   /** Lets a session answer for the other anchors. Only an anchor does that. */
   readonly voucherFor?: (workspace: Workspace) => Voucher;
   /** Receives the errors of work that no session waits for. */
@@ -134,6 +130,7 @@ type CallHandler = (channel: SecureChannel) => Promise<void>;
 
 export class SessionServer<Workspace extends ServedWorkspace> {
   private readonly runnerLogs = new RunnerLogPool();
+  private readonly pathsBeingAdded = new Set<string>();
 
   constructor(
     private readonly context: Context,
@@ -285,6 +282,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const { rateLimiter, signal } = caller;
     const runnerHost: RunnerHost = {
       ...{ shared, signal, device: greeting.hello.device, logs: this.runnerLogs },
+      adding: this.pathsBeingAdded,
       decider: () => this.deciderFor(workspace, greeting, caller),
       mayAsk: admissionCheck(shared, greeting),
       applyEntries: async () => host.beforeExchange?.(workspace),
@@ -293,7 +291,10 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         await live?.files.flush().catch(host.onError);
         return result;
       },
-      spread: async (...sent) => host.spreadCommits?.(workspace, ...sent) ?? true,
+      withVoters: async (work) => {
+        const running = (await host.voterCommitsFor?.(workspace)) ?? null;
+        return withVoterCommits(this.context, shared, running, work);
+      },
       // An anchor that stops mustn't wait for a job whose command runs for an hour.
       setIdle: (isIdle) => (caller.isFollowing = isIdle),
     };

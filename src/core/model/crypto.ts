@@ -79,6 +79,7 @@ export type HashTag =
   | 'wn/storage-keys/1'
   | 'wn/job-summary/1'
   | 'wn/job-summary-name/1'
+  | 'wn/reserved-name/1'
   | 'wn/second-address/1'
   | 'wn/second-address-name/1'
   | 'wn/storage-keys-folder/1'

@@ -5,6 +5,7 @@ export {
   keptFilesOp,
   moveInOp,
   placeholderNameOfTag,
+  TAG_STATE_CODEC,
   tagOp,
   type StoredMove,
   type TagState,

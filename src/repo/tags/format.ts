@@ -41,6 +41,7 @@ const STATE = record('state', {
   purges: uint('purges'),
 });
 export type TagState = Decoded<typeof STATE>;
+export { STATE as TAG_STATE_CODEC };
 
 const MOVE = record('move of a tag', {
   name: text('name'),

@@ -69,11 +69,8 @@ export function createWorknode<Done>(
   if (made.assignments.length > 0) requireFieldSupport(made.path);
   return by.change(made.message, (draft) => {
     const { replica } = work;
-    if (replica.view.entry(made.path) !== null || work.dir.stat(made.path) !== null) {
-      throw new WnError('exists', `${made.path} exists already`, {
-        hint: 'nothing was changed; edit it, or set a field: wn set PATH K=V',
-      });
-    }
+    if (replica.view.entry(made.path) !== null || work.dir.stat(made.path) !== null)
+      throw existsAlreadyError(made.path);
     const parent = foldersFor(work, draft, parentPath(made.path));
     const node = draft.create(parent, baseName(made.path), made.folder ? 'folder' : 'file');
     const { body, quoted, assigned, edits } = initialContent(work.schema(), made);
@@ -88,6 +85,12 @@ export function createWorknode<Done>(
       for (const op of textOps(replica, node, [], [[0, text]])) draft.add(op);
     }
     for (const op of fieldOps(replica, node, new Map(), edits)) draft.add(op);
+  });
+}
+
+export function existsAlreadyError(path: string): WnError {
+  return new WnError('exists', `${path} exists already`, {
+    hint: 'nothing was changed; edit it, or set a field: wn set PATH K=V',
   });
 }
 

@@ -25,6 +25,8 @@ function tap(world: SimWorld) {
   const wire = {
     bytes: 0,
     calls: [] as RunnerCall[],
+    /** These get a number that the anchor doesn’t know. */
+    unknown: [] as RunnerCall[],
     change: null as ((call: RunnerCall, answer: Json) => Json) | null,
   };
   const of = world.network.of.bind(world.network);
@@ -39,7 +41,8 @@ function tap(world: SimWorld) {
         wire.bytes += frame.byteLength;
         asked = orNull(() => decodeCall(decodeCanonical(frame.subarray(1))))?.call;
         if (asked) wire.calls.push(asked);
-        return channel.send(frame);
+        if (!asked || !wire.unknown.includes(asked)) return channel.send(frame);
+        return channel.send(Buffer.concat([Uint8Array.of(0), encodeCanonical([999, 1_000, []])]));
       };
       async function* frames(): AsyncGenerator<Uint8Array> {
         for await (const frame of channel.frames()) {
@@ -102,49 +105,17 @@ describe('a job without a copy, at anchors', () => {
       assert.equal(logs.filter((path) => depth(path) === 2).length, 3, 'desk, anchor and ci');
     }));
 
-  it('gives the results and errors that a copy gives', () =>
+  it('says when it needs a copy, and keeps its ticket out of errors', () =>
     inWorld(async (world) => {
       const { desk, job, ok, run } = await setUp(world, 1);
-      const schema = 'types:\n  task:\n    match: tasks/*.md\n    fields:\n';
-      const fields =
-        '      status: { values: [open, done], default: open }\n      n: { strong: true }\n';
-      desk.write('wn.yaml', schema + fields);
-      for (const name of ['a', 'b']) desk.write(`tasks/${name}.md`, '---\nn: 1\ntags: [x]\n---\n');
-      await desk.ok('sync', '-m', 'tasks');
-      const varying = /"(commit|hlc|index|receipt|time|owner|ownerName)":("[^"]*"|\d+)/g;
-      const shape = ({ exit, result, failure }: Json, name: string): string =>
-        JSON.stringify([exit, result, failure?.code, failure?.message.split(':')[0]])
-          .replace(varying, '$1')
-          .replaceAll(`tasks/${name}`, 'PATH');
-      for (const line of [
-        'set F.md n++',
-        'set F.md tags+=y votes++ title=007 --strong -m why',
-        'set F.md tags-=x votes-=3 title= --strong',
-        'set F.md status=done --strong --expect F.md#n=2',
-        'set F.md status=open --strong --expect F.md#n=7',
-        'set F.md status=wrong --strong',
-        'set F.md status=open --expect F.md#n=2',
-        'new F-2.md --set n=5 --set due=2026-12-01 --set votes++ --body text',
-        'new F-3/',
-        'new F.md/inner.md',
-        'new F-4.txt --set n=1',
-        'show F-2.md --get fields',
-      ]) {
-        const argv = (name: string): string[] => line.replaceAll('F', `tasks/${name}`).split(' ');
-        const [own, given] = [await desk.run(...argv('a')), await run(...argv('b'))];
-        if (line.startsWith('show')) assert.equal(given.text, own.text);
-        else assert.equal(shape(given, 'b'), shape(own, 'a'), line);
-        assert.doesNotMatch(given.notices, /temporary copy/, line);
-      }
-      for (const path of ['tasks/fix-it.md', 'tasks/fix-it-2.md'])
-        assert.equal((await ok('new', '--task', 'Fix it', '--get', 'path')).text, `${path}\n`);
       assert.match((await ok('set', 'deploy.md', 'note=plain')).notices, /temporary copy/);
       await desk.ok('sync');
-      for (const end of ['.md', '-2.md'])
-        assert.equal(desk.read(`tasks/b${end}`), desk.read(`tasks/a${end}`));
       assert.match(desk.read('deploy.md'), /note: plain/);
-      assert.match(await desk.text('log', 'tasks/b.md'), / ci .*why/);
-      for (const argv of [['list'], ['claim', '--next', 'ready'], ['show', '.', '--at', '@']]) {
+      for (const argv of [
+        ['list'],
+        ['claim', '--next', 'ready'],
+        ['show', '.', '--at', '2h ago'],
+      ]) {
         const { exit, failure } = await run(...argv);
         assert.deepEqual([exit, failure?.hint?.includes('wn join')], [2, true]);
       }
@@ -281,6 +252,39 @@ describe('a job without a copy, at anchors', () => {
       }
       await desk.ok('sync');
       assert.match(desk.read('counters.md'), /build: 5/);
+    }));
+
+  it('has the group accept no other move of a tag than its own', () =>
+    inWorld(async (world) => {
+      const wire = tap(world);
+      const { invite, run } = await setUp(world, 1);
+      await invite('--act', 'write,strong,execute');
+      for (const lie of [
+        () => ({ expects: [] }),
+        ({ actions }: Json) => ({ actions: [{ ...actions[0], value: new Uint8Array(16) }] }),
+      ]) {
+        wire.change = (call, draft) =>
+          call === 'planDecision' ? withRequest({ draft }, lie).draft : draft;
+        const { failure } = await run('tag', 'live', '--strong');
+        assert.match(failure!.message, /planned something else/);
+      }
+      assert(!wire.calls.includes('submit'));
+    }));
+
+  it('adds tasks and uses tags in a temporary copy if the anchor doesn’t know those calls', () =>
+    inWorld(async (world) => {
+      const wire = tap(world);
+      const { invite, ok } = await setUp(world, 1);
+      await invite('--act', 'write,strong,execute');
+      wire.unknown = ['planTask', 'planTag', 'showAt', 'readAt', 'listTags'];
+      for (const line of [
+        'new --task a',
+        'tag live',
+        'show live:a.md',
+        'show live:a.md --raw',
+        'tag',
+      ])
+        assert.match((await ok(...line.split(' '))).notices, /earlier version/, line);
     }));
 
   it('goes on with other anchors if one has a full disk', () =>

@@ -1,0 +1,118 @@
+/**
+ * Moves a tag as `wn tag` does. A revision such as `live@{1}` means other files after each release, so
+ * a copy that has missed one would ship the wrong state. Such a move asks the remotes first.
+ */
+import { isTagName } from '../../core/text/tagName.js';
+import type { Replica } from '../../repo/replica.js';
+import { movesOfTag, placesOfTag, type TagMove, type TagState } from '../../repo/tags/api.js';
+import { ConsensusClient } from '../group/client.js';
+import { catchUpFully } from '../remotes/catchUp.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
+import { capForTags, movedMeanwhile, moveTag, type MovedTag, type TagRequest } from './moveTag.js';
+import { shownState } from './tagStates.js';
+
+/** A move with its revisions as the user has typed them. */
+export interface TagOrder extends Omit<TagRequest, 'state' | 'expected'> {
+  /** Null for the present files. */
+  readonly rev: string | null;
+  readonly isDelete: boolean;
+  readonly expect: string | null;
+}
+
+/** The name from which a revision counts: `live` for `live@{1}~2`. */
+export function startOfRevision(text: string): string {
+  return text.replace(/(?:@\{\d+\})?(?:[~^][\d~^]*)?$/, '');
+}
+
+/** `stateOf` resolves a revision. Throws as `moveTag` does. */
+export async function carryOutTagOrder(
+  context: Context,
+  repository: Repository,
+  order: TagOrder,
+  stateOf: (revision: string) => Promise<TagState>,
+): Promise<MovedTag> {
+  const { replica } = repository;
+  const { name, rev, expect } = order;
+  // Before the hints about uncommitted changes, which wouldn't help this device.
+  capForTags(replica, order.strong);
+  // `--expect live` means the place that the user has seen.
+  const seenState =
+    expect !== null && startOfRevision(expect) === name ? await stateOf(expect) : null;
+  let unchecked: readonly string[] = [];
+  if (rev !== null && dependsOnRemotes(replica, order, rev)) {
+    const [seen] = movesOfTag(replica, name);
+    unchecked = await catchUpOnTags(context, repository, order);
+    if (expect === null) refuseUnseenMove(replica, order, rev, seen);
+  }
+  const expected = expect === null ? undefined : (seenState ?? (await stateOf(expect))).id;
+  const state = order.isDelete
+    ? null
+    : await (rev === null ? shownState(repository, name) : stateOf(rev));
+  const moved = await moveTag(context, repository, { ...order, state, expected });
+  return unchecked.length === 0 ? moved : { ...moved, unchecked };
+}
+
+/**
+ * Fetches the moves that others have made. Warns of the remotes that it couldn't ask, and returns a
+ * line for each. Throws `no_quorum` if the group decides the tag, and doesn't answer.
+ */
+export async function catchUpOnTags(
+  context: Context,
+  repository: Repository,
+  { name, rev, strong, timeout }: TagOrder,
+): Promise<readonly string[]> {
+  const { replica } = repository;
+  const unchecked = await catchUpFully(context, repository, timeout);
+  const source = startOfRevision(rev ?? name);
+  if (strong || isDecidedByGroup(replica, name)) {
+    const group = new ConsensusClient(context, repository);
+    await group.refresh(timeout);
+    await group.updateFiles();
+  }
+  if (unchecked.length > 0) {
+    await warnEvenIfQuiet(
+      context,
+      `couldn’t check whether ${source} has moved elsewhere, so wn goes by this copy: ${unchecked.join('; ')}`,
+    );
+  }
+  await repository.flush();
+  return unchecked;
+}
+
+export function isDecidedByGroup(replica: Replica, name: string): boolean {
+  const [last] = movesOfTag(replica, name);
+  return last?.entry != null;
+}
+
+/** True if the revision counts back through a tag's places, or takes a tag to where another one is. */
+function dependsOnRemotes(
+  replica: Replica,
+  { name, force, expect }: TagOrder,
+  rev: string,
+): boolean {
+  const source = startOfRevision(rev);
+  if (!isTagName(source)) return false;
+  if (source === name || /@\{\d+\}/.test(rev)) return true;
+  const [known] = movesOfTag(replica, source);
+  return known !== undefined && (force || expect !== null);
+}
+
+/** Throws `conflict` if a move that has just arrived makes the order mean what the user can't want. */
+function refuseUnseenMove(
+  replica: Replica,
+  { name, strong }: TagOrder,
+  rev: string,
+  seen: TagMove | undefined,
+): void {
+  const [now] = movesOfTag(replica, name);
+  if (now?.hlc === seen?.hlc) return;
+  if (startOfRevision(rev) !== name) {
+    // A strong move holds only if the tag is where the user has seen it.
+    if (strong || now?.entry != null) throw movedMeanwhile(replica, name);
+    return;
+  }
+  // Somebody else has rolled back already. A second rollback would release the bad state again.
+  const [, , beforeLast] = placesOfTag(replica, name);
+  if (rev !== name && now?.state?.id === beforeLast?.state?.id) throw movedMeanwhile(replica, name);
+}
