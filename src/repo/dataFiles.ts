@@ -213,7 +213,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'index-writes': 'the number of writes to the index',
       'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',
       'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',
-      'strong/deadlines worktree-claims/ skipped-tasks skipped-jobs':
+      'strong/deadlines claim-queue worktree-claims/ skipped-tasks skipped-jobs':
         'notes on claims, tasks and jobs',
       'unfinished-join recovery-key-path schedule.begun': 'notes of single commands',
       'tree/place.json':

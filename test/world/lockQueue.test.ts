@@ -74,7 +74,7 @@ describe('the queue for a lock', () => {
       assert.deepEqual(order(), upTo(5));
     }));
 
-  for (const decider of [3] as const) {
+  for (const decider of [3, 'serve'] as const) {
     it(`skips waiters that have gone, ${decider === 3 ? 'at anchors' : 'at an only voter'}`, () =>
       inWorld(async (world) => {
         const { desk, ask, newJob, newCopy, order, finish } = await lockedAt(world, decider);

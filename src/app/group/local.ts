@@ -10,8 +10,11 @@ import {
   type GroupStatus,
   type RefreshOptions,
   type SubmitOptions,
+  type ClaimWaiter,
+  type QueuePlace,
   type WaitForEntryOptions,
 } from '../../consensus/driver/decider.js';
+import { serveWaiter } from '../../consensus/driver/claimQueue.js';
 import { isConfChangeRequest } from '../../consensus/driver/proposals.js';
 import { WriteAheadLog } from '../../consensus/driver/wal.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
@@ -30,6 +33,7 @@ import { isForked } from '../workspace/ledgerForks.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 import { checkMayDecide, isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
 import { expiryRequests } from './requests/requests.js';
+import { loneVoterQueue } from './waiterQueues.js';
 
 /**
  * The key of the lease deadlines in the repository's index. They needn't be durable, because they
@@ -94,6 +98,24 @@ export class LocalDecider extends DeciderWrapper {
       signal.removeEventListener('abort', wake);
       watch.close();
     }
+  }
+
+  override async waitInQueue(
+    waiter: ClaimWaiter,
+    options: WaitForEntryOptions,
+  ): Promise<QueuePlace | null> {
+    const { copy, replica } = this;
+    const isAlone = async (): Promise<boolean> =>
+      (await ownMemberIfAlone(replica, await copy.open())) !== null;
+    if (!(await isAlone())) return this.next.waitInQueue(waiter, options);
+    const ledger = async (): Promise<Ledger | null> => {
+      if (!(await isAlone())) return null;
+      // Ends the claims that have expired.
+      await this.refresh({ ...options, timeoutMs: STRONG_TIMEOUT_MS });
+      return copy.open();
+    };
+    const queue = loneVoterQueue(copy, { ledger, waitForEntry: this.waitForEntry.bind(this) });
+    return serveWaiter(queue, waiter, options);
   }
 
   override async status(options: CallOptions): Promise<GroupStatus> {
