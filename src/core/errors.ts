@@ -194,6 +194,13 @@ export function isBadSector(error: unknown): boolean {
   return error instanceof WnError && (error.cause as { code?: string } | undefined)?.code === 'EIO';
 }
 
+/** The process or the system has no file descriptor left. That passes, and has harmed no file. */
+export function isOutOfDescriptors(error: unknown): boolean {
+  const fault = error instanceof WnError ? error.cause : error;
+  const code = (fault as { code?: string } | null | undefined)?.code;
+  return code === 'EMFILE' || code === 'ENFILE';
+}
+
 /** The result of `read`. Null if the disk couldn't read the bytes. */
 export function unlessBadSector<T>(read: () => T): T | null {
   return nullIfThrows(isBadSector, read);

@@ -9,7 +9,7 @@ const [WORK_FILE, WORK_DIR] = ['node/workDir/workFile.ts', 'node/workDir/workDir
 export const DISK_SYNCS: ChecksByTest = {
   'node/diskSyncs': [
     [DURABLE, 'fdatasync(fd).catch(failSync)', 'Promise.resolve()'],
-    [DURABLE, 'await fsync(fd).finally(', 'await Promise.resolve().finally('],
+    [DURABLE, /fsync\(fd\)(?=\s+.finally)/, 'Promise.resolve()'],
     [DURABLE, 'O_DIRECTORY, fs.fsyncSync', 'O_DIRECTORY, () => {}'],
     [DURABLE, 'fsyncFolderSync(dirname(each))'],
     [DURABLE, 'await fsync(fd).catch(failSync)'],
@@ -21,9 +21,13 @@ export const DISK_SYNCS: ChecksByTest = {
     [STORAGE, 'lasting && this.#folders.syncNames(path)'],
     [STORAGE, /this.#folders.syncNames\(path\)(?=,)/],
     [STORAGE, 'await durable.fsyncFolder(this.#folders.absolute(parentOf(path)))'],
-    [STORAGE, 'durable.fsyncFolder(this.#folders.absolute(parentOf(file.path)))'],
+    [STORAGE, 'durable.beginFolderFsync(folder)', 'Promise.resolve()'],
     [STORAGE, 'this.#folders.syncNames(file.path)'],
-    ['node/disk/folders.ts', 'fsyncFolder(this.absolute(parentOf(folder)))'],
+    [
+      'node/disk/folders.ts',
+      'beginFolderFsync(this.absolute(parentOf(folder)))',
+      'Promise.resolve()',
+    ],
     [LINK, 'await fsyncFolder(dirname(made))'],
     [LINK, /(?<=temp, this.path\);\s+)await fsyncFolder\(dirname\(this.path\)\)/],
     [LINK, 'fsyncFolderSync(dirname(path))'],

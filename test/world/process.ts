@@ -70,6 +70,8 @@ export class SimProcess {
   events = 0;
   /** What the operating system frees at the end of a process, by file descriptor or object. */
   readonly resources = new Map<unknown, () => unknown>();
+  /** How many more files it can open. Below 0 once an attempt has failed. */
+  opensLeft = Infinity;
   #diskFault: DiskFault | null = null;
   readonly #hangingSyncs: (() => void)[] = [];
   readonly #postponed: (() => void)[] = [];
@@ -129,6 +131,10 @@ export class SimProcess {
       return void this.#hangingSyncs.push(() => this.afterDiskSync(done));
     const error = this.#diskFault === 'fsync EIO' ? diskError('EIO') : null;
     this.clock.after(this.random.float() * DISK_SYNC_MS_MAX, () => done(error));
+  }
+
+  beforeOpen(): void {
+    if ((this.opensLeft -= 1) < 0) throw diskError('EMFILE');
   }
 
   beforeDiskWrite(): void {

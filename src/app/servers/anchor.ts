@@ -29,6 +29,7 @@ import type { Context } from '../workspace/context.js';
 import { readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
 import { AnchorFolder } from './anchorFolder.js';
 import { AnchorHost } from './anchorHost.js';
+import type { StoreFault } from './diskWatch.js';
 import type { AnchorJobService } from './jobService.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { describeError } from './log.js';
@@ -86,7 +87,7 @@ type AnchorState =
   | 'draining'
   | 'the disk is full'
   | 'the disk hangs'
-  | 'the disk has failed'
+  | StoreFault
   | 'data is damaged'
   | 'decisions have forked';
 
@@ -103,17 +104,7 @@ export async function runAnchor(
   const config = readAnchorConfig(folder.root, context.clock);
   const unlock = await folder.lock();
   const asAnchor = { ...context, env: { ...context.env, WN_HOME: folder.home } };
-  const metrics = await createAnchorMetrics({
-    connections: () => host.callers.size,
-    following: () => host.callers.followers,
-    workspaces: () => host.workspaces.pool.size,
-    groups: () => host.voters.gauges(),
-    replication: () => host.peers.gauges(),
-    damage: () => host.damage.gauges(),
-    queues: () => queueGauges(host, options.jobs),
-    findings: () => findingGauges(host),
-    space: () => host.space.gauges(),
-  });
+  const metrics = await metricsOf(() => host, options);
   const host: AnchorHost = new AnchorHost(asAnchor, folder, key, config, metrics, options.jobs);
   const { log, callers, voters, peers, workspaces } = host;
   await host.finishRemovals().catch(host.onError);
@@ -190,9 +181,26 @@ export async function runAnchor(
   unlock();
 }
 
+/** The host needs its metrics first, so they get it later. */
+function metricsOf(host: () => AnchorHost, { jobs }: AnchorOptions): Promise<AnchorMetrics> {
+  return createAnchorMetrics({
+    connections: () => host().callers.size,
+    following: () => host().callers.followers,
+    workspaces: () => host().workspaces.pool.size,
+    groups: () => host().voters.gauges(),
+    replication: () => host().peers.gauges(),
+    damage: () => host().damage.gauges(),
+    queues: () => queueGauges(host(), jobs),
+    findings: () => findingGauges(host()),
+    space: () => host().space.gauges(),
+  });
+}
+
 function troubleOf({ disk, stalls, damage, voters }: AnchorHost): AnchorState | null {
   if (stalls.isHung) return 'the disk hangs';
   if (disk.check()) return 'the disk is full';
+  const { fault } = disk;
+  if (fault !== null) return fault;
   if (voters.diskFailures.size > 0) return 'the disk has failed';
   if (voters.hasSeenFork) return 'decisions have forked';
   return damage.isDamaged ? 'data is damaged' : null;

@@ -304,7 +304,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     this.stalls.watch(write).catch((error: unknown) => {
       // The voter repeats its write.
       this.space.updateSpareFile();
-      this.disk.noteError(error);
+      this.disk.noteWriteError(error);
       throw error;
     });
 

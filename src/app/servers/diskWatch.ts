@@ -1,15 +1,24 @@
-/** Notices that an anchor's disk is full, and logs when that begins and ends. */
-import { orNull } from '../../core/errors.js';
+/** Notices that an anchor can't store. Logs when its disk becomes full, and when it has room again. */
+import { accessSync, constants } from 'node:fs';
+import { isOutOfDescriptors, orNull, WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
-import { freeDiskBytes, ROOM_BYTES_MIN, withFileErrors } from '../../node/disk/faults.js';
+import { FsyncError } from '../../node/disk/durable.js';
+import { errnoOf, freeDiskBytes, ROOM_BYTES_MIN, withFileErrors } from '../../node/disk/faults.js';
 import { toWnError } from '../workspace/failure.js';
 import type { ServerLog } from './log.js';
 import { isRefusedForRoom } from '../../core/model/room.js';
 
 /** How long a failed write counts. An anchor that isn't ready may get no other write to try. */
 const FAILED_WRITE_MS = 60_000;
+const NO_DESCRIPTORS_MS = 10_000;
+const NO_WRITES = new Set(['EROFS', 'EACCES', 'EPERM']);
+
+export type StoreFault =
+  'the disk has failed' | 'the disk takes no writes' | 'too many files are open';
 
 export class DiskWatch {
+  /** Each fault that a write has met, and until when it counts. */
+  private readonly faults = new Map<StoreFault, number>();
   private wasFull = false;
   private failedWrite: { readonly untilMs: number; readonly freeBytes: number } | null = null;
 
@@ -24,12 +33,41 @@ export class DiskWatch {
 
   /** A write can fail although the disk reports room: under a quota, or if the write was large. */
   noteError(error: unknown): void {
+    if (isOutOfDescriptors(error)) this.note('too many files are open', NO_DESCRIPTORS_MS);
     if (error === null || toWnError(error).code !== 'disk_full') return;
     // The anchor has refused the write itself, and knows how much room there is.
     if (isRefusedForRoom(error)) return void this.check();
     const untilMs = this.clock.monotonicMs() + FAILED_WRITE_MS;
     this.failedWrite = { untilMs, freeBytes: this.freeBytes() };
     this.check();
+  }
+
+  /** Call this for errors of the anchor's own writes. */
+  noteWriteError(error: unknown): void {
+    this.noteError(error);
+    const cause = error instanceof WnError ? error.cause : error;
+    const errno = errnoOf(cause) ?? '';
+    // After a failed fsync, that workspace takes no more writes in this process.
+    if (cause instanceof FsyncError) this.note('the disk has failed', Infinity);
+    else if (errno === 'EIO') this.note('the disk has failed', FAILED_WRITE_MS);
+    else if (NO_WRITES.has(errno)) this.note('the disk takes no writes', FAILED_WRITE_MS);
+  }
+
+  private note(fault: StoreFault, forMs: number): void {
+    const untilMs = this.clock.monotonicMs() + forMs;
+    this.faults.set(fault, Math.max(untilMs, this.faults.get(fault) ?? 0));
+  }
+
+  /** Why the anchor can't store although it may have room. Null if nothing says so. */
+  get fault(): StoreFault | null {
+    for (const [fault, untilMs] of this.faults)
+      if (this.clock.monotonicMs() < untilMs) return fault;
+    try {
+      accessSync(this.root, constants.W_OK);
+      return null;
+    } catch (error) {
+      return NO_WRITES.has(errnoOf(error) ?? '') ? 'the disk takes no writes' : null;
+    }
   }
 
   /** Returns true if the disk is full. */

@@ -6,7 +6,7 @@
  * that has met a write error.
  */
 import { getOrInsert } from '../../core/collections.js';
-import { hasCode, isBadSector, WnError } from '../../core/errors.js';
+import { hasCode, isBadSector, isOutOfDescriptors, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
@@ -362,9 +362,10 @@ export class AnchorVoters {
       return this.waitForRepair(workspace, error);
     this.noteDiskFailure(workspace, error);
     // Two failures aren't final: a recovery that left this anchor out, and a blocked write such as
-    // a full disk. After those, a later call may start the voter again.
+    // a full disk or a lack of file descriptors. After those, a later call may start the voter again.
     const isConflict = hasCode(error, 'conflict');
-    if (!isConflict && !isWriteBlocked(error)) this.failedForGood.add(workspace);
+    if (!isConflict && !isWriteBlocked(error) && !isOutOfDescriptors(error))
+      this.failedForGood.add(workspace);
     const why = error instanceof WnError ? error.message : String(error);
     const next = error instanceof WnError ? error.hint : undefined;
     this.options.log.error('votes_no_more', { workspace: showId(workspace), why, next });
@@ -374,8 +375,8 @@ export class AnchorVoters {
   private noteDiskFailure(workspace: WorkspaceId, error: unknown): void {
     const { context, onError } = this.options;
     const hasFsyncFailed = error instanceof WnError && error.cause instanceof FsyncError;
-    if (!hasFsyncFailed && !isBadSector(error)) return;
-    this.diskFailures.add(workspace);
+    if (hasFsyncFailed || isBadSector(error)) this.diskFailures.add(workspace);
+    else if (!isOutOfDescriptors(error)) return;
     if (hasFsyncFailed) return;
     const restart = async (): Promise<void> => {
       await sleep(context.clock, DISK_RETRY_MS, this.stopping.signal);

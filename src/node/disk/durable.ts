@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
+import { isOutOfDescriptors } from '../../core/errors.js';
 import { errnoOf, ignoringSystemErrors } from './faults.js';
 import { retryWhileHeld, retryWhileHeldSync } from './heldFiles.js';
 import { withOpenFile } from './readFile.js';
@@ -69,13 +70,31 @@ function cannotSyncFolder(error: unknown): boolean {
 
 /** Fsyncs a folder, so that its entries survive a power cut. Windows can't and needn't do this. */
 export async function fsyncFolder(folder: string): Promise<void> {
-  if (!SYSTEM.files.syncsFolders) return;
+  await beginFolderFsync(folder);
+}
+
+/**
+ * Without a free file descriptor, throws the system's error at once. No fsync has failed then, so a
+ * caller that hasn't written yet can simply stop.
+ */
+export function beginFolderFsync(folder: string): Promise<void> {
+  if (!SYSTEM.files.syncsFolders) return Promise.resolve();
+  const fail = (error: unknown): void => void (cannotSyncFolder(error) || failSync(error));
   try {
     const fd = fs.openSync(folder, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY);
-    await fsync(fd).finally(() => fs.closeSync(fd));
+    return fsync(fd)
+      .finally(() => fs.closeSync(fd))
+      .catch(fail);
   } catch (error) {
-    if (!cannotSyncFolder(error)) failSync(error);
+    if (isOutOfDescriptors(error)) throw error;
+    return Promise.resolve(error).then(fail);
   }
+}
+
+/** For an fsync that is kept: if its first caller stops early, the next one gets its failure. */
+export function awaitedLater<T>(synced: Promise<T>): Promise<T> {
+  synced.catch(() => undefined);
+  return synced;
 }
 
 /** Fsyncs a folder synchronously. Throws the system's own error, not `FsyncError`. */

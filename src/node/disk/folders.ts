@@ -3,9 +3,10 @@
  * creates missing folders, fsyncs their entries, and lists their files.
  */
 import * as fs from 'node:fs';
+import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
-import { fsyncFolder, makeFolder } from './durable.js';
+import { awaitedLater, beginFolderFsync, makeFolder } from './durable.js';
 import { unlessMissing, withFileErrors } from './faults.js';
 import { checkRelativePath, foldersAbove, parentOf } from './paths.js';
 
@@ -51,15 +52,15 @@ export class StorageFolders {
   /**
    * Makes the folders above `path` durable by fsyncing their parents, once for each folder.
    * Existing folders need it too: the process that created one may have been killed before its
-   * fsync.
+   * fsync. Throws like `beginFolderFsync`.
    */
-  async syncNames(path: Path): Promise<void> {
-    const names = [...foldersAbove(path)].map((folder) => {
-      const synced = this.#named.get(folder) ?? fsyncFolder(this.absolute(parentOf(folder)));
-      this.#named.set(folder, synced);
-      return synced;
-    });
-    await Promise.all(names);
+  syncNames(path: Path): Promise<unknown> {
+    const names = [...foldersAbove(path)].map((folder) =>
+      getOrInsert(this.#named, folder, () =>
+        awaitedLater(beginFolderFsync(this.absolute(parentOf(folder)))),
+      ),
+    );
+    return awaitedLater(Promise.all(names));
   }
 
   /** Every regular file below a folder; symlinks are neither followed nor shown. */

@@ -145,17 +145,17 @@ class DiskStorage implements NodeStorage {
   ): Promise<void> {
     await this.#change(path, async (file) => {
       this.#folders.make(path);
-      const replaced = durable.replaceFileAtomically(file, bytes, lasting);
-      await Promise.all([replaced, lasting && this.#folders.syncNames(path)]);
+      const named = lasting && this.#folders.syncNames(path);
+      await Promise.all([durable.replaceFileAtomically(file, bytes, lasting), named]);
     });
   }
 
   async create(path: Path, bytes: Uint8Array): Promise<boolean> {
     return this.#change(path, async (file) => {
       this.#folders.make(path);
-      const [made] = await Promise.all([
-        durable.createFileIfAbsent(file, bytes),
+      const [, made] = await Promise.all([
         this.#folders.syncNames(path),
+        durable.createFileIfAbsent(file, bytes),
       ]);
       return made;
     });
@@ -207,6 +207,8 @@ class DiskStorage implements NodeStorage {
       try {
         const file = this.#openForAppend(path);
         written.push({ file, length: file.size });
+        // Begins here, so that a lack of descriptors leaves nothing written.
+        void this.#syncNames(file);
         durable.writeFully(file.fd, bytes);
       } catch (error) {
         this.#takeBack(written);
@@ -282,8 +284,9 @@ class DiskStorage implements NodeStorage {
 
   /** Fsyncs the folders above a file, so that its path survives a power cut. */
   #syncNames(file: OpenFile): Promise<unknown> {
-    file.named ??= durable.fsyncFolder(this.#folders.absolute(parentOf(file.path)));
-    return Promise.all([file.named, this.#folders.syncNames(file.path)]);
+    const folder = this.#folders.absolute(parentOf(file.path));
+    file.named ??= durable.awaitedLater(durable.beginFolderFsync(folder));
+    return durable.awaitedLater(Promise.all([file.named, this.#folders.syncNames(file.path)]));
   }
 }
 

@@ -11,6 +11,7 @@ export * from 'node:fs';
 type Callback<T = void> = (error: unknown, result?: T) => void;
 
 export function openSync(...args: Parameters<typeof fs.openSync>): number {
+  currentProcess().beforeOpen();
   const fd = fs.openSync(...args);
   currentProcess().resources.set(fd, () => fs.closeSync(fd));
   currentProcess().kernel.disks.noteOpened(fd, args[0]);
