@@ -158,7 +158,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'hooks/noted hooks/due':
         'the paths for which `hooks.arrived` hasn’t succeeded yet, ended by NUL',
       'published.json':
-        'for `publish.link`: the last state that was tried, why it failed, and the age of old folders',
+        'for `publish.link`: the last state that was tried, why it failed, the last that was published, and the age of old folders',
       'tree/unexplained.json': 'files that may be newer than the history',
       'tree/version-copies.json': 'the other versions that `wn` has written beside files',
     },
@@ -168,7 +168,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     { holds: 'names', purge: 'keep', damage: 'rebuilt' },
     {
       config:
-        'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `oldVersionsUpToMs`: [old versions](decisions.md#old-versions-may-stay-at-a-remote) up to this time may be missing',
+        'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `commandsDeviceMark` hashes that folder’s inode with the user’s key file, for a new container. `oldVersionsUpToMs`: [old versions](decisions.md#old-versions-may-stay-at-a-remote) up to this time may be missing',
       'config-spare config-invalid':
         'JSON: the `text` and `modifiedMs` of the last valid `config`, [against damage](healing.md#small-files); and a `config` that a repair has replaced',
       'tree/private': 'the paths that stay on this device',
