@@ -2,10 +2,11 @@
 import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
 import { tagsText } from '../app/purge/tags.js';
+import { outdatedText } from '../app/remotes/formatReaders.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { ResultWithExitCode } from '../app/workspace/outcome.js';
 import { Args, Flags, partlyIf, WnCommand, type TextOutput } from '../cli/command.js';
-import { timeoutFlag } from '../cli/options/groupFlags.js';
+import { forceFormatFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { confirm } from '../cli/prompt.js';
 import { WnError } from '../core/errors.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
@@ -45,6 +46,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     }),
     status: Flags.boolean({ description: 'Show which devices and remotes have erased.' }),
     yes: Flags.boolean({ description: 'Don’t ask.' }),
+    force: forceFormatFlag,
     timeout: timeoutFlag,
   };
   static override readonly examples = [
@@ -56,7 +58,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked, note?}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, tags, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked, note?}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, outdated?, tags, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<PurgeResult | PurgeStatus | ResultWithExitCode<PurgeResult>> {
     const { path: paths = [] } = this.args;
@@ -75,6 +77,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
         : { message };
     const result = await purge(this.context, repository, request, {
       timeoutMs,
+      force: this.flags.force,
       confirm: async (preview) => yes || this.ask(preview),
       relatedFiles: filesBesideJobs,
       stopWriters: (group, nodes) => stopJobs(group, nodes, timeoutMs),
@@ -94,6 +97,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       `This erases ${what}, on all devices and for good.`,
       ...firstOf(preview.paths).map((path) => `  ${path}`),
       ...(this.flags.keep ? ['The present content goes on as new files.'] : []),
+      ...(preview.outdated ? [outdatedText(preview.outdated)] : []),
       ...(this.flags.ignore ? ['The files stay on disk, and no longer sync.'] : []),
       ...tagLines(preview.tags, this.flags.keep),
     ];
@@ -137,6 +141,7 @@ function renderPurged(result: PurgeResult, out: TextOutput): void {
   out.line`erased ${describe(result)}; if that was a password or a key, change it`;
   if (kept.length > 0) out.line`kept as new: ${firstOf(kept).join(', ')}`;
   const mark = out.style.yellow('!');
+  if (result.outdated !== undefined) out.line`${mark} ${outdatedText(result.outdated)}`;
   for (const line of tagLines(result.tags, kept.length > 0)) out.prose`${mark} ${line}`;
   if (copies.files.length > 0)
     out.line`${mark} some of the content is also in ${firstOf(copies.files).join(', ')}; remove it there, then: wn purge PATH --keep`;

@@ -97,7 +97,7 @@ describe('wn audit PATH', function () {
     assert.deepEqual([early.found, names(early)], ['nothing', ['desk', 'tom']]);
     assert.equal((await desk.run('audit', 'never.md')).failure?.code, 'not_found');
     assert.equal((await desk.run('audit', 'tech', '--at', day(20))).failure?.code, 'usage');
-    assert.equal((await desk.run('audit', '--at', day(1))).failure?.code, 'usage');
+    assert.equal((await desk.run('audit', '--at', day(20))).failure?.code, 'usage');
   });
 
   it('knows the roles of a member who never committed', async () => {

@@ -3,15 +3,15 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
+import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
-import { lastVersionAtRemote } from '../../sync/checkpointStore.js';
-import { FIRST_VERSION_WITH_PURGES } from '../../sync/session/frames.js';
 import { LEAVES_FILES, ownOrderPath } from '../../tree/commit/purgedFiles.js';
 import { ConsensusClient } from '../group/client.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { checkAnchorsCanFollow, type WithOutdated } from '../remotes/formatReaders.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { explainDamage, pullLostCommits } from '../sync/healStep.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
@@ -36,7 +36,7 @@ export type PurgeRequest =
   | { readonly paths: readonly string[]; readonly keep: boolean; readonly ignore: boolean }
   | { readonly message: string };
 
-export interface PurgePreview {
+export interface PurgePreview extends WithOutdated {
   /** The present or last paths of what is erased. Empty for a message. */
   readonly paths: readonly string[];
   readonly commits: number;
@@ -53,6 +53,8 @@ export interface PurgeResult extends PurgePreview, PurgeStatus {
 
 export interface PurgeOptions {
   readonly timeoutMs: number;
+  /** Go on even if a remote can't read purges. */
+  readonly force?: boolean;
   /** Returns false to stop before anything is erased. */
   readonly confirm: (preview: PurgePreview) => Promise<boolean>;
   /** The further files that are erased with these, such as a job's output. */
@@ -89,7 +91,7 @@ async function orderAndErase(
   context: Context,
   repository: Repository,
   request: PurgeRequest,
-  { timeoutMs, confirm, relatedFiles, stopWriters }: PurgeOptions,
+  { timeoutMs, force = false, confirm, relatedFiles, stopWriters }: PurgeOptions,
 ): Promise<PurgeResult> {
   const { replica, own } = repository;
   const { paths: given = [], keep = false, ignore = false } = 'paths' in request ? request : {};
@@ -98,7 +100,7 @@ async function orderAndErase(
   await group.refresh(timeoutMs);
   // What the remotes have and this copy lacks would need a second round.
   await exchange(context, repository, 'pull');
-  checkRemotesCanErase(replica);
+  const outdated = await checkAnchorsCanFollow(context, repository, FORMAT_WITH_PURGES, force);
   const named = [...new Set(given.flatMap((path) => findNodes(replica, path, keep)))];
   const selectFiles = (keeps: boolean): SelectedFiles => {
     const related = keeps ? [] : relatedFiles(replica, named);
@@ -107,7 +109,8 @@ async function orderAndErase(
   const shown =
     'paths' in request ? selectFiles(keep) : await selectMessage(replica, request.message);
   const tags = changedTags(replica, pathsByNode(replica, shown.nodes), shown.keeps);
-  if (!(await confirm({ ...shown, tags }))) throw new WnError('interrupted', 'nothing was erased');
+  if (!(await confirm({ ...shown, tags, ...outdated })))
+    throw new WnError('interrupted', 'nothing was erased');
   const notes = await stopWriters(group, named);
   if (ignore) await ignoreForGood(repository, given);
   // A job may have written its first output since the question.
@@ -140,7 +143,7 @@ async function orderAndErase(
   const status = await purgeStatus(repository, failures);
   const note = [...notes, status.note ?? []].flat().join('; ');
   const { paths, commits } = selected;
-  return { paths, commits, tags, copies, kept, ...status, ...(note && { note }) };
+  return { paths, commits, tags, copies, kept, ...status, ...outdated, ...(note && { note }) };
 }
 
 /** Commits the rules before the order, so that the other devices keep their files, too. */
@@ -159,23 +162,6 @@ function checkMayPurge(replica: Replica): void {
   throw new WnError('denied', 'this device has no right to purge', {
     hint: 'nothing was changed; run the command on the device that made the workspace, or ask for the rights write,strong,purge: wn request',
   });
-}
-
-/** An anchor of an earlier version would be locked out, and might take the majority with it. */
-function checkRemotesCanErase({ config, ports }: Replica): void {
-  const old = config.remotes.filter(
-    ({ name }) =>
-      (lastVersionAtRemote(ports.storage, name) ?? Infinity) < FIRST_VERSION_WITH_PURGES,
-  );
-  if (old.length === 0) return;
-  const names = old.map(({ name }) => name).join(', ');
-  throw new WnError(
-    'unknown_format',
-    `an earlier version of wn runs at ${names}, and can’t erase`,
-    {
-      hint: 'nothing was changed; update wn there (see wn help update) and run wn sync, or go on without it: wn remote remove NAME',
-    },
-  );
 }
 
 function explainLostRace(error: unknown): never {

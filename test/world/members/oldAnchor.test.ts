@@ -44,6 +44,7 @@ describe('a move to a new format', () => {
     [7, 'upgrade-format'],
     [7, 'upgrade-format', '--dry-run'],
     [7, 'member', 'init', '--yes'],
+    [5, 'purge', 'a.md', '--yes'],
   ] as const;
   for (const [protocol, ...argv] of COMMANDS) {
     it(`by wn ${argv.join(' ')} waits until the anchor is updated`, () =>
