@@ -284,7 +284,7 @@ export async function packRepository(context: Context): Promise<CompactionResult
   const pack = () => gc(replica, SEAL_BYTES_MIN, OVERWRITTEN_FILES_KEPT_MS);
   // First, because the update of the files may need the space that this frees.
   const packed = await replica.transact(pack, context.lockTimeoutMs);
-  await work.compact();
+  await work.compact().catch(nullOn('disk_full'));
   return { ...packed, freed: early + packed.freed };
 }
 

@@ -75,7 +75,11 @@ describe('a copy with too little room', () => {
         ann.write('t.md', '---\nn: 1\n---\n');
         ann.remove('.wn/spare.bin');
         if (rebooted) await ann.reboot();
-        for (const argv of [...READING, ['backup', join(world.root, 'backup')]]) {
+        for (const argv of [
+          ...READING,
+          ...(rebooted ? [] : [['gc']]),
+          ['backup', join(world.root, 'backup')],
+        ]) {
           disk.fill();
           await ann.ok(...argv);
         }
