@@ -71,6 +71,8 @@ export const DISK_SYNCS: ChecksByTest = {
     ['app/copies/create.ts', 'flush: true', 'flush: false'],
     ['app/workspace/location.ts', 'fsyncFolder(dirname(kept))'],
     ['app/workspace/location.ts', 'fsyncFolder(tree.git)'],
+    ['app/servers/anchorFolder.ts', 'fsyncFolderSync(this.root)'],
+    ['app/servers/anchorFolder.ts', /(?<=added it again.\s+)await fsyncFolder\(this.root\)/],
     ['app/workspace/sandbox.ts', '.map(fsyncFolder)', ''],
   ],
   'system/node/sftp': [['node/ssh/sftp.ts', 'this.extensions.has(sync)', 'false']],
