@@ -20,6 +20,7 @@ const STAND_INS = join(ROOT, 'test/world/standIns');
 /** Modules of Node or of `src`, and the files that take their place. */
 const REPLACED: Readonly<Record<string, string>> = {
   'node:fs': 'fs.ts',
+  'node:fs/promises': 'fsPromises.ts',
   'node:child_process': 'childProcess.ts',
   'node:os': 'os.ts',
   'core/model/crypto.js': 'crypto.ts',
