@@ -1,4 +1,4 @@
-/** The built program on the newest Node.js, whose executable `NEWEST_NODE` names. */
+/** The built program and the simulated world on the newest Node.js, whose executable `NEWEST_NODE` names. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,6 +13,8 @@ import { skip, whyNo } from '../support/skip.js';
 const NODE = process.env['NEWEST_NODE'] ?? '';
 /** These depend most on Node.js: signals, the loader, the addons, WebAssembly and both kinds of modules. */
 const USUAL_TESTS = '@(ctrlC|library|standalone)';
+/** The simulated world must know when Node's thread pool is idle. Storages in a folder use it most. */
+const SIMULATED_TESTS = ['test/mainJob.test.ts', 'test/scenarios/remotes/remotes.test.ts'];
 
 describe('the newest Node.js', function () {
   this.timeout(900_000);
@@ -46,14 +48,18 @@ describe('the newest Node.js', function () {
     assert.match(warnings(), /Warning: seen/);
   });
 
-  it('passes smoke tests without a warning', async () => {
-    // Not by `npm test`, which would build again while other tests use the build.
-    const files = `test/smoke/${ALL_ROUNDS ? '*' : USUAL_TESTS}.test.ts`;
-    const mocha = start('node_modules/mocha/bin/mocha.js', files);
-    const { status, stdout, stderr } = await finished(mocha);
-    assert.equal(status, 0, stdout + stderr);
-    assert.equal(warnings() + stderr, '');
-  });
+  for (const [what, files] of [
+    ['smoke tests', [`test/smoke/${ALL_ROUNDS ? '*' : USUAL_TESTS}.test.ts`]],
+    ['scenarios', SIMULATED_TESTS],
+  ] as const) {
+    it(`passes ${what} without a warning`, async () => {
+      // Not by `npm test`, which would build again while other tests use the build.
+      const mocha = start('node_modules/mocha/bin/mocha.js', ...files);
+      const { status, stdout, stderr } = await finished(mocha);
+      assert.equal(status, 0, stdout + stderr);
+      assert.equal(warnings() + stderr, '');
+    });
+  }
 
   // V8 writes its complaints, such as an unknown flag, straight to stderr.
   it('starts an anchor that prints only its log', async () => {
