@@ -55,7 +55,7 @@ const STORE_FAULTS: Partial<Record<ErrorCode, string>> = {
   busy: 'another program is writing there',
 };
 
-const INDEX_FAULT = 'its index was damaged';
+export const INDEX_FAULT = 'its index was damaged';
 
 /** Returns the error to send when this side's store has failed. */
 export function storeFailedError(error: WnError): WnError {
@@ -90,7 +90,7 @@ const HINTS: Partial<Record<RefusalCode, string>> = {
 export const NO_GREETING_TEXT = 'no greeting in time';
 
 /** The start of the peer's text when it refuses strong log records, which has no own code. */
-const OF_STRONG_LOG = 'wn refused records of the strong log';
+export const OF_STRONG_LOG = 'wn refused records of the strong log';
 
 const FORKED =
   'if a voter was rolled back, the decisions have forked: update wn on the other side, then run wn sync, which names the repair';
