@@ -32,7 +32,10 @@ describe('a command that is told to end', () => {
   }
 
   it('has time for it', async () => {
-    const running = await run(`trap 'exit 5' TERM; : >here; while :; do sleep 0.01; done`);
+    const running = await run(
+      // The shell reports on standard error that the signal has ended `sleep`.
+      `exec 2>/dev/null; trap 'exit 5' TERM; : >here; while :; do sleep 0.01; done`,
+    );
     running.stop('SIGTERM', 10_000 * FASTER);
     assert.equal(await running.ended(), 5);
   });

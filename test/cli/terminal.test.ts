@@ -126,7 +126,9 @@ describe('the pager', () => {
 
   it('may leave before the end', async function () {
     needs(this, 'a POSIX shell');
-    await showInPager(atTerminal('true'), 'long text\n'.repeat(100_000));
+    const context = atTerminal('true');
+    await showInPager(context, 'long text\n'.repeat(100_000));
+    assert.equal(context.stdout.text, '', 'the rest goes nowhere');
   });
 
   it('is done without where there is none, none is wanted, or no terminal', async () => {

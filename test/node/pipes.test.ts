@@ -98,5 +98,6 @@ describe('pipes of a relay', () => {
     const pipes = new PipeCopier({ perDirection: KIB, all: KIB, idleMs: 1 });
     const [a, b] = joined(pipes);
     await Promise.all([once(a, 'close'), once(b, 'close')]);
+    assert.deepEqual([a.destroyed, b.destroyed, a.taken + b.taken], [true, true, 0]);
   });
 });

@@ -144,7 +144,7 @@ describe("the relay's port", () => {
     await once(socket, 'open');
     const closed = once(socket, 'close');
     socket.send('wn-relay/1\n');
-    await closed;
+    assert.equal((await closed)[0], 1006, 'the relay closes without a handshake');
   });
 
   for (const [what, request, status] of [

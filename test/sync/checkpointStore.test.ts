@@ -61,6 +61,7 @@ describe('kept checkpoints', () => {
     const kept = new CheckpointStore(storage, peerCheckpointPath);
     kept.put(DESK, checkpoint);
     await kept.save();
+    assert.equal(new CheckpointStore(storage, peerCheckpointPath).get(DESK), null);
   });
 
   it('are not written where nothing has changed', async () => {

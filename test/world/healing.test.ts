@@ -147,6 +147,7 @@ describe('a damaged device', () => {
         fs.rmSync(join(ann.folder, '.wn/logs'), { recursive: true });
         ann.write('note.md', `${ann.read('note.md')}Two.\n`);
         await ann.ok('sync', '-m', 'edit');
+        assert.match(await ann.text('show', 'HEAD:note.md'), /^k: 1$.*Two\.$/ms);
         await ann.ok('status', '--check');
         await ann.ok('fsck', '--full');
       }));

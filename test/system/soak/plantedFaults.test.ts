@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { ALL_ROUNDS } from '../../support/seed.js';
 import { sourceWithFault } from '../../world/load.js';
 import { COMMON_FAULTS, findFault } from '../../world/simulation/plantedFaults.js';
@@ -17,6 +18,7 @@ describe('the simulation', function () {
   }
 
   it('can plant each common fault', () => {
-    for (const fault of Object.values(COMMON_FAULTS)) sourceWithFault(fault);
+    for (const fault of Object.values(COMMON_FAULTS))
+      assert.doesNotThrow(() => sourceWithFault(fault));
   });
 });
