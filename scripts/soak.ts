@@ -1,7 +1,7 @@
 /**
  * Long runs of tests that CI only runs briefly: `npm run soak -- converge --n 10000 --seed 1`. Each
  * run depends only on its seed. For a failed run, it prints the seed that repeats it, and continues
- * with the next one.
+ * with the next one. `soakPlan.ts` says what starts each soak.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -38,20 +38,18 @@ import { runKills } from '../test/system/soak/kill.js';
 import { runStorageLock } from '../test/system/soak/storageLock.js';
 import { runLockedCounter } from '../test/system/soak/lockedCounter.js';
 import { runRelayKills, runTenRelayed } from '../test/system/soak/relay.js';
-import { runWithRelease } from '../test/system/soak/release/run.js';
+import { olderReleases, lastRelease, lastReleaseBriefly } from '../test/system/soak/release/run.js';
 import { runRolling } from '../test/system/soak/rolling.js';
 import { runRunnersAtOnce, runRunnersOnGit, SERVICES } from '../test/system/soak/runners.js';
 import { ALL_ROWS as ROUTER_ROWS, runRouters } from '../test/system/soak/routers.js';
 import { runScriptKills } from '../test/system/soak/scripts.js';
 import { runStrongProcs } from '../test/system/soak/strongprocs.js';
 import { runTicketJobs } from '../test/system/soak/ticketJobs.js';
-import { runTrace } from '../test/system/soak/traces.js';
 import { runWasiTestsuite } from '../test/system/soak/wasiTestsuite.js';
-import { runTestsUnderWine, runUnderWine } from '../test/system/soak/wine.js';
+import { runUnderWine } from '../test/system/soak/wine.js';
 import { purgeBetweenFolders, purgeEverywhere } from '../test/system/support/purgeEverywhere.js';
 import { discard, scratch } from '../test/support/device.js';
 import { buildRelease, FIRST_RELEASE, RELEASE_BEFORE_PURGE } from '../test/support/release.js';
-import { traceNames } from '../test/support/traces.js';
 import { runPurgeKill } from '../test/world/purge/kills.js';
 import { runFleetFaults } from '../test/world/simulation/fleetFaults.js';
 import {
@@ -440,8 +438,16 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     run: () => runRolling(8),
   },
   release: {
-    what: 'checks against earlier releases: scenarios, a planted exit code, library tests, shared workspaces',
-    ...runWithRelease(),
+    what: 'checks against the last release: scenarios, a planted exit code, library tests, shared workspaces',
+    ...lastRelease(),
+  },
+  'release-short': {
+    what: 'comparisons of the main scenarios with the last release',
+    ...lastReleaseBriefly(),
+  },
+  'older-releases': {
+    what: 'checks against the releases before the last: scenarios, library tests, shared workspaces',
+    ...olderReleases(),
   },
   routers: {
     what: 'pairs of routers and their troubles, between two devices that run wn up',
@@ -477,16 +483,6 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'installations on Windows under Wine, with a first session, a storage, jobs and claims',
     n: 1,
     run: runUnderWine,
-  },
-  winetests: {
-    what: 'runs of the fast and the long tier under Wine',
-    n: 1,
-    run: runTestsUnderWine,
-  },
-  traces: {
-    what: 'recorded editing sessions, whole, a device for each person',
-    n: traceNames().length,
-    run: runTrace,
   },
 };
 

@@ -1,4 +1,4 @@
-# Runs the fast and the long tier on each supported system. `.ci/run` has the other checks, which need Linux.
+# The checks of `.ci/run`, side by side. The fast and the long tier run on each supported system.
 name: Test
 
 on:
@@ -29,3 +29,38 @@ jobs:
       # This also installs the packages and builds.
       - run: npm test
       - run: npm run test:long
+
+  lint:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: '20'
+          cache: npm
+      - run: npm ci
+      - name: Linter and types
+        run: npm run lint
+      - run: npm run format:check
+      - run: npm run gen:check
+
+  system:
+    runs-on: ubuntu-latest
+    # The tests need root, Debian's programs, and network namespaces of their own.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          fetch-depth: 0 # has the last release
+      - uses: ./.github/actions/programs
+      - run: npm run test:system
+      - run: npm run demo
+      - run: bash .ci/install
+      - run: npm run soak:planned -- ci

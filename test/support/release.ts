@@ -1,5 +1,5 @@
 /** Builds the program of an earlier commit from Git's history, to run it beside today's. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './program.js';
@@ -8,10 +8,18 @@ import { ROOT } from './program.js';
 export const FIRST_RELEASE = '8c4cb6b';
 /** It knows neither purges nor late work. Its program must sync with today's. */
 export const RELEASE_BEFORE_PURGE = '5343d63f';
+/**
+ * Programs that were written for these releases must work with today's. The newest is first. Each
+ * name is a tag or a commit.
+ */
+export const PROMISED_RELEASES = ['bd48f2e7', 'e164762a', 'd830cb9f'] as const;
 /** All releases, the newest first. `test/abi` has a repository of each. */
-export const RELEASES = ['bd48f2e7', 'e164762a', 'd830cb9f', RELEASE_BEFORE_PURGE, FIRST_RELEASE];
-/** Programs that were written for these releases must work with today's. The newest is first. */
-export const PROMISED_RELEASES = ['e164762a', 'd830cb9f'] as const;
+export const RELEASES = [...PROMISED_RELEASES, RELEASE_BEFORE_PURGE, FIRST_RELEASE];
+
+/** False in a shallow clone that lacks the commit, and in a checkout without Git. */
+export function isInHistory(commit: string): boolean {
+  return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0;
+}
 
 /**
  * Builds in `folder`, with that commit's packages, unless it has a build. Returns a `launcher` for
@@ -24,6 +32,8 @@ export function buildRelease(commit: string, folder: string): readonly string[] 
 }
 
 function build(commit: string, folder: string): void {
+  if (!isInHistory(commit))
+    throw new Error(`this clone lacks the release ${commit}; run: git fetch --unshallow --tags`);
   mkdirSync(folder, { recursive: true });
   const archive = join(folder, 'source.tar');
   execFileSync('git', ['archive', '--output', archive, commit], { cwd: ROOT });

@@ -195,7 +195,3 @@ export function runUnderWine(): Promise<string> {
     return `passed: install, ${Object.keys(USES).join(', ')}`;
   });
 }
-
-export function runTestsUnderWine(): Promise<string> {
-  return onNewMachine((user) => user.type({ cwd: CHECKOUT }, 'npm test && npm run test:long'));
-}

@@ -28,17 +28,21 @@ export interface BuiltRelease {
   readonly launcher: readonly string[];
 }
 
-/** Runs each scenario whose path begins with `prefix` in the simulated worlds of both programs. */
+/** Runs the scenarios in the simulated worlds of both programs: all, or those with these `prefixes`. */
 export async function compareScenarios(
   { commit, folder }: BuiltRelease,
-  prefix = '',
+  prefixes?: readonly string[],
   fault?: PlantedFault,
 ): Promise<void> {
   const scenarios = join(folder, 'test/scenarios');
   const loader = pathToFileURL(join(folder, 'test/world/load.ts')).href;
   const oldWorld = await ((await import(loader)) as { loadWorld: typeof loadWorld }).loadWorld();
-  const paths = scenariosIn('.', scenarios).filter((path) => path.startsWith(prefix));
-  assert.ok(paths.length > 0, `no scenario begins with ${prefix}`);
+  const all = scenariosIn('.', scenarios);
+  const paths = (prefixes ?? ['']).flatMap((prefix) => {
+    const chosen = all.filter((path) => path.startsWith(prefix));
+    assert.ok(chosen.length > 0, `no scenario begins with ${prefix}`);
+    return chosen;
+  });
   const accepted = readAccepted(commit);
   const found: Difference[] = [];
   for (const path of paths) {
@@ -48,13 +52,13 @@ export async function compareScenarios(
     const fresh = await recordScenario(await loadWorld(fault), scenarios, path);
     found.push(...compareSteps(path, old, fresh));
   }
-  const report = judgeDifferences(found, accepted, (path) => prefix === '' || paths.includes(path));
+  const report = judgeDifferences(found, accepted, (path) => !prefixes || paths.includes(path));
   assert.ok(report === null, `against ${commit}, ${report}`);
 }
 
 export function findPlantedExitCode(release: BuiltRelease): Promise<void> {
   return assert.rejects(
-    compareScenarios(release, 'claims/one-owner', CHANGED_EXIT_CODE),
+    compareScenarios(release, ['claims/one-owner'], CHANGED_EXIT_CODE),
     /exit: 14 → 17/,
   );
 }

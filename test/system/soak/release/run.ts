@@ -1,7 +1,15 @@
-/** The checks of `npm run soak -- release`. The seed is a check's number. */
+/**
+ * The soaks that run beside earlier releases. The seed is a check's number. `ONLY=claims/` chooses
+ * scenarios, and `RELEASES` names a folder that keeps the builds for the next run.
+ */
 import { join } from 'node:path';
 import { discard, scratch } from '../../../support/device.js';
-import { buildRelease, PROMISED_RELEASES, RELEASE_BEFORE_PURGE } from '../../../support/release.js';
+import {
+  buildRelease,
+  isInHistory,
+  PROMISED_RELEASES,
+  RELEASE_BEFORE_PURGE,
+} from '../../../support/release.js';
 import {
   compareScenarios,
   findPlantedExitCode,
@@ -10,32 +18,63 @@ import {
 } from './promises.js';
 import { SETUPS, shareWithRelease } from './share.js';
 
-/**
- * `--n 2` only compares the scenarios, and `ONLY=claims/` chooses some of them. `RELEASES` names a
- * folder that keeps the builds for the next run.
- */
-export function runWithRelease() {
+type Check = (built: (commit: string) => BuiltRelease, seed: number) => Promise<string | void>;
+
+const [LAST, ...OLDER] = PROMISED_RELEASES;
+const ONLY = process.env['ONLY']?.split(',');
+
+/** Syncs, conflicts, claims, strong commits, cron and anchors: what most scripts rely on. */
+const MAIN_SCENARIOS = [
+  'anchors/add-and-remove',
+  'claims/one-owner',
+  'claims/tokens',
+  'claims/wait',
+  'remotes/folders',
+  'strong/expect',
+  'strong/lost-race',
+  'strong/next-number',
+  'strong/tags',
+  'strong/under-cron',
+];
+
+const sharing = (commit: string): Check[] =>
+  SETUPS.map(() => (built, seed) => shareWithRelease(seed, built(commit)));
+
+export const lastRelease = () =>
+  soakOf([
+    (built) => compareScenarios(built(LAST), ONLY),
+    (built) => findPlantedExitCode(built(LAST)),
+    (built) => runLibraryTests(built(LAST)),
+    ...sharing(LAST),
+  ]);
+
+/** For CI, which may have a shallow clone. */
+export const lastReleaseBriefly = () =>
+  soakOf([
+    async (built) =>
+      isInHistory(LAST)
+        ? compareScenarios(built(LAST), MAIN_SCENARIOS)
+        : `nothing was compared, because this clone lacks ${LAST}; to get it: git fetch --unshallow --tags`,
+  ]);
+
+export const olderReleases = () =>
+  soakOf([
+    ...OLDER.flatMap((commit): Check[] => [
+      (built) => compareScenarios(built(commit), ONLY),
+      (built) => runLibraryTests(built(commit)),
+    ]),
+    ...[OLDER[0], RELEASE_BEFORE_PURGE].flatMap(sharing),
+  ]);
+
+function soakOf(checks: readonly Check[]) {
   let top: string | undefined;
-  const builds = new Map<string, BuiltRelease>();
   const built = (commit: string): BuiltRelease => {
     const folder = join(process.env['RELEASES'] ?? (top ??= scratch()), commit);
-    const build = builds.get(commit) ?? { commit, folder, launcher: buildRelease(commit, folder) };
-    builds.set(commit, build);
-    return build;
+    return { commit, folder, launcher: buildRelease(commit, folder) };
   };
-  const checks: readonly ((seed: number) => Promise<void>)[] = [
-    ...PROMISED_RELEASES.map(
-      (commit) => () => compareScenarios(built(commit), process.env['ONLY']),
-    ),
-    () => findPlantedExitCode(built(PROMISED_RELEASES[0])),
-    ...PROMISED_RELEASES.map((commit) => () => runLibraryTests(built(commit))),
-    ...[PROMISED_RELEASES[0], RELEASE_BEFORE_PURGE].flatMap((commit) =>
-      SETUPS.map(() => (seed: number) => shareWithRelease(seed, built(commit))),
-    ),
-  ];
   return {
     n: checks.length,
-    run: (seed: number): Promise<void> => checks.at((seed - 1) % checks.length)!(seed),
+    run: (seed: number) => checks.at((seed - 1) % checks.length)!(built, seed),
     end: (): void => void (top !== undefined && discard(top)),
   };
 }
