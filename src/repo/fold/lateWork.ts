@@ -189,7 +189,8 @@ export class LateWorkIndex {
     });
   }
 
-  private marked(name: ClaimKey, kind: ClaimMarkKind): readonly CommitRef[] {
+  /** The last commit of each change with this mark. */
+  marked(name: ClaimKey, kind: ClaimMarkKind): readonly CommitRef[] {
     const rows = this.tables.suffixes(key.claimMarks(name, claimMarkNumber(kind)));
     return rows.map((row) => this.history.refOfKey(row));
   }
