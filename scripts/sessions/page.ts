@@ -14,13 +14,21 @@ const PREPARATION = /(?<=^<!-- \$ ).*(?= -->$)/gm;
 
 const TOKEN = /(?<=\btoken )\d+/g;
 
-/** The page with the output that its commands have today; where only ids, times and sizes differ, it stays. */
+const DEVICE = /^\w+(?=\$ )/gm;
+
+/**
+ * The page with the output that its commands have today. It stays if only ids, times and sizes differ.
+ * Otherwise all output is replaced, so that an id is the same wherever the page shows it.
+ */
 export function replay(page: string): string {
   const terminal = new Terminal();
   try {
+    // A server needs its home before the first line that is typed there.
+    for (const device of new Set(page.match(DEVICE))) terminal.run(device, 'true');
     for (const command of page.match(PREPARATION) ?? []) terminal.run('desk', command);
     const tokens = new Map<string, string>();
-    return page.replace(BLOCK, (block) => replayBlock(terminal, block, tokens));
+    const today = page.replace(BLOCK, (block) => replayBlock(terminal, block, tokens));
+    return comparable(today) === comparable(page) ? page : today;
   } finally {
     terminal.close();
   }
@@ -41,9 +49,9 @@ function replayBlock(terminal: Terminal, block: string, tokens: Map<string, stri
       for (const [at, token] of (written.match(TOKEN) ?? []).entries()) {
         tokens.set(token, made[at] ?? token);
       }
-      const output = comparable(printed) === comparable(written) ? written : printed;
+      const output = printed.trimEnd();
       const gap = entry.endsWith('\n\n') ? '\n' : '';
-      return `${device}$ ${command}\n${output === '' ? '' : `${output}\n`}${gap}`;
+      return `${device}$ ${typed}\n${output === '' ? '' : `${output}\n`}${gap}`;
     })
     .join('');
 }
@@ -53,6 +61,7 @@ export function comparable(text: string): string {
   return text
     .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?/g, 'TIME')
     .replace(/\b\d{4}-\d\d-\d\d\b/g, 'DAY')
+    .replace(/(?<=next at )\d\d:\d\d/g, 'TIME')
     .replace(/\b(just now|\d+ min ago) */g, 'LATELY ')
     .replace(/(?<=wn join )[a-z]+(-[a-z]+){3}/g, 'WORDS')
     .replace(/(?<=wn device revoke )[\w:]+/g, 'KEY')

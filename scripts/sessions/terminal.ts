@@ -21,6 +21,10 @@ const LINE_MS_MAX = 60_000;
 const SYSTEMCTL = `case "$*" in *start\\ wn-up*) ;; *) exit 0 ;; esac
 setsid wn up --service < /dev/null > /dev/null 2>&1 &`;
 
+/** Keeps the table in the device's home, so that no session changes this machine's crontab. */
+const CRONTAB = `touch "$HOME/.crontab"
+if [ "$1" = -l ]; then cat "$HOME/.crontab"; else cat > "$HOME/.crontab"; fi`;
+
 /** A line that is still running. */
 export interface RunningLine {
   /** Waits until the line has printed this. */
@@ -47,9 +51,11 @@ export class Terminal {
     mkdirSync(join(this.#top, 'media/usb'), { recursive: true });
     mkdirSync(join(this.#top, 'carried'));
     symlinkSync(BIN, join(this.#top, 'bin/wn'));
-    this.#makeProgram('ssh', 'cd "$HOMES/$1" && shift && HOME=$PWD exec sh -c "$*"');
+    // A job with `--ticket` has a temporary WN_HOME, which a real login doesn't pass on.
+    this.#makeProgram('ssh', 'unset WN_HOME; cd "$HOMES/$1" && shift && HOME=$PWD exec sh -c "$*"');
     this.#makeProgram('login', 'shift; exec ssh "$@"');
     this.#makeProgram('systemctl', SYSTEMCTL);
+    this.#makeProgram('crontab', CRONTAB);
     this.#makeProgram('scp', 'exec cp "$HOMES/${1%%:*}/${1#*:}" "$2"');
   }
 
