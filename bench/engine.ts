@@ -1,6 +1,6 @@
 /**
  * `npm run bench:engine` measures the engine of scripts: starts, replayed and live steps a second, and
- * the memory of its process with many scripts that wait. Writes its section of `docs/reference/figures.md`.
+ * the memory of its process with many scripts that wait.
  */
 import { readFileSync } from 'node:fs';
 import { RemoteEngine } from '../src/jobs/engine/remote/remoteEngine.js';

@@ -1,6 +1,6 @@
 /** Writes `docs/reference/figures.md`. Each script replaces its section once all its rows have run. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { table, type Row } from './measure.js';
@@ -42,19 +42,22 @@ export async function measureSection(
 }
 
 /**
- * Replaces this script's section or adds one. Leaves the others unchanged. `rows` may also be a
- * finished table.
+ * Replaces this script's section, and leaves the others unchanged. If the page has no heading for
+ * the script, prints the section instead. `rows` may also be a finished table.
  */
 export function writeSection(script: string, preface: string, rows: readonly Row[] | string): void {
   const body = typeof rows === 'string' ? rows : table(rows);
   const heading = `## npm run ${script}`;
   const section = `${heading}\n\n${today()}, ${machine()}. ${preface}\n\n${body}`;
-  const [head = '', ...others] = (existsSync(FILE) ? readFileSync(FILE, 'utf8') : '# Figures\n')
+  const [head = '', ...others] = readFileSync(FILE, 'utf8')
     .split(/\n(?=## )/)
     .map((part) => part.trimEnd());
   const at = others.findIndex((other) => other.split('\n', 1)[0] === heading);
-  if (at === -1) others.push(section);
-  else others[at] = section;
+  if (at === -1) {
+    console.log(`\n${section}`);
+    return;
+  }
+  others[at] = section;
   writeFileSync(FILE, [head, ...others].map((part) => `${part.trimEnd()}\n`).join('\n'));
 }
 

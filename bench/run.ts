@@ -1,7 +1,6 @@
 /**
- * Benchmarks against peers, alternating in one run, with medians of at least five. Writes its
- * section of `docs/reference/figures.md`. Arguments select rows: `npm run bench -- batch size`. Skips
- * missing peers with a message.
+ * Benchmarks against peers, alternating in one run, with medians of at least five. Arguments select
+ * rows: `npm run bench -- batch size`. Skips missing peers with a message.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
