@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkForDamage } from '../src/app/workspace/healing.js';
+import { UpkeepBudget } from '../src/repo/upkeep/budget.js';
 import { SCRUB_INTERVAL_MS, SCRUB_PASS_MS } from '../src/repo/upkeep/scrub.js';
 import { SharedReplica } from '../src/sync/shared.js';
 import { makeCopies, openCopy, wnIn } from './longHistory.js';
@@ -32,7 +33,7 @@ async function month(folder: string): Promise<Row[]> {
     const start = process.cpuUsage();
     for (let slice = 0; slice < slices; slice++) {
       nowMs += everyMs;
-      await checkForDamage(shared, { bytesMax: Infinity });
+      await checkForDamage(shared, { budget: new UpkeepBudget('server') });
     }
     const { user, system } = process.cpuUsage(start);
     return (user + system) / 1_000;
@@ -40,7 +41,7 @@ async function month(folder: string): Promise<Row[]> {
   // The first of these ends the pass that has begun.
   await cpuMsOf(2, SCRUB_PASS_MS);
   const rows = [
-    share('all of 1 GiB once in 30 days', await cpuMsOf(1, SCRUB_PASS_MS), SCRUB_PASS_MS),
+    share('all of 1 GiB once in 28 days', await cpuMsOf(1, SCRUB_PASS_MS), SCRUB_PASS_MS),
     share('a day of hourly slices', await cpuMsOf(24, SCRUB_INTERVAL_MS), 24 * SCRUB_INTERVAL_MS),
   ];
   assert(!replica.knownDamage.isAny, 'the slow reading has found damage');

@@ -129,7 +129,8 @@ export class IndexCopySchedule {
     return this.replica.tables.compactions !== this.compactions;
   }
 
-  private get work(): number {
+  /** All that this copy has folded, in small commits. */
+  get work(): number {
     return this.read('work') + this.replica.strong.index;
   }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { WnError } from '../../src/core/errors.js';
 import { examineDamage } from '../../src/repo/upkeep/heal.js';
+import { UpkeepBudget } from '../../src/repo/upkeep/budget.js';
 import { readScrubState, scrub, SCRUB_INTERVAL_MS } from '../../src/repo/upkeep/scrub.js';
 import { logFolder } from '../../src/repo/log/segment.js';
 import type { Replica } from '../../src/repo/replica.js';
@@ -55,7 +56,11 @@ const KINDS = {
 };
 
 async function check({ replica }: Device): Promise<void> {
-  await scrub(replica, { bytesMax: Infinity, inTurn: async (read) => read() });
+  await scrub(replica, {
+    budget: new UpkeepBudget('server'),
+    isForced: true,
+    inTurn: async (read) => read(),
+  });
   await examineDamage(replica);
 }
 
@@ -257,14 +262,14 @@ describe('the slow reading', () => {
     }) as Replica;
     const slice = async (afterMs: number): Promise<number> => {
       nowMs += afterMs;
-      await scrub(replica, { bytesMax: Infinity, inTurn: async (work) => work() });
+      await scrub(replica, { budget: new UpkeepBudget('server'), inTurn: async (work) => work() });
       return read.size;
     };
     assert.equal(await slice(0), 128);
     assert.equal(await slice(SCRUB_INTERVAL_MS - 1), 128);
-    assert.equal(await slice(15 * 24 * SCRUB_INTERVAL_MS), 128 + 502);
+    assert.equal(await slice(14 * 24 * SCRUB_INTERVAL_MS), 128 + 502);
     assert.equal(readScrubState(storage)?.passMs, null);
-    assert.equal(await slice(15 * 24 * SCRUB_INTERVAL_MS), 1_000);
+    assert.equal(await slice(14 * 24 * SCRUB_INTERVAL_MS), 1_000);
     assert.equal(readScrubState(storage)?.passMs, nowMs);
   });
 });

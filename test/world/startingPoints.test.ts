@@ -69,6 +69,11 @@ async function setUp(
     await runner.ok('sync', '-m', name);
     return { runner, hasSkipped, number: values.build };
   };
+  // Only a second runner shows that the jobs join.
+  const { runner: earlier } = await joined('earlier');
+  earlier.write('builds/earlier.txt', '');
+  await earlier.ok('sync', '-m', 'earlier');
+  earlier.emptyFolder();
   assert.equal((await build('first')).hasSkipped, false);
   if (ownerSyncs) await desk.ok('sync');
   /** The files that hold a starting point, with functions that replace them. */
@@ -162,6 +167,9 @@ for (const place of PLACES) {
         await own.ok('set', 'number.md', 'build++', '--strong');
         own.write('own.txt', 'own\n');
         await own.ok('sync', '-m', 'own');
+        const other = (await joined('other', ['--as', 'ci'], ticket)).runner;
+        other.write('other.txt', 'other\n');
+        await other.ok('sync', '-m', 'other');
         await ben.ok('sync');
         assert.equal((await joined('next', ['--as', 'ci'], ticket)).hasSkipped, true);
         assert.equal((await build('second')).hasSkipped, false);

@@ -2,6 +2,7 @@
 import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
+import { noteAllChecked } from '../../repo/upkeep/api.js';
 import type { KnownStorageState } from '../../sync/storage/memory.js';
 import { isWnUrl } from '../remotes/connect/address.js';
 import type { OpenedStorage } from '../remotes/connect/openStorage.js';
@@ -47,6 +48,7 @@ export async function pullFromAnySource(
   const { replica, location } = repository;
   const failures = new Map<Remote, WnError>();
   const checksRights = (remote: Remote): boolean => endpointOf(remote, location.root).checksRights;
+  const isNew = replica.history.commitCount() === 0;
   let left = sources;
   let best = null as FirstPull | null;
   let received = 0;
@@ -78,6 +80,7 @@ export async function pullFromAnySource(
   if (refusal !== undefined) throw refusal[1];
   if (best === null) throw noSourceError([...failures.values()]);
   checkSomethingArrived(replica, best.refusedCommits);
+  if (isNew) await noteAllChecked(replica.ports).catch(rethrowIfBug);
   return { ...best, received };
 }
 

@@ -9,6 +9,7 @@ import {
   finishPurges,
   fsck,
   gc,
+  noteAllChecked,
   restoreDamagedFormat,
   restoreInvalidConfig,
   rowOfDataFile,
@@ -217,6 +218,7 @@ async function check(
     };
     const result = await fsck(replica, { full, checkOthers, lockTimeoutMs: context.lockTimeoutMs });
     const { problems } = result;
+    if (full && result.ok) await noteAllChecked(replica.ports).catch(rethrowIfBug);
     const frontier = result.frontier.map(showId);
     const missing = replica.wanted.list(Infinity).length;
     const unknown = (await replica.ports.storage.list('')).filter((file) => !rowOfDataFile(file));

@@ -12,6 +12,7 @@ import type { RemoteFailure } from '../remotes/oldVersions.js';
 import { otherAnchors } from '../servers/anchorPeers.js';
 import type { Context } from '../workspace/context.js';
 import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
+import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { checkForDamage } from '../workspace/healing.js';
 import type { Repository } from '../workspace/repository.js';
 
@@ -28,7 +29,11 @@ export async function healFromRemotes(
   const { replica, work } = repository;
   const exchange = new ExchangeContext(context, repository, { searchesAll: true });
   const isAnchor = replica.ports.isBare === true;
-  await checkForDamage(exchange.shared, { bytesMax: 0, dir: isAnchor ? undefined : work.dir });
+  await checkForDamage(exchange.shared, {
+    budget: new UpkeepBudget('command'),
+    isForced: true,
+    dir: isAnchor ? undefined : work.dir,
+  });
   if (!lacksData(replica)) return [];
   const failed: RemoteFailure[] = [];
   for (const { name, pull } of await sourcesOf(exchange)) {

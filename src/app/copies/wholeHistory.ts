@@ -56,6 +56,6 @@ export async function partlyIfDamaged<Result>(
   return new ResultWithExitCode(result, EXIT.partly, message);
 }
 
-function examine({ replica, work }: Repository): Promise<boolean> {
+function examine({ replica, work }: Repository): Promise<void> {
   return checkForDamage(new SharedReplica(replica, replica.ports.clock), { dir: work.dir });
 }

@@ -40,7 +40,7 @@ export async function runChecks(
   here: Repository,
   timeoutMs: number,
 ): Promise<DoctorResult> {
-  await checkBeforeSync(context, here);
+  await checkBeforeSync(context, here, { isForced: true });
   await watchLedger(new SharedReplica(here.replica, context.clock)).catch(rethrowIfBug);
   const listed = await listFindings(here).catch(rethrowIfBug);
   const probes = await probeRemotes(context, here, timeoutMs);

@@ -1,7 +1,7 @@
 /** The checks of `wn doctor` for the service of `wn up`, and for disks. */
 import { sizeText } from '../../core/text/sizes.js';
 import { freeDiskBytes, ROOM_BYTES_MIN } from '../../node/disk/faults.js';
-import { readScrubState } from '../../repo/upkeep/api.js';
+import { isScrubOverdue, readScrubState } from '../../repo/upkeep/api.js';
 import { countWithNoun, timeAgoText } from '../results/counted.js';
 import { readUpState } from '../live/upState.js';
 import type { Repository } from '../workspace/repository.js';
@@ -57,7 +57,13 @@ export function checkDamage(
       );
   }
   const state = readScrubState(ports.storage);
-  // A small copy is read whole at each sync, which needs no line.
+  if (state !== null && isScrubOverdue(state, ports.clock.wallMs())) {
+    const due = 'a check for damage is due: some stored data wasn’t read for over a month';
+    const repair =
+      'to check it now: wn fsck --full; wn up and wn schedule do that in the background';
+    return [...findings, warning(due, repair)];
+  }
+  // The doctor has just read all of a small copy, which needs no line.
   if (state === null || state.isSmall || state.passMs === null) return findings;
   const age = timeAgoText(ports.clock.wallMs() - state.passMs);
   return [...findings, ok(`the last check of all stored data ended ${age}`)];

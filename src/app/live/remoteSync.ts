@@ -4,6 +4,7 @@
  * failures into warnings and problems.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { Remote } from '../../repo/config/api.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
@@ -90,7 +91,7 @@ export class BackgroundRemoteSync {
       shared,
       backOffAfterRefusedLogin: true,
       withFailover: true,
-      samples: 'poll',
+      budget: new UpkeepBudget('server'),
     } as const;
     // A prompt for a password would come back at each poll.
     const unattended = { ...context, interactive: false };

@@ -10,6 +10,7 @@ import type { ReplicaStore } from '../../sync/replicaStore.js';
 import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { SlotOptions, SlotOutcome } from '../../sync/storage/slots.js';
+import type { UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { NewStartingPoint } from '../../sync/storage/startingPoints.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -56,11 +57,8 @@ export interface ExchangeSettings {
   readonly backOffAfterRefusedLogin?: boolean;
   /** Whether to look for wanted chunks even in segments that an earlier version has read. */
   readonly searchesAll?: boolean;
-  /**
-   * Reads a sample of a storage again, if one is due. A `sync` also reads a small folder whole, which
-   * would cost too much at each `poll`.
-   */
-  readonly samples?: 'sync' | 'poll';
+  /** For reading a slice of a storage or a folder again, if one is due. */
+  readonly budget?: UpkeepBudget;
   /** Deletes the damaged files of a storage that this copy can't store again. */
   readonly acceptsLoss?: boolean;
   /** Makes a pull fetch only wanted chunks, and no commits or decisions. */

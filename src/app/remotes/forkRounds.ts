@@ -35,7 +35,7 @@ export async function exchangeAndRepairForks(
   // A new copy has no vector that a move could outdate.
   const roundsMax = shared.replica.genesis === null && !knownDamage.isHistoryCut ? 1 : ROUNDS_MAX;
   const stage = (): string => `${forks.stage} ${forks.signedCommits} ${knownDamage.stage}`;
-  const check = (): Promise<boolean> => checkForDamage(shared, { dir: exchange.here.work.dir });
+  const check = (): Promise<void> => checkForDamage(shared, { dir: exchange.here.work.dir });
   // A storage or a mailbox takes any bytes, and their readers can't answer with a refusal.
   if (mode !== 'pull' && (endpoint.storage !== null || endpoint.mailbox !== null))
     await checkUnsentSignature(shared, endpoint.remote.name);

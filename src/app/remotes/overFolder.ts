@@ -30,7 +30,8 @@ import { REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 import { incompleteAsRejected } from '../../repo/history/api.js';
 import { exchangeOverStorage } from './overStorage.js';
 import { SharedReplica } from '../../sync/shared.js';
-import { checkForDamage, SCRUB_BYTES_MAX } from '../workspace/healing.js';
+import { UpkeepBudget } from '../../repo/upkeep/api.js';
+import { checkForDamage } from '../workspace/healing.js';
 
 export async function exchangeOverFolder(
   exchange: ExchangeContext,
@@ -41,7 +42,8 @@ export async function exchangeOverFolder(
   const { context, here, shared, warnings } = exchange;
   const there = await asRemoteFault(remote, () => openFolderRemote(context, here, remote, folder));
   try {
-    const check = { bytesMax: SCRUB_BYTES_MAX.attended, dir: there.work.dir };
+    const { budget = new UpkeepBudget('command') } = exchange.settings;
+    const check = { budget, dir: there.work.dir };
     await checkForDamage(new SharedReplica(there.replica, context.clock), check);
     await foldReadyPendingCommits(there.replica);
     const { clock, rng, storage } = here.replica.ports;

@@ -31,7 +31,6 @@ import type { SlotSealingInputs } from '../../sync/storage/beginSlots.js';
 import { currentKey } from '../../sync/storage/keys.js';
 import { countWithNoun } from '../results/counted.js';
 import { damageText, storageDamage } from '../results/damage.js';
-import { SCRUB_BYTES_MAX } from '../workspace/healing.js';
 import { deviceKey, type Repository } from '../workspace/repository.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { ExchangeContext } from './exchangeContext.js';
@@ -327,23 +326,26 @@ function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): rea
 }
 
 /** Reading this much of a folder takes a few milliseconds. */
-const WHOLE_FOLDER_BYTES_MAX = 2 * 1024 * 1024;
+const WHOLE_FOLDER_BYTES_MAX = 256 * 1024;
 
 /** How an exchange heals each kind of storage, and what it says about that (`sync/storage/heal.ts`). */
 function healingOptions(
-  { context, here, settings: { samples, acceptsLoss = false } }: ExchangeContext,
+  { context, here, settings: { budget, acceptsLoss = false } }: ExchangeContext,
   { kind }: StorageAddress,
 ): HealingOptions {
   const isFolder = kind === 'folder';
   // Nobody should wait for a download that they didn't ask for, and a pipeline pays for each request.
   const reads =
-    samples !== undefined && !isRunner(here.replica) && (isFolder || !context.interactive);
-  const sample = {
-    bytesMax: SCRUB_BYTES_MAX[context.interactive ? 'attended' : 'unattended'],
-    wholeBytesMax: isFolder && samples === 'sync' ? WHOLE_FOLDER_BYTES_MAX : 0,
-  };
+    budget !== undefined && !isRunner(here.replica) && (isFolder || !context.interactive);
+  // A server polls too often to read even a small folder each time.
+  const wholeBytesMax = isFolder && budget?.kind !== 'server' ? WHOLE_FOLDER_BYTES_MAX : 0;
   const hostChecksFiles = kind === 'git-https' || kind === 'git-ssh';
-  return { isCarried: isFolder, hostChecksFiles, acceptsLoss, ...(reads && { sample }) };
+  return {
+    isCarried: isFolder,
+    hostChecksFiles,
+    acceptsLoss,
+    ...(reads && { sample: { budget, wholeBytesMax } }),
+  };
 }
 
 /** Records what was healed, so that the next sync or `wn up` says it once. The rest is a finding. */

@@ -11,11 +11,12 @@ import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   countEndings,
-  hasTrustingRunner,
+  kindOfTrustingJobs,
   loadStartingPoint,
   makeStartingPoint,
   type StartingPoint,
 } from '../../repo/startingPoint/api.js';
+import type { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
@@ -26,6 +27,7 @@ import { fetchStoredStartingPoint } from '../../sync/storage/startingPoints.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import type { Repository } from '../workspace/repository.js';
+import { isWnUrl } from './connect/address.js';
 import type { OpenedStorage } from './connect/openStorage.js';
 import { endpointOrNull } from './endpoint.js';
 import { ExchangeContext } from './exchangeContext.js';
@@ -33,12 +35,17 @@ import { exchangeOne } from './exchangeOne.js';
 
 /** A larger starting point takes longer to upload, so it may lack this share of the history. */
 const MISSING_SHARE = 1 / 50;
+/** Packing and uploading a small commit costs about as much as reading this many bytes again. */
+const COMMIT_COST_BYTES = 16 * 1024;
+/** Cron may be all that syncs, so a sync without a terminal may exceed its budget this often. */
+const OVER_BUDGET_EVERY_MS = 24 * 3_600_000;
 
 /** What this copy had when it last made a starting point for a remote. */
 interface Progress {
   /** The number of commits and entries. */
   readonly work: number;
   readonly endings: number;
+  readonly atMs?: number;
 }
 
 /** Call this with the remotes that have just taken all commits of this copy. */
@@ -46,18 +53,24 @@ export async function leaveStartingPointsIfDue(
   context: Context,
   here: Repository,
   synced: readonly Remote[],
+  budget: UpkeepBudget,
   shared = new SharedReplica(here.replica, context.clock),
 ): Promise<void> {
   const { replica, location } = here;
-  if (!(await shared.read(() => hasTrustingRunner(replica)))) return;
   const work = replica.history.commitCount() + replica.strong.index;
-  const now = { work, endings: countEndings(replica) };
+  const now = { work, endings: countEndings(replica), atMs: context.clock.wallMs() };
+  const costBytes = replica.indexCopy.work * COMMIT_COST_BYTES;
+  const isAffordable = budget.kind !== 'command' || costBytes <= budget.shareBytes;
+  if (!isAffordable && context.interactive) return;
   let point: StartingPoint | null | undefined;
   for (const remote of synced) {
     const endpoint = endpointOrNull(remote, location.root);
     if (endpoint === null || (endpoint.storage === null && !endpoint.isDirect)) continue;
     const path = remoteStatePath(remote.name, 'start');
-    if (!isDue(replica, await readJsonCache<Progress>(replica.ports.storage, path), now)) continue;
+    const last = await readJsonCache<Progress>(replica.ports.storage, path);
+    if (!isDue(replica, last, now)) continue;
+    if (!isAffordable && Math.abs(now.atMs - (last?.atMs ?? 0)) < OVER_BUDGET_EVERY_MS) continue;
+    if (!(await shared.read(() => isUsedByJobs(replica, endpoint.storage !== null)))) continue;
     await unlessFailing(context, remote, async () => {
       try {
         point ??= await shared.write(async () => makeStartingPoint(replica, await here.signer()));
@@ -80,6 +93,13 @@ export async function leaveStartingPointsIfDue(
       await writeJsonCache(replica.ports.storage, path, now);
     });
   }
+}
+
+/** A job with `--ticket` makes a temporary copy only from a storage, if no anchor answers for it. */
+function isUsedByJobs(replica: Replica, isStorage: boolean): boolean {
+  const jobs = kindOfTrustingJobs(replica);
+  if (jobs !== 'ticket') return jobs === 'joining';
+  return isStorage && !replica.config.remotes.some(({ url }) => isWnUrl(url));
 }
 
 function isDue({ ports }: Replica, last: Progress | null, now: Progress): boolean {

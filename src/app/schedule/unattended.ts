@@ -83,6 +83,7 @@ async function runUnlessRunning(
       remotes: null,
       lan: false,
       commit: commit ? { message: null, isScheduled: true } : null,
+      isScheduled: true,
       failOnConflict: false,
       retryMs: 0,
       tolerateMs,

@@ -29,7 +29,8 @@ import {
 } from './sessionServer.js';
 import { WorkspacePool, type AcquiredWorkspace } from './workspacePool.js';
 import { routeOf } from '../group/route.js';
-import { checkForDamage, SCRUB_BYTES_MAX } from '../workspace/healing.js';
+import { UpkeepBudget } from '../../repo/upkeep/api.js';
+import { checkForDamage } from '../workspace/healing.js';
 
 interface OpenCopy {
   readonly shared: SharedReplica;
@@ -100,7 +101,7 @@ export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>>
   }
 
   readonly beforeExchange = async ({ live }: AcquiredWorkspace<OpenCopy>): Promise<void> => {
-    const check = { bytesMax: SCRUB_BYTES_MAX.attended, dir: live.repository.work.dir };
+    const check = { budget: new UpkeepBudget('command'), dir: live.repository.work.dir };
     await checkForDamage(live.shared, check).catch(this.onError);
   };
 

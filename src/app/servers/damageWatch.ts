@@ -6,7 +6,7 @@ import { BackgroundTask } from '../../core/backgroundTask.js';
 import { hasCode, rethrowIfBug } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { metricLabel, type DamageGauges } from '../../node/net/metrics.js';
-import { readScrubState, SCRUB_INTERVAL_MS } from '../../repo/upkeep/api.js';
+import { readScrubState, SCRUB_INTERVAL_MS, UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { damageOfCopy, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
@@ -90,7 +90,7 @@ export class AnchorDamageWatch {
   ): Promise<void> {
     const { replica } = shared;
     const { signal } = this.stopping;
-    await checkForDamage(shared, reads ? { bytesMax: Infinity, signal } : {});
+    await checkForDamage(shared, reads ? { budget: new UpkeepBudget('server'), signal } : {});
     const healed = await takeHealed(shared);
     if (healed !== null)
       this.log.info('healed', { workspace: showId(workspace), why: healedText(healed) });

@@ -2,6 +2,7 @@
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
 import { isDeviceMarkOutdated } from '../../repo/trustedCommands.js';
+import type { UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
@@ -40,6 +41,7 @@ export async function exchangeInRounds(
   options: SynchroniseOptions,
   { remotes: chosen, lan }: ChosenRemotes,
   committed: SyncCommit,
+  budget: UpkeepBudget,
 ): Promise<SyncExchange> {
   const { replica } = repository;
   const { mode, retryMs = 0, backOffAfterRefusedLogin = false } = options;
@@ -53,7 +55,7 @@ export async function exchangeInRounds(
     lan,
     withFailover,
     backOffAfterRefusedLogin,
-    samples: 'sync',
+    budget,
   } as const;
   const exchange = (): Promise<ExchangeResult> =>
     exchangeWithRemotes(context, repository, remotes, mode, settings);
@@ -70,7 +72,7 @@ export async function exchangeInRounds(
       ? first
       : await exchangeAgain(context, repository, { ...options, mode: second }, first);
   if (mode !== 'pull' && replica.history.hasRunners)
-    await leaveStartingPointsIfDue(context, repository, succeeded(repository, last.ends));
+    await leaveStartingPointsIfDue(context, repository, succeeded(repository, last.ends), budget);
   await renewDeviceMark(repository);
   const received = await noteLastSync(replica, held);
   return {

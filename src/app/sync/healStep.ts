@@ -9,18 +9,24 @@ import { withGaps } from '../remotes/gaps.js';
 import { exchangeWithLan } from '../remotes/lan.js';
 import { damageText, dataLosses, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
-import { checkForDamage, SCRUB_BYTES_MAX, takeHealed } from '../workspace/healing.js';
+import { UpkeepBudget } from '../../repo/upkeep/api.js';
+import { checkForDamage, takeHealed, type DamageCheck } from '../workspace/healing.js';
 import { isLostDecisionsError, LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked, isForkedError } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import type { ChosenRemotes } from './chooseRemotes.js';
 import type { SyncResult } from './types.js';
 
-export async function checkBeforeSync(context: Context, repository: Repository): Promise<void> {
+export async function checkBeforeSync(
+  context: Context,
+  repository: Repository,
+  check: Pick<DamageCheck, 'budget' | 'isForced'> = {},
+): Promise<void> {
   const { replica, work } = repository;
   await work.flushGroup();
   await checkForDamage(new SharedReplica(replica, context.clock), {
-    bytesMax: SCRUB_BYTES_MAX[context.interactive ? 'attended' : 'unattended'],
+    budget: new UpkeepBudget('command'),
+    ...check,
     dir: work.dir,
     signal: context.interruption.signal,
   });

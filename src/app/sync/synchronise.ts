@@ -2,6 +2,7 @@
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../../core/errors.js';
+import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { openRepositoryToHeal } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
 import { chooseRemotes } from './chooseRemotes.js';
@@ -20,10 +21,11 @@ export async function synchronise(
   options: SynchroniseOptions,
 ): Promise<Outcome<SyncResult>> {
   const repository = await openRepositoryToHeal(context);
-  await checkBeforeSync(context, repository);
+  const budget = new UpkeepBudget(options.isScheduled === true ? 'schedule' : 'command');
+  await checkBeforeSync(context, repository, { budget });
   const committed = await commitBeforeExchange(context, repository, options);
   const remotes = await chooseRemotes(repository, options);
-  const exchanging = exchangeInRounds(context, repository, options, remotes, committed);
+  const exchanging = exchangeInRounds(context, repository, options, remotes, committed, budget);
   const ending = exchanging
     .then((exchange) => reportSync(context, repository, options, exchange))
     .finally(async () => {

@@ -32,6 +32,8 @@ export interface SynchroniseOptions extends Pick<
     /** Nobody typed this sync, so its commit is like an autosave. */
     readonly isScheduled?: boolean;
   } | null;
+  /** Nobody waits for this sync, so it may do more upkeep. */
+  readonly isScheduled?: boolean;
   readonly failOnConflict: boolean;
   /** Fail if a remote reports a refused state, a failed hook or an unwritten file. */
   readonly failOnUndelivered?: boolean;

@@ -1,5 +1,5 @@
 /** Reads a live workspace's data again, a slice each hour. Its syncs do the healing. */
-import { SCRUB_INTERVAL_MS } from '../../repo/upkeep/api.js';
+import { SCRUB_INTERVAL_MS, UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { damageOfCopy, damageText, healedText } from '../results/damage.js';
 import { notify } from './notifications.js';
@@ -16,7 +16,11 @@ export function watchDamage(live: LiveWorkspace, log: (text: string) => void): v
   let known = { text: '', notifyAtMs: Infinity };
   const task = live.start(async () => {
     const reads = clock.monotonicMs() >= scrubAtMs;
-    await checkForDamage(shared, { dir: work.dir, signal, ...(reads && { bytesMax: Infinity }) });
+    await checkForDamage(shared, {
+      dir: work.dir,
+      signal,
+      ...(reads && { budget: new UpkeepBudget('server') }),
+    });
     if (reads) scrubAtMs = clock.monotonicMs() + SCRUB_INTERVAL_MS;
     const healed = await takeHealed(shared);
     if (healed !== null) {

@@ -2,6 +2,7 @@
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
+import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { sharedConsensusClient } from '../live/liveGroup.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
@@ -63,7 +64,7 @@ async function leaveAtSynced({
       !failing.includes(name) &&
       statuses.some((status) => status.name === name && status.ahead + status.behind === 0),
   );
-  await leaveStartingPointsIfDue(context, repository, synced, shared);
+  await leaveStartingPointsIfDue(context, repository, synced, new UpkeepBudget('server'), shared);
 }
 
 /** Other devices are often off for a night. */

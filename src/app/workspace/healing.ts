@@ -6,48 +6,53 @@ import {
   healSmallFiles,
   needsSmallFilesHealed,
   scrub,
+  type UpkeepBudget,
 } from '../../repo/upkeep/api.js';
 import type { HealedCounts } from '../../repo/damage/record.js';
 import { verifyIndex } from '../../repo/openIndex.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { watchLedger } from './ledgerCheck.js';
-
-/** The most that a sync reads for the check while a person waits, and while nobody does. */
-export const SCRUB_BYTES_MAX = { attended: 32 * 1024 ** 2, unattended: 1024 ** 3 } as const;
+import { checkSmallLedger, ledgerScrubParts, watchLedger } from './ledgerCheck.js';
 
 /** The delay of a server's check after a reader has met damage. Readers may meet it again and again. */
 export const DAMAGE_LOOK_MS = 500;
 
 export interface DamageCheck {
-  /** The most bytes of the slow reading. Default: only what readers have met is examined. */
-  readonly bytesMax?: number;
+  /** For the slow reading. Default: only what readers have met is examined. */
+  readonly budget?: UpkeepBudget;
+  /** Set if the user has asked for a check. The slow reading then doesn't wait for its hour. */
+  readonly isForced?: boolean;
   /** The working files, which may have the content of lost chunks. */
   readonly dir?: WorkDir | undefined;
   readonly signal?: AbortSignal;
 }
 
-/**
- * Returns true if the slow reading has ended a pass over all data. A copy that is busy, read-only or
- * full can still exchange, so such errors only put the check off.
- */
+/** A copy that is busy, read-only or full can still exchange, so such errors only put the check off. */
 export async function checkForDamage(
   shared: SharedReplica,
-  { bytesMax, dir, signal }: DamageCheck = {},
-): Promise<boolean> {
+  { budget, isForced = false, dir, signal }: DamageCheck = {},
+): Promise<void> {
   const { replica } = shared;
   const { knownDamage } = replica;
-  const inTurn = <T>(read: () => T): Promise<T> => shared.read(read);
-  if (bytesMax !== undefined && (await needsSmallFilesHealed(replica.ports.storage).catch(putOff)))
-    await shared.write(() => replica.transact(() => healSmallFiles(replica))).catch(putOff);
-  const hasEnded =
-    bytesMax !== undefined && (await scrub(replica, { bytesMax, inTurn, signal }).catch(putOff));
-  if (hasEnded) await shared.write(() => verifyIndex(replica)).catch(putOff);
-  if (knownDamage.hasSuspects || (bytesMax !== undefined && knownDamage.lacksData)) {
+  if (budget !== undefined) {
+    if (await needsSmallFilesHealed(replica.ports.storage).catch(putOff))
+      await shared.write(() => replica.transact(() => healSmallFiles(replica))).catch(putOff);
+    const hasEnded = await scrub(replica, {
+      budget,
+      isForced,
+      signal,
+      inTurn: (read) => shared.read(read),
+      otherParts: () => ledgerScrubParts(shared),
+    }).catch(putOff);
+    // This can't be done in slices. A command may leave it out, since each read checks the index, too.
+    if (hasEnded && (isForced || budget.kind !== 'command'))
+      await shared.write(() => verifyIndex(replica)).catch(putOff);
+  }
+  if (knownDamage.hasSuspects || (budget !== undefined && knownDamage.lacksData)) {
     await shared.write(() => examineDamage(replica, dir)).catch(putOff);
     shared.announce();
   }
-  await watchLedger(shared, bytesMax).catch(putOff);
-  return hasEnded;
+  if (budget !== undefined) await checkSmallLedger(shared).catch(putOff);
+  await watchLedger(shared).catch(putOff);
 }
 
 /** What this copy has healed since the last call. Null if nothing. */

@@ -18,7 +18,7 @@ import { whyInvalidCertificate, withLinks } from '../strong/certificate.js';
 import { storageOf } from '../strong/configuration.js';
 import { encodeEvidence, type EquivocationEvidence } from './evidence.js';
 import { groupFromGenesis } from '../strong/group.js';
-import { EMPTY_TREE, frontierOf, rootOf } from '../strong/merkle.js';
+import { frontierOf, rootOf } from '../strong/merkle.js';
 import { configurationCreatedBy } from '../receipts/receipt.js';
 import { mayBeEvictedOrExpired } from '../strong/answered.js';
 import { chainedHash, type Evaluation } from '../strong/evaluate.js';
@@ -290,12 +290,15 @@ export class Ledger {
     }
   }
 
-  /** Reads every record with its checksum, and checks the index files. Throws `damage`. */
-  async verify(): Promise<void> {
-    if (this.current.index === 0) return;
-    let tree = EMPTY_TREE;
-    for await (const { at, record } of this.readFrom(1, 0))
+  /** Reads the records of these entries with their checksums, and checks the index. Throws `damage`. */
+  async verify(first = 1, last = Infinity): Promise<void> {
+    if (this.current.index < first) return;
+    let tree = frontierOf(first - 1, this.ledgerIndex.readHash);
+    for await (const { at, record } of this.readFrom(first, first === 1 ? 0 : undefined)) {
       if (record.record === 'entry') tree = this.ledgerIndex.verifyNext(tree, at);
+      // One entry more, so that the position at which the next slice begins is checked.
+      if (tree.size > last) return;
+    }
   }
 
   /** Returns an entry's hash; for index 0, the value that starts the chain. */

@@ -35,7 +35,6 @@ import type { DeviceId } from '../../core/model/ids.js';
 const PLACES: Path = 'strong/places';
 const HASHES: Path = 'strong/hashes';
 const OUTCOMES: Path = 'strong/outcomes';
-export const LEDGER_INDEX_PATHS: readonly Path[] = [PLACES, HASHES, OUTCOMES];
 /** Without this file, the others are rebuilt. */
 export const LEDGER_CHECKPOINT_PATH: Path = 'strong/state';
 

@@ -1,7 +1,7 @@
 /** What other layers may use of starting points for runners. */
 export { KEPT_STARTING_POINT } from '../index/startingPointContents.js';
 export { loadStartingPoint } from './load.js';
-export { hasTrustingRunner, makeStartingPoint } from './make.js';
+export { kindOfTrustingJobs, makeStartingPoint } from './make.js';
 export {
   countEndings,
   hasAllRights,

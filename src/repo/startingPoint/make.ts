@@ -1,7 +1,9 @@
 /** Makes a starting point of this copy, for the runners that trust its device. */
 import { signedLinksOf } from '../../caps/attenuate.js';
+import { getOrInsert } from '../../core/collections.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { Signer } from '../../core/model/crypto.js';
+import type { CapId } from '../../core/model/ids.js';
 import { chunkHashesOfBlobs, blobRefsInStrongChanges, WANTED_CHUNK } from '../blobs/wanted.js';
 import { repositoryFormat } from '../config/configFiles.js';
 import { INDEX_VERSION, key, TABLE_NAMES } from '../index/tables.js';
@@ -24,16 +26,33 @@ import {
   type StartingPoint,
 } from './pieces.js';
 
-/** True if this device may do everything, and the ticket of some runner descends from it. */
-export function hasTrustingRunner(replica: Replica): boolean {
+/** So many runners of one ticket don't come from a few jobs that have names of their own. */
+const NAMED_RUNNERS_MAX = 16;
+
+/**
+ * How the jobs work that would trust a starting point of this device. Null if there are none. All
+ * jobs with `--ticket` and one name are one device. So a second device with that ticket and name
+ * shows that jobs join, and each makes a copy.
+ */
+export function kindOfTrustingJobs(replica: Replica): 'joining' | 'ticket' | null {
   const { authority, device, ports, tables } = replica;
   const nowMs = ports.clock.wallMs();
-  if (!hasAllRights(replica, device)) return false;
+  if (!hasAllRights(replica, device)) return null;
+  const namesByTicket = new Map<CapId | null, Set<string | null>>();
   for (const [at] of tables.prefix(key.table('runner'))) {
-    for (const { id } of authority.capsInForce(at.slice(2), nowMs))
-      if (trustedSigners(signedLinksOf(authority.chainOf(id) ?? [])).includes(device)) return true;
+    const runner = at.slice(2);
+    const right = authority
+      .capsInForce(runner, nowMs)
+      .find(({ id }) =>
+        trustedSigners(signedLinksOf(authority.chainOf(id) ?? [])).includes(device),
+      );
+    if (right === undefined) continue;
+    const names = getOrInsert(namesByTicket, right.cap.prf, () => new Set());
+    const { name } = authority.deviceOf(runner);
+    if (names.has(name) || names.size === NAMED_RUNNERS_MAX) return 'joining';
+    names.add(name);
   }
-  return false;
+  return namesByTicket.size > 0 ? 'ticket' : null;
 }
 
 /** Null while this copy lacks something, or still has purged content. Throws `too_large` and `busy`. */

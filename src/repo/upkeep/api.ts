@@ -1,6 +1,7 @@
 /** What other layers may use of checks, repairs and clean-ups. */
 export { acceptLoss } from './acceptLoss.js';
 export { applyOmissions } from './applyOmissions.js';
+export { UpkeepBudget } from './budget.js';
 export { fsck, gc, type CompactionResult } from './checkAndRepair.js';
 export { checkOwnSignature } from '../badSignatures.js';
 export { chunkPlanOf, type DeclinedChunks } from './chunkPlan.js';
@@ -28,7 +29,14 @@ export {
   whyDeviceMayNotApply,
   type RevokedChange,
 } from './quarantine.js';
-export { readScrubState, scrub, SCRUB_INTERVAL_MS, SCRUB_PASS_MS } from './scrub.js';
+export {
+  isScrubOverdue,
+  noteAllChecked,
+  readScrubState,
+  scrub,
+  SCRUB_INTERVAL_MS,
+  type ScrubParts,
+} from './scrub.js';
 export { editsOfPurgedFiles, eraseTraces, noteEditsOfPurgedFiles } from './purgeTraces.js';
 export { sizeOfFiles, sweepFiles, temporaryFiles } from './sweep.js';
 export { DATA_PARTS, partOfDataFile, rowOfDataFile, type DataPart } from '../dataFiles.js';

@@ -3,6 +3,7 @@
  * A listing shows neither a flipped bit nor a bad sector.
  */
 import type { StoredFile } from '../../core/ports.js';
+import type { UpkeepBudget } from '../../repo/upkeep/api.js';
 
 const SAMPLE_INTERVAL_MS = 3_600_000;
 const PASS_MS = 30 * 24 * SAMPLE_INTERVAL_MS;
@@ -10,8 +11,8 @@ const PASS_MS = 30 * 24 * SAMPLE_INTERVAL_MS;
 const FILE_COST_BYTES = 16 * 1024;
 
 export interface SampleLimits {
-  /** The most that one sample reads, apart from its last file. */
-  readonly bytesMax: number;
+  /** Limits one sample, apart from its last file. */
+  readonly budget: UpkeepBudget;
   /** A storage up to this size is read whole, at each exchange. */
   readonly wholeBytesMax: number;
 }
@@ -28,7 +29,7 @@ export interface SampleState {
 export function chooseSample(
   files: readonly StoredFile[],
   state: SampleState | undefined,
-  { bytesMax, wholeBytesMax }: SampleLimits,
+  { budget, wholeBytesMax }: SampleLimits,
   nowMs: number,
 ): { readonly chosen: readonly StoredFile[]; readonly state: SampleState } {
   const total = files.reduce((sum, { size }) => sum + size + FILE_COST_BYTES, 0);
@@ -38,13 +39,14 @@ export function chooseSample(
   const elapsedMs = Math.abs(nowMs - state.atMs);
   if (elapsedMs < SAMPLE_INTERVAL_MS) return { chosen: [], state };
   const { after, aheadBytes } = state;
-  let dueBytes = Math.min(bytesMax, Math.ceil((total * elapsedMs) / PASS_MS)) - aheadBytes;
+  let dueBytes = Math.min(budget.shareBytes, Math.ceil((total * elapsedMs) / PASS_MS)) - aheadBytes;
   const start = files.findLastIndex(({ name }) => name <= after) + 1;
   const chosen: StoredFile[] = [];
   for (const file of [...files.slice(start), ...files.slice(0, start)]) {
     if (dueBytes <= 0) break;
     chosen.push(file);
     dueBytes -= file.size + FILE_COST_BYTES;
+    budget.spend(file.size + FILE_COST_BYTES);
   }
   const last = chosen.at(-1)?.name ?? after;
   return { chosen, state: { after: last, atMs: nowMs, aheadBytes: Math.max(0, -dueBytes) } };
