@@ -29,6 +29,8 @@ const OVERDUE_MS = 31 * 24 * SCRUB_INTERVAL_MS;
 const SLICE_BYTES_MIN = 2 * 1024 * 1024;
 /** Opening a file costs about as much as reading this many bytes. */
 const FILE_COST_BYTES = 16 * 1024;
+/** Reading this much again at the next sync costs less than noting that it was read. */
+const REREAD_BYTES_MAX = 64 * 1024;
 
 export interface ScrubState {
   /** The last part that the present pass has read. Empty between two passes. */
@@ -77,45 +79,50 @@ export async function noteAllChecked({ storage, clock }: ReplicaState['ports']):
 /** Reads the slice that is due. Returns true if that has ended a pass. */
 export async function scrub(replica: ReplicaState, options: ScrubOptions): Promise<boolean> {
   const { storage, clock } = replica.ports;
-  const { budget, isForced = false, signal } = options;
   const nowMs = clock.wallMs();
-  const before = readScrubState(storage);
+  const stored = readScrubState(storage);
+  const before = stored ?? { after: '', sliceMs: nowMs, passMs: null, isSmall: false };
   // After the clock was set back, the last slice seems to be in the future.
-  const elapsedMs = Math.abs(nowMs - (before?.sliceMs ?? nowMs));
-  if (before !== null && elapsedMs < SCRUB_INTERVAL_MS && !isForced) {
-    if (before.isSmall) await readChangedFiles(replica, before, options);
-    return false;
-  }
+  const elapsedMs = Math.abs(nowMs - before.sliceMs);
+  if (before.isSmall) await readChangedFiles(replica, before, options);
+  if (stored !== null && elapsedMs < SCRUB_INTERVAL_MS && !options.isForced) return false;
   const isSmall = await isSmallCopy(storage);
+  const after = await (options.isForced && isSmall
+    ? readSlice(replica, '', 1, options)
+    : readSlice(replica, before.after, elapsedMs / SCRUB_PASS_MS, options));
+  await writeState(storage, {
+    after: after ?? '',
+    sliceMs: nowMs,
+    passMs: after === null ? nowMs : before.passMs,
+    firstMs: before.firstMs ?? before.sliceMs,
+    isSmall,
+  });
+  return after === null;
+}
+
+/** Reads a share of all parts, from the one after `start`. Returns the last one read, or null at the end. */
+async function readSlice(
+  replica: ReplicaState,
+  start: string,
+  share: number,
+  options: ScrubOptions,
+): Promise<string | null> {
+  const { budget, inTurn, signal } = options;
   const parts = new Map(await options.otherParts?.());
   for (const [file, segment] of await listFiles(replica, options))
-    parts.set(file, () => options.inTurn(() => readFile(replica, file, segment)));
-  const readsAll = isForced && isSmall;
-  const start = readsAll ? '' : (before?.after ?? '');
+    parts.set(file, () => inTurn(() => readFile(replica, file, segment)));
   const names = [...parts.keys()].filter((name) => name > start).sort();
-  const dueCount = readsAll ? Infinity : (parts.size * elapsedMs) / SCRUB_PASS_MS;
-  const bytesMax = budget.shareBytes;
   let [count, bytes] = [0, 0];
-  const pauseIfDue = timeSlicer(clock);
+  const pauseIfDue = timeSlicer(replica.ports.clock);
   for (const name of names) {
     await pauseIfDue();
-    const isEnough = bytes >= bytesMax || (bytes >= SLICE_BYTES_MIN && count >= dueCount);
-    if (isEnough || signal?.aborted === true) break;
+    const isEnough = bytes >= SLICE_BYTES_MIN && count >= share * parts.size;
+    if (isEnough || bytes >= budget.shareBytes || signal?.aborted === true) break;
     const read = await parts.get(name)!();
     [count, bytes] = [count + 1, bytes + Math.max(read, FILE_COST_BYTES)];
   }
   budget.spend(bytes);
-  const hasEnded = count === names.length;
-  if (isSmall && before !== null && !(hasEnded && start === ''))
-    await readChangedFiles(replica, before, options);
-  await writeState(storage, {
-    after: hasEnded ? '' : (names[count - 1] ?? start),
-    sliceMs: nowMs,
-    passMs: hasEnded ? nowMs : (before?.passMs ?? null),
-    firstMs: before?.firstMs ?? before?.sliceMs ?? nowMs,
-    isSmall,
-  });
-  return hasEnded;
+  return count === names.length ? null : (names[count - 1] ?? start);
 }
 
 /**
@@ -129,21 +136,23 @@ async function readChangedFiles(
 ): Promise<void> {
   const { storage } = replica.ports;
   const { budget, inTurn } = options;
-  const sinceMs = storage.modifiedMs(STATE_PATH) ?? 0;
-  const sealedMs = ({ log, first }: IndexedSegment): number | null =>
-    storage.modifiedMs(segmentPath(replica.history.log(log)!, first, 'sealed'));
+  const sinceMs = storage.modifiedMs?.(STATE_PATH) ?? 0;
+  const sealedMs = ({ log, first }: IndexedSegment): number | null | undefined =>
+    storage.modifiedMs?.(segmentPath(replica.history.log(log)!, first, 'sealed'));
   const files = [...(await listFiles(replica, options))];
   const changed = await inTurn(() =>
     files.filter(
       ([file, segment]) =>
-        (storage.modifiedMs(file) ?? (segment && sealedMs(segment)) ?? Infinity) >= sinceMs,
+        (storage.modifiedMs?.(file) ?? (segment && sealedMs(segment)) ?? Infinity) >= sinceMs,
     ),
   );
   if (changed.length === 0) return;
   const isSmall = await isSmallCopy(storage);
+  let bytes = 0;
   for (const [file, segment] of isSmall ? changed : [])
-    if (budget.shareBytes > 0) budget.spend(await inTurn(() => readFile(replica, file, segment)));
-  await writeState(storage, { ...state, isSmall });
+    if (bytes < budget.shareBytes) bytes += await inTurn(() => readFile(replica, file, segment));
+  budget.spend(bytes);
+  if (!isSmall || bytes > REREAD_BYTES_MAX) await writeState(storage, { ...state, isSmall });
 }
 
 /** All files of logs and chunks, also those that are gone. Only a log's file has a segment. */
