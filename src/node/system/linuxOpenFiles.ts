@@ -1,62 +1,17 @@
 /**
  * Finds out which files programs have open on Linux. `/proc` shows only the processes of this user
- * and of this container. File leases and `F_GETLK` cover all processes, but Node.js has no fcntl(2),
- * so Perl makes these calls.
+ * and of this container. File leases and `F_GETLK` cover all processes.
  */
-import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { basename } from 'node:path';
+import { FileProbe, SQLITE_LOCK_END, type KernelAnswer } from './linuxFileProbe.js';
 import { readSystemFile } from './posix.js';
 
-/** SQLite's shared and exclusive locks end at this byte of the database. */
-const SQLITE_LOCK_END = 0x4000_01ff;
+let probe: FileProbe | undefined;
 
-/**
- * Reads paths that end with NUL, and prints a line for each. The kernel refuses a read lease
- * (F_SETLEASE is 1024) with EAGAIN (11) while anybody has the file open for writing. Only the file's
- * owner and root may ask. Closing the file ends the lease; a program that opens the file before then
- * causes a SIGIO. F_GETLK (5) takes no lock, and returns the type of a lock that is in the way.
- */
-const PROBE = String.raw`
-$SIG{IO} = 'IGNORE'; $/ = "\0";
-while (my $path = <STDIN>) {
-  chomp $path;
-  my ($file, $writer, $lock) = (undef, 'unknown', 2);
-  if (sysopen($file, $path, $ARGV[0]) && -f $file) {
-    $writer = fcntl($file, 1024, 0) ? 'no' : $! == 11 ? 'yes' : 'unknown';
-    my $range = pack('s s x4 q q x8', 1, 0, $ARGV[1], 1);
-    $lock = unpack('s', $range) if fcntl($file, 5, $range);
-  }
-  close $file;
-  print $writer, ' ', ('READ', 'WRITE', 'none')[$lock], "\n";
-}`;
-const PROBE_TIMEOUT_MS = 20_000;
-
-interface KernelAnswer {
-  /** `yes`, `no` or `unknown`. */
-  readonly hasWriter: string;
-  /** `READ`, `WRITE` or `none`. */
-  readonly sqliteLock: string;
-}
-
-/** One answer for each path. Without Perl, all are unknown. */
 function askKernel(paths: readonly string[], hasLeases: boolean): readonly KernelAnswer[] {
-  const { O_RDONLY, O_NONBLOCK, O_NOFOLLOW } = fs.constants;
-  const args = ['-e', PROBE, String(O_RDONLY | O_NONBLOCK | O_NOFOLLOW), String(SQLITE_LOCK_END)];
-  const { stdout } = spawnSync('perl', args, {
-    input: paths.map((path) => `${path}\0`).join(''),
-    // With a relative folder in PATH, a synced file named `perl` would run otherwise.
-    cwd: '/',
-    env: { PATH: process.env['PATH'] ?? '/usr/bin:/bin' },
-    encoding: 'utf8',
-    maxBuffer: Infinity,
-    timeout: PROBE_TIMEOUT_MS,
-  });
-  const lines = ((stdout as string | null) ?? '').split('\n');
-  return paths.map((_, at) => {
-    const [hasWriter, sqliteLock = 'none'] = (lines[at] || 'unknown').split(' ');
-    return { hasWriter: hasLeases ? hasWriter! : 'unknown', sqliteLock };
-  });
+  const answers = (probe ??= new FileProbe()).ask(paths);
+  return hasLeases ? answers : answers.map((each) => ({ ...each, hasWriter: 'unknown' }));
 }
 
 /** See `FileRules.openForWriting`. `hasLeases` is false for network drives, which refuse them all. */

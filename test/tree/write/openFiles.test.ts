@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { familyOf } from '../../support/usage.js';
+import { FileProbe } from '../../../src/node/system/linuxFileProbe.js';
 import { openForWriting } from '../../../src/node/system/linuxOpenFiles.js';
 import { openForWritingByLsof } from '../../../src/node/system/macos.js';
 import { workspaceOfTwo } from '../../commands/machine.js';
@@ -109,6 +112,33 @@ describe('a file that a program keeps open', () => {
   }
 
   it('is found by a lease', () => expectOnlyWriters((paths) => openForWriting(paths, true)));
+  it('is found by a Perl that keeps running, and after that one has died', async () => {
+    let nowMs = 0;
+    const probe = new FileProbe(() => nowMs);
+    const find = (paths: readonly string[]) => {
+      const answers = probe.ask(paths);
+      return paths.filter((_, at) => answers[at]!.hasWriter === 'yes');
+    };
+    const others = familyOf(process.pid);
+    const started = () => familyOf(process.pid).filter((pid) => !others.includes(pid));
+    find(['/']);
+    find(['/']);
+    assert.deepEqual(started(), [], 'a short command leaves no process');
+    nowMs += 1_000;
+    find(['/']);
+    while (!probe.isResident) await setTimeout(10);
+    // More than a pipe holds, in both directions.
+    assert.equal(probe.ask(Array(20_000).fill('/missing')).length, 20_000);
+    expectOnlyWriters(find);
+    assert.ok(probe.isResident);
+    cleanUp();
+    process.kill(started()[0]!, 'SIGKILL');
+    while (started().length > 0) await setTimeout(10);
+    expectOnlyWriters(find);
+    while (!probe.isResident) await setTimeout(10);
+    probe.close();
+    while (started().length > 0) await setTimeout(10);
+  });
   it('is found in /proc', () => expectOnlyWriters((paths) => openForWriting(paths, false)));
   it('is found by lsof', function () {
     if (spawnSync('lsof', ['-v']).error) skip(this, 'needs lsof');
