@@ -31,6 +31,10 @@ export type Path = string;
 export interface FileAppend {
   readonly path: Path;
   readonly bytes: Uint8Array;
+  /** Set if an earlier append in the file's folder has resolved. The folders above need no sync then. */
+  readonly isFolderDurable?: boolean;
+  /** Set if a power cut may undo this append, wholly or partly. Nobody waits for the disk then. */
+  readonly mayBeLost?: boolean;
 }
 
 /**

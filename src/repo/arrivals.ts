@@ -42,7 +42,8 @@ export async function prepareArrivalsFile(replica: ReplicaState): Promise<void> 
 export function noteArrivals({ history, ports, store }: ReplicaState, logs: Iterable<LogId>): void {
   const heads = [...logs].flatMap((log) => history.log(log)?.stored.id || []);
   if (heads.length === 0) return;
-  store.beside.push({ path: PATH, bytes: utf8(lineOf({ ms: ports.clock.wallMs(), heads })) });
+  const bytes = utf8(lineOf({ ms: ports.clock.wallMs(), heads }));
+  store.beside.push({ path: PATH, bytes, mayBeLost: true });
 }
 
 /** The newest commit of each log that had arrived by a given time. */

@@ -42,6 +42,10 @@ describe('a power cut', () => {
     'appends to a file': (storage) => storage.append('a/old', NEW),
     'appends to new files': (storage) =>
       storage.appendAll(['a/new', 'b/c/new'].map((path) => ({ path, bytes: NEW }))),
+    'appends to new files in a durable folder': (storage) =>
+      storage.appendAll(
+        ['a/1', 'a/2'].map((path) => ({ path, bytes: NEW, isFolderDurable: true })),
+      ),
     'truncates a file': (storage) => storage.truncate('a/old', 1),
     'replaces a file': (storage) => storage.replace('a/old', NEW),
     'replaces a file in new folders': (storage) => storage.replace('b/c/new', NEW),

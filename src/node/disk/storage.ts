@@ -5,6 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { crc32 } from 'node:zlib';
+import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { Path, Spool, Storage, FileAppend } from '../../core/ports.js';
 import * as durable from './durable.js';
@@ -42,6 +43,7 @@ export function openDiskStorage(root: string, watch: WriteWatcher = (write) => w
 interface Written {
   readonly file: OpenFile;
   readonly length: number;
+  readonly write: FileAppend;
 }
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = fs.constants;
@@ -115,10 +117,12 @@ class DiskStorage implements NodeStorage {
 
   async #appendAll(writes: readonly FileAppend[]): Promise<void> {
     const written = this.#writeAll(writes);
-    const files = new Set(written.map(({ file }) => file));
-    const synced = await Promise.allSettled(
-      [...files].flatMap((file) => [durable.fsyncData(file.fd), this.#syncNames(file)]),
-    );
+    const lasting = written.filter(({ write }) => write.mayBeLost !== true);
+    const files = new Set(lasting.map(({ file }) => file));
+    const synced = await Promise.allSettled([
+      ...[...files].map((file) => durable.fsyncData(file.fd)),
+      ...lasting.map((each) => this.#syncNames(each)),
+    ]);
     for (const { file } of written) this.#files.unpin(file);
     for (const each of synced) if (each.status === 'rejected') this.#poisonedBy(each.reason);
     // The system reports a failed fsync to only one caller, so checks whether another append got
@@ -203,17 +207,29 @@ class DiskStorage implements NodeStorage {
     for (const { path } of writes) this.#folders.locate(path);
     this.#checkWritable();
     const written: Written[] = [];
-    for (const { path, bytes } of writes) {
+    const attempt = (path: Path, step: () => void): void => {
       try {
-        const file = this.#openForAppend(path);
-        written.push({ file, length: file.size });
-        // Begins here, so that a lack of descriptors leaves nothing written.
-        void this.#syncNames(file);
-        durable.writeFully(file.fd, bytes);
+        step();
       } catch (error) {
         this.#takeBack(written);
         throw toFileError(error, path);
       }
+    };
+    for (const write of writes) {
+      attempt(write.path, () => {
+        const file = this.#openForAppend(write.path);
+        written.push({ file, length: file.size, write });
+      });
+    }
+    // All files exist now, so one fsync of a folder serves all that are in it.
+    const begun = new Map<Path, Promise<void>>();
+    for (const each of written) {
+      const { path, bytes, mayBeLost } = each.write;
+      attempt(path, () => {
+        // Begins here, so that a lack of descriptors leaves nothing written.
+        if (mayBeLost !== true) void this.#syncNames(each, begun);
+        durable.writeFully(each.file.fd, bytes);
+      });
     }
     return written;
   }
@@ -283,9 +299,12 @@ class DiskStorage implements NodeStorage {
   }
 
   /** Fsyncs the folders above a file, so that its path survives a power cut. */
-  #syncNames(file: OpenFile): Promise<unknown> {
+  #syncNames({ file, write }: Written, begun = new Map<Path, Promise<void>>()): Promise<unknown> {
     const folder = this.#folders.absolute(parentOf(file.path));
-    file.named ??= durable.awaitedLater(durable.beginFolderFsync(folder));
+    file.named ??= getOrInsert(begun, folder, () =>
+      durable.awaitedLater(durable.beginFolderFsync(folder)),
+    );
+    if (write.isFolderDurable === true) return file.named;
     return durable.awaitedLater(Promise.all([file.named, this.#folders.syncNames(file.path)]));
   }
 }

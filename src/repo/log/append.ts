@@ -46,6 +46,8 @@ export class AppendBuffer {
   private readonly parts: Part[] = [];
   /** Takes each spooled segment in turn. New buffers would pile up before the next collection. */
   private unspooled = new ArrayBuffer(0);
+  /** True if the log has an acknowledged record. */
+  private readonly isFolderDurable: boolean;
 
   /**
    * `end` is the position of the first record; offset 0 starts a new segment. `room` is a buffer
@@ -56,7 +58,9 @@ export class AppendBuffer {
     private end: LogOffset,
     private room: Buffer | null = null,
     private readonly spool?: Spool,
-  ) {}
+  ) {
+    this.isFolderDurable = end.offset > 0;
+  }
 
   /** Appends a record. `place` goes into the header if the record starts a new segment. */
   add(payload: Uint8Array, place: FramePosition): RecordPosition {
@@ -126,11 +130,12 @@ export class AppendBuffer {
   next(): FileAppend | null {
     const part = this.parts[0];
     if (part === undefined) return null;
-    const path = segmentPath(this.log, part.segment, 'tail');
-    if (part.spooledAt === undefined) return { path, bytes: part.room.subarray(0, part.used) };
+    const { log, isFolderDurable } = this;
+    const file = { path: segmentPath(log, part.segment, 'tail'), isFolderDurable };
+    if (part.spooledAt === undefined) return { ...file, bytes: part.room.subarray(0, part.used) };
     if (this.unspooled.byteLength < part.used)
       this.unspooled = new ArrayBuffer(SEGMENT_STREAM_BYTES_MAX);
-    return { path, bytes: this.spool!.read(part.spooledAt, part.used, this.unspooled) };
+    return { ...file, bytes: this.spool!.read(part.spooledAt, part.used, this.unspooled) };
   }
 
   /** Call this once the data from `next` is on disk. Returns its buffer for reuse. */
