@@ -10,7 +10,7 @@ const LONG_FILES = [
   'test/scenarios/@(up|claims|strong|members|files|jobs|history|rights|storage|doctor|conflicts)/*.test.ts',
   'test/@(doors|workspace|jobs|refusals|live|board|history|findings|rights|strong|up)/**/*.test.ts',
   'test/commands/**/*.test.ts',
-  'test/smoke/@(backup|library|sandbox|standalone).test.ts',
+  'test/smoke/@(backup|library|sandbox|standalone|syncCost).test.ts',
   'test/tree/@(openconflict|latestDate|lateWork).test.ts',
   'test/repo/restamp.test.ts',
 
