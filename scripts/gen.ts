@@ -1,6 +1,6 @@
 /**
  * Generates files from the command classes: the command table, the manual pages, their list in
- * package.json, the reference pages of commands and settings, and the table of the files in `.wn`.
+ * package.json, the reference pages, and the table of the files in `.wn`.
  * With `--check` it writes nothing and fails if a file is out of date.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,6 @@ async function generate(): Promise<Files> {
   const { commandPage, mainPage, pageName } = await import('./man.js');
   const { reference } = await import('./reference.js');
   const { settingsPage } = await import('./settingsPage.js');
-  const { gitPage } = await import('./gitPage.js');
   const { withDataFiles } = await import('./dataFilesPage.js');
   const commands = (await describeAll()).filter((command) => !command.hidden);
   const files = new Map<string, string>();
@@ -30,7 +29,7 @@ async function generate(): Promise<Files> {
     files.set(`man/${pageName(command)}.1`, commandPage(command, VERSION));
   }
   const options = await resolveConfig(join(ROOT, 'docs/reference/cli.md'));
-  const references = { cli: reference(commands), settings: settingsPage(), git: gitPage() };
+  const references = { cli: reference(commands), settings: settingsPage() };
   for (const [name, text] of Object.entries(references))
     files.set(`docs/reference/${name}.md`, await format(text, { ...options, parser: 'markdown' }));
   const formatPage = withDataFiles(current('docs/design/format.md') ?? '');

@@ -1,7 +1,6 @@
-/** Generates docs/reference/cli.md: the command line's contract and every command. */
+/** Generates docs/reference/cli.md: the command line's contract. */
 import type { CommandDescription } from '../src/cli/help/describe.js';
-import { flagLabel, isGlobalFlag, usageLine } from '../src/cli/help/help.js';
-import { groupByPurpose } from '../src/cli/purposes.js';
+import { flagLabel, isGlobalFlag } from '../src/cli/help/help.js';
 import { EXIT_BY_ERROR_CODE } from '../src/core/errors.js';
 import { ENVIRONMENT, EXIT_CODES, INTRODUCTION, JSON_CONTRACT, REVISIONS } from './manualText.js';
 
@@ -28,11 +27,7 @@ export function reference(commands: readonly CommandDescription[]): string {
     '## Environment',
     columns(ENVIRONMENT),
     '## Commands',
-    `\`wn COMMAND --help\` and \`man wn-COMMAND\` have the flags, the JSON result and examples. Every command takes ${global.map((flag) => code(flagLabel(flag))).join(', ')}.`,
-    ...groupByPurpose(commands).flatMap((group) => [
-      `### ${group.title}`,
-      synopses(group.commands),
-    ]),
+    `\`wn help --all\` lists the commands. \`wn COMMAND --help\` and \`man wn-COMMAND\` have the flags, the JSON result and examples. Every command takes ${global.map((flag) => code(flagLabel(flag))).join(', ')}.`,
   ]
     .filter((part) => part !== '')
     .join('\n\n')
@@ -42,13 +37,6 @@ export function reference(commands: readonly CommandDescription[]): string {
 function errorCodes(exit: number): string {
   const codes = Object.entries(EXIT_BY_ERROR_CODE).filter(([, other]) => other === exit);
   return codes.map(([name]) => code(name)).join(', ');
-}
-
-/** A block with a line for each command: how it is typed, and what it does. */
-function synopses(commands: readonly CommandDescription[]): string {
-  return columns(
-    commands.map((command) => [usageLine(command).replace(' [flags]', ''), command.summary]),
-  );
 }
 
 function columns(rows: readonly (readonly [name: string, meaning: string])[]): string {

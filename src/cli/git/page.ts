@@ -1,7 +1,7 @@
-/** The rows of "Coming from Git", for `wn help git` and for the manual. */
+/** The rows of "Coming from Git", for `wn help git`. */
 import { GIT_FLAGS, GIT_SPELLINGS, type GitSpelling } from './spellings.js';
 
-export interface GitPageRow {
+interface GitPageRow {
   readonly git: readonly string[];
   /** The line that wn runs in its place. */
   readonly runs?: string;

@@ -1,6 +1,6 @@
 /**
  * The bytes of a starting point: one copy's logs, ledger and index, from which a runner goes on
- * instead of folding all history (`docs/design/starting-points.md`).
+ * instead of folding all history (`docs/design/runners.md`).
  *
  *   starting point = head piece…
  *   head           = CBOR [[workspace, signer, index version, format, endings, hash], signature]

@@ -1,7 +1,7 @@
 /**
  * A summary: what a job must know to append to a storage's slots without a copy. A job with a temporary
  * copy makes it, and later jobs of the same ticket and name keep it up to date
- * (`docs/design/storage-jobs.md`). Only these jobs trust it, so it is signed with their own key.
+ * (`docs/design/runners.md`). Only these jobs trust it, so it is signed with their own key.
  */
 import { decodeCaps, encodeCaps, NODE_ID_CODEC } from '../../../consensus/strong/actions.js';
 import { bufferOf, fromHex, toHex, utf8 } from '../../../core/bytes.js';
