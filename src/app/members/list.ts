@@ -2,7 +2,6 @@
 import { MEMBER_ROLES } from '../../caps/enrolment.js';
 import type { RosterKey, RosterMember, RosterProposal } from '../../caps/roster/records.js';
 import { PROPOSAL_LIFE_MS, type Roster } from '../../caps/roster/roster.js';
-import { groupBy } from '../../core/collections.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { shortTime } from '../results/authorship.js';
@@ -57,7 +56,7 @@ export interface MemberList extends Page<MemberResult> {
   readonly votes: readonly OpenVote[];
   /** The number of devices that have a right from `wn invite` or the like, and belong to no member. */
   readonly otherDevices: number;
-  /** The rights of these members that their roles don't show. The last page also has those of no member. */
+  /** The rights of these members that their roles don't show. The last page also has each other right whose device matches. */
   readonly otherRights: readonly OtherRight[];
   /** It may do everything. Null if there is none. */
   readonly recoveryKey: { readonly madeBy: string | null } | null;
@@ -74,26 +73,24 @@ export function listMembers(replica: Replica, filter: MemberFilter): MemberList 
   const roster = startedRoster(replica);
   const text = filter.text?.normalize('NFC').toLowerCase() ?? '';
   const has = (name: string | null): boolean => name?.toLowerCase().includes(text) ?? text === '';
-  const others = otherRights(replica);
-  const byMember = groupBy(others, ({ member }) => member);
   const matches = ({ name, role, kind, devices }: MemberResult): boolean =>
     (text === role && kind !== 'anchor') ||
     text === kind ||
-    [name, ...devices.map((one) => one.name)].some(has) ||
-    (byMember.get(name) ?? []).some(({ deviceName }) => has(deviceName));
+    [name, ...devices.map((one) => one.name)].some(has);
   const members = [...roster.members()]
     .filter(({ removedMs }) => filter.withRemoved || removedMs === null)
     .map((member) => memberResult(replica, member))
     .filter(matches);
   const page = sortedPage(members, keyOf, filter);
   const shown = new Set(page.items.flatMap(({ name, state }) => (state === 'removed' ? [] : name)));
+  const matched = new Set<string | null>(members.map(({ name }) => name));
   const recovery = roster.head?.recovery ?? null;
   return {
     ...page,
     votes: roster.proposals(replica.ports.clock.wallMs()).map((one) => voteResult(replica, one)),
     otherDevices: countOtherDevices(replica),
-    otherRights: others.filter(({ member, deviceName }) =>
-      member === null ? page.next === null && has(deviceName) : shown.has(member),
+    otherRights: otherRights(replica).filter(({ member, deviceName }) =>
+      matched.has(member) ? shown.has(member!) : page.next === null && has(deviceName),
     ),
     recoveryKey: recovery && { madeBy: roster.member(recovery.madeBy)?.name ?? null },
   };
