@@ -6,8 +6,8 @@ import type { CommandRecord, StepRecord } from './record.js';
 /** Only the type of these counts: sentences for people, measurements, and numbers from the clock. */
 const ANY_VALUE =
   /\.(error\.message|hint|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
-/** Repositories that scenarios keep outside of `.wn`. `test/abi` checks the stored data. */
-const STORED_DATA = /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\//;
+/** Repositories, and the lists of published folders, outside of `.wn`. `test/abi` checks stored data. */
+const STORED_DATA = /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|^\w+\.states\/[^/]+\.json$/;
 
 /** Longer values are shown by their beginning and a hash. */
 const VALUE_CHARS_MAX = 90;
