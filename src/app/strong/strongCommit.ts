@@ -29,6 +29,8 @@ import {
 } from '../../tree/commit/workCopy.js';
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
 import { LostRaceError } from '../../tree/commit/lostRace.js';
+import { forgetGoneFiles } from '../../tree/commit/revival.js';
+import type { TreeState } from '../../tree/snapshot/state.js';
 import { loweredNumbers } from '../../tree/history/decidedNumbers.js';
 import { notice } from '../workspace/context.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
@@ -112,6 +114,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       });
       // Also with `--quiet`, because a script goes on after exit code 0.
       for (const text of plan.lowered) await notice({ ...this.group.context, quiet: false }, text);
+      await this.forgetDeletedFiles(draft);
       if (readSaveRecord(replica) !== null)
         await this.group.write(() =>
           own.transact(() => closeSaves(replica, options.under, lastSeq, saves.passedOver)),
@@ -124,6 +127,19 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     } finally {
       endDeciding?.();
     }
+  }
+
+  private async forgetDeletedFiles({ writes }: StrongDraft): Promise<void> {
+    const { own } = this.group.repository;
+    const nodes = writes.flatMap((write) => (write.action === 'delete' ? write.node : []));
+    if (nodes.length === 0) return;
+    const forget = (state: TreeState): Promise<void> =>
+      forgetGoneFiles(
+        own,
+        state,
+        nodes.flatMap((node) => state.pathOf(node) ?? []),
+      );
+    await this.group.write(() => own.transact(forget));
   }
 
   private async put(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {

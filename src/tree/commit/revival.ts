@@ -3,6 +3,7 @@
  * revives the worknodes, and compares each file with the last content of its worknode. So their
  * history goes on, in one commit.
  */
+import type { WorkDir } from '../../core/ports.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -10,6 +11,7 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { isPrivateNode, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
+import { statOf } from '../write/onDisk.js';
 
 /** Files that a restore has written. Text that they lack counts as deleted on purpose. */
 export interface RestoredFiles {
@@ -31,6 +33,22 @@ export function revivableEntries(
       return isGone && lastKnownPath(view, node) === path && author.may(['write'], [node]);
     })
     .map((entry) => staleEntry(replica, entry));
+}
+
+/**
+ * Stops tracking those of `paths` that are gone from the disk and from the view. A file that comes
+ * back at such a path would otherwise be taken for the deleted one, and be removed.
+ */
+export async function forgetGoneFiles(
+  { replica, dir }: { readonly replica: Replica; readonly dir: WorkDir },
+  state: TreeState,
+  paths: readonly string[],
+): Promise<void> {
+  const gone = paths.filter((path) => {
+    const known = state.entries.get(path);
+    return known && !replica.view.record(known.node).shown && statOf(dir, path) === null;
+  });
+  if (gone.length > 0) await state.store(replica, [], gone);
 }
 
 /** A stat signature that matches no file, so the next scan reads the file's content. */

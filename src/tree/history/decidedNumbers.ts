@@ -47,6 +47,8 @@ export function whyCounterStays(
     if (then === null) continue;
     const before = replica.strong.history.nodeAt(node, index - 1)?.fields.get(pathKey(field.path));
     if ((before?.value ?? then) !== value - 1) continue;
+    if (past.view.pathOf(node) === null)
+      return `it was made later, but jobs may draw from its counter ${name}; to delete it: wn rm ${pathAsShellArgument(path)} --strong`;
     return `its counter ${name} would go back from ${value} to ${then}, and numbers would go out twice; if you want that, run the same restore for ${pathAsShellArgument(path)} alone`;
   }
   return null;

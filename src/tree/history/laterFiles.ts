@@ -10,6 +10,7 @@ import type { WorkCopy } from '../commit/workCopy.js';
 import { joinPath, type SkippedPath, isAtOrBelow } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
+import { whyCounterStays } from './decidedNumbers.js';
 
 export interface LaterFiles {
   /** A folder comes after what is in it. */
@@ -31,7 +32,9 @@ export function findLaterFiles(
   for (const entry of laterEntries(replica, past, top).toReversed()) {
     const { path } = entry;
     if (omitted.has(entry) || statOf(dir, path) === null) continue;
-    const why = whyKept(work, state, entry, removable);
+    const why =
+      (path === top ? null : whyCounterStays(replica, past, entry)) ??
+      whyKept(work, state, entry, removable);
     if (why === null) removable.add(path);
     // A folder that stays for a file that is reported needs no line of its own.
     else if (!kept.at(-1)?.path.startsWith(`${path}/`)) kept.push({ path, why });

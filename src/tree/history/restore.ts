@@ -32,7 +32,7 @@ import {
 } from '../text/renderFile.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
-import { revivableEntries } from '../commit/revival.js';
+import { forgetGoneFiles, revivableEntries } from '../commit/revival.js';
 import { closeSaves } from '../commit/saveRecord.js';
 import type { TreeState } from '../snapshot/state.js';
 import {
@@ -125,6 +125,11 @@ export async function restoreAt(
   const missing: SkippedPath[] = [];
   const stayed: SkippedPath[] = [];
   await transactKeepingPrivate(work, async (state) => {
+    await forgetGoneFiles(
+      work,
+      state,
+      wanted.map((entry) => entry.path),
+    );
     if (exact) stayed.push(...clearLaterFiles(work, state, past, path, wanted));
     for (const entry of wanted)
       missing.push(...(await writeOut(work, state, past, entry, closed.has(entry))));
@@ -226,6 +231,11 @@ export async function writeUncommitted(
     (entry) => only?.has(entry.path) !== false && !isOldSideFile(work, entry),
   );
   return transactKeepingPrivate(work, async (state) => {
+    await forgetGoneFiles(
+      work,
+      state,
+      wanted.map((entry) => entry.path),
+    );
     const stayed = exact ? [...clearLaterFiles(work, state, past, path, wanted)] : [];
     for (const entry of wanted) checkKind(dir, entry);
     for (const entry of wanted) {
