@@ -53,13 +53,18 @@ async function costsWith(folder: string, notes: number) {
     await lap.json(['commit', '-m', 'edit']);
     const { result } = await counted.json(['sync', remote]);
     const [{ sent, bytes }] = result!['remotes'] as [{ sent: number; bytes: number }];
-    assert.equal(sent, 1);
     const sync = await countsOf(folder, 'sync');
-    return { bytes, sync, serve: remote === 'origin' ? await countsOf(folder, 'serve') : null };
+    return {
+      sent,
+      bytes,
+      sync,
+      serve: remote === 'origin' ? await countsOf(folder, 'serve') : null,
+    };
   };
-  // The first sync with each remote also reads what the import and the clone have left.
-  for (const remote of ['folder', 'origin']) await syncOneCommit(remote);
-  const [overSsh, overFolder] = [await syncOneCommit('origin'), await syncOneCommit('folder')];
+  // The first sync with a remote also does what the import, the clone or the other remote has left.
+  const secondSync = (remote: string) => syncOneCommit(remote).then(() => syncOneCommit(remote));
+  const [overSsh, overFolder] = [await secondSync('origin'), await secondSync('folder')];
+  assert.deepEqual([overSsh.sent, overFolder.sent], [1, 1]);
   return {
     ends: { client: overSsh.sync, server: overSsh.serve, folder: overFolder.sync },
     sent: [overSsh.bytes, overFolder.bytes],

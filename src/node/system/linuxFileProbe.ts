@@ -61,7 +61,7 @@ export class FileProbe {
   private hasStartedResident = false;
   private pipes: { readonly ask: number; readonly hear: number } | null = null;
 
-  constructor(private readonly nowMs: () => number = () => performance.now()) {}
+  constructor(private readonly nowMs: () => number = () => 1_000 * process.uptime()) {}
 
   /** True if the next question starts no program. */
   get isResident(): boolean {
