@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { compileFunction } from 'node:vm';
 import type { WorkDir } from '../../src/core/ports.js';
+import { nodeDeflate } from '../../src/node/deflate.js';
 import { copyFileDurably, PublishedLink } from '../../src/node/disk/publishedLink.js';
 import { openDiskStorage, type NodeStorage } from '../../src/node/disk/storage.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
@@ -12,6 +13,7 @@ import { openKeyValue } from '../../src/node/index/keyValue.js';
 import { uploadScript } from '../../src/node/ssh/uploadScript.js';
 import { FolderStorage } from '../../src/node/storage/folderStorage.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
+import { LogStore } from '../../src/repo/log/store.js';
 import { OWN_COPY, unpack } from '../../src/standalone/unpack.js';
 import { bytes } from '../conform/expect.js';
 import { needs } from '../support/needs.js';
@@ -46,6 +48,13 @@ describe('a power cut', () => {
       storage.appendAll(
         ['a/1', 'a/2'].map((path) => ({ path, bytes: NEW, isFolderDurable: true })),
       ),
+    'begins a log': async (storage) => {
+      const [ws, dev, epoch] = ['a'.repeat(64), 'b'.repeat(64), 'c'.repeat(16)];
+      const place = { ws, dev, epoch, seq: 0, prev: null, cap: null };
+      const store = new LogStore(storage, nodeDeflate);
+      (await store.begin(place, null)).add(NEW, place);
+      await store.write();
+    },
     'truncates a file': (storage) => storage.truncate('a/old', 1),
     'replaces a file': (storage) => storage.replace('a/old', NEW),
     'replaces a file in new folders': (storage) => storage.replace('b/c/new', NEW),

@@ -23,6 +23,7 @@ export const DISK_SYNCS: ChecksByTest = {
     [STORAGE, 'await durable.fsyncFolder(this.#folders.absolute(parentOf(path)))'],
     [STORAGE, 'durable.beginFolderFsync(folder)', 'Promise.resolve()'],
     [STORAGE, 'this.#folders.syncNames(file.path)'],
+    ['repo/log/append.ts', 'end.offset > 0'],
     [
       'node/disk/folders.ts',
       'beginFolderFsync(this.absolute(parentOf(folder)))',

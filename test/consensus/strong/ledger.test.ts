@@ -50,6 +50,44 @@ async function written(last = 4): Promise<{ log: TestLog; ledger: Ledger; disk: 
 }
 
 describe('ledger', () => {
+  it('finds a flipped bit in the slice that has it, and reads no earlier entry for a later one', async () => {
+    const { ledger, disk } = await ledgerOn();
+    const log = new TestLog();
+    const ends = [0];
+    for (let value = 1; value <= 12; value++) {
+      log.ask(ALICE, [set(A, value)]);
+      await certify(ledger, log);
+      ends.push(ledger.bytes);
+    }
+    await ledger.checkpoint();
+    const damagedSlices = async (): Promise<number[]> => {
+      const found: number[] = [];
+      for (const first of [1, 4, 7, 10])
+        await ledger.verify(first, first + 2).catch((error: unknown) => {
+          assert.ok(fails('damage')(error));
+          found.push(first);
+        });
+      return found;
+    };
+    assert.deepEqual(await damagedSlices(), []);
+    const storage = disk.open();
+    const whole = (await storage.read(LOG))!;
+    // The last byte before each end is in the entry's certificate.
+    for (const [entry, slice] of [
+      [1, 1],
+      [3, 1],
+      [5, 4],
+      [9, 7],
+      [12, 10],
+    ] as const) {
+      await storage.replace(
+        LOG,
+        whole.map((byte, at) => (at === ends[entry]! - 1 ? byte ^ 1 : byte)),
+      );
+      assert.deepEqual(await damagedSlices(), [slice], `entry ${entry}`);
+    }
+  });
+
   it('takes in what is certified, tells what came of it, and has it again when opened', async () => {
     const { ledger, disk } = await ledgerOn();
     const log = new TestLog();
