@@ -242,9 +242,10 @@ const [program, library, page, lookThread] = await Promise.all([
 const metafiles = [program.metafile, library, page, lookThread.metafile];
 writeFileSync(join(built, 'THIRD-PARTY-LICENSES.txt'), licensesText(ROOT, metafiles));
 writeBesideLibrary(built, program.modules);
-await writeProgram(built, program.modules);
-await writeManifest(built);
-await writeStandalone(ROOT, built);
+await writeProgram(built, program.modules, async () => {
+  await writeManifest(built);
+  await writeStandalone(ROOT, built);
+});
 replaceDist(built);
 const kib = Math.round(statSync(join(DIST, 'wn.cjs')).size / 1024);
 console.log(`built dist/wn.cjs (${kib} KiB) in ${Math.round(performance.now() - startedMs)} ms`);

@@ -5,7 +5,8 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-import { brotliCompressSync, constants } from 'node:zlib';
+import { promisify } from 'node:util';
+import { brotliCompress, constants } from 'node:zlib';
 
 import { build, type Plugin } from 'esbuild';
 
@@ -26,15 +27,17 @@ const ADDED = {
   '.gitignore': '*\n',
   'dist/standalone/unpacked.txt': 'The standalone file of wn has unpacked these files.\n',
 };
-/** The window covers the whole bundle, which repeats modules. Better qualities take much longer. */
-const BROTLI = { [constants.BROTLI_PARAM_QUALITY]: 7, [constants.BROTLI_PARAM_LGWIN]: 24 };
+/** The window is the largest, because the bundle repeats modules. Better qualities take much longer. */
+const BROTLI = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
 
 /** `outdir` has the other files of `dist`. */
 export async function writeStandalone(root: string, outdir: string): Promise<void> {
   const contents = readContents(root, outdir);
   const text = (path: string): string => contents.get(path)!.toString();
   const { version } = JSON.parse(text('package.json')) as { version: string };
-  const packed = brotliCompressSync(Buffer.concat([...contents.values()]), { params: BROTLI });
+  const packed = await promisify(brotliCompress)(Buffer.concat([...contents.values()]), {
+    params: BROTLI,
+  });
   const launcher = await bundleLauncher(root);
   const sha256 = createHash('sha256').update(packed).digest('hex');
   const buildId = createHash('sha256').update(sha256).update(launcher).digest('hex').slice(0, 16);

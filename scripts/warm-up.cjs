@@ -1,7 +1,7 @@
 'use strict';
 /**
- * `warm-up.cjs DIST OUT LINE`: runs one command of a built program, and exits like it. Writes two
- * files to the folder OUT, named after the command: `.cache` is V8's code cache (`bin/load.js`) plus
+ * `warm-up.cjs DIST CACHE OUT LINE`: runs one command of a built program, and exits like it. Writes
+ * two files to the folder OUT, named after the command: `.cache` is the code cache CACHE plus
  * the functions that the command called, and `.json` lists the modules that it used. Further
  * arguments are ignored, so that this script can take the place of `ssh`.
  *
@@ -11,13 +11,14 @@
 const fs = require('node:fs');
 const path = require('node:path');
 
-const { Bundle, CACHE_NAME } = require('../bin/load.js');
+const { Bundle } = require('../bin/load.js');
 
-const [dist, out, line] = process.argv.slice(2);
+const [dist, cacheFile, out, line] = process.argv.slice(2);
 const argv = line.split(' ');
-const cacheFile = path.join(dist, CACHE_NAME);
 const isFirst = !fs.existsSync(cacheFile);
 const bundle = new Bundle(path.join(dist, 'wn.cjs'), cacheFile);
+// An anchor must not outlive a build that is killed.
+if (process.connected) process.once('disconnect', () => process.exit(1));
 void bundle
   .load(0)
   .main(argv)
