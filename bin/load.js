@@ -20,22 +20,18 @@ const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
 const OFFSET_DIGITS = 7;
 
 /**
- * Flags for a large commit, clone or join, each with its default. V8 would spend a third of that
- * time to optimise code that soon ends, and to collect a small heap again and again. Flags differ
- * between versions, and these are measured for Node.js 20.
+ * In a large commit, clone or join, V8 would collect a small heap again and again, while the command
+ * waits. Flags differ between versions, and this one is measured for Node.js 20. The optimiser keeps
+ * its defaults, because it works on another core.
  */
-const LONG_WORK_FLAGS = [
-  ['--no-turbo-inlining', '--turbo-inlining'],
-  ['--interrupt-budget=600000', '--interrupt-budget=67584'],
-  ['--heap-growing-percent=300', '--heap-growing-percent=0'],
-];
+const LONG_WORK_HEAP_GROWTH_PERCENT = 300;
 let isTuned = false;
 
 function setTuned(value) {
   if (value === isTuned || !process.versions.v8.startsWith('11.3.')) return;
   isTuned = value;
-  for (const [tuned, usual] of LONG_WORK_FLAGS)
-    require('node:v8').setFlagsFromString(value ? tuned : usual);
+  const percent = value ? LONG_WORK_HEAP_GROWTH_PERCENT : 0;
+  require('node:v8').setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
 /** A code cache fits only the flags under which it was made. */
