@@ -39,6 +39,49 @@ describe('repo/blobs', () => {
     }
   });
 
+  /** A workspace with 40 new pictures, each twice, and a disk that takes its time for blobs. */
+  async function withNewPictures(failingWrite = -1) {
+    const { files, work, replica } = (await World.begin(1, 1)).first;
+    const pictures = Array.from({ length: 40 }, (_, at) =>
+      noise(at % 8 ? 20_000 : 400_000, at + 1),
+    );
+    pictures.forEach((picture, at) => {
+      for (const copy of 'ab') files.overwrite(`${at}${copy}.png`, picture);
+    });
+    const { storage } = replica.ports;
+    const replace = storage.replace.bind(storage);
+    const writes = { begun: 0, running: 0, runningMax: 0 };
+    storage.replace = async (path, ...rest) => {
+      if (!path.startsWith('blobs/')) return replace(path, ...rest);
+      const isFailing = writes.begun++ === failingWrite;
+      writes.runningMax = Math.max(writes.runningMax, ++writes.running);
+      await new Promise(setImmediate);
+      if (!isFailing) await replace(path, ...rest);
+      writes.running -= 1;
+      if (isFailing) throw new Error('the disk has failed');
+    };
+    return { replica, pictures, writes, commit: () => work.commit({ message: null, force: true }) };
+  }
+
+  it('of new files are written at the same time, and each once', async () => {
+    const { replica, pictures, writes, commit } = await withNewPictures();
+    await commit();
+    assert.deepEqual(writes, { begun: 40, running: 0, runningMax: 16 });
+    pictures.forEach((picture, at) => {
+      const ref = replica.view.blobOf(replica.view.entry(`${at}b.png`)!.node)!;
+      assert(picture.equals(replica.blobs.load(ref)!));
+    });
+  });
+
+  for (const failingWrite of [0, 39]) {
+    it(`of new files are not committed if write ${failingWrite} fails`, async () => {
+      const { replica, writes, commit } = await withNewPictures(failingWrite);
+      await assert.rejects(commit(), /the disk has failed/);
+      assert.equal(writes.running, 0);
+      assert.equal(replica.view.entry('0a.png'), null);
+    });
+  }
+
   it('split a list that no frame could carry, and ask for it part by part', async () => {
     const { replica } = (await World.begin(1, 1)).first;
     const hashes = Array.from(

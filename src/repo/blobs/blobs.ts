@@ -38,6 +38,7 @@ import {
   encodeChunkList,
   type ChunkList,
 } from './chunkLists.js';
+import { OverlappingWrites } from './overlappingWrites.js';
 import { ChunkPins } from './pins.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
@@ -71,6 +72,8 @@ export interface BlobOutline {
 const WINDOW_BYTES = 8 * CHUNK_BYTES_MAX;
 /** A smaller content is hashed in a moment. */
 const FINGERPRINTED_BYTES_MIN = 8 * 1024 * 1024;
+/** `storeSoon` makes no list of chunks, so this must stay below `INLINE_CHUNKS_MAX` smallest chunks. */
+const OVERLAPPING_BYTES_MAX = 1024 * 1024;
 const INLINE_CHUNKS_MAX = 64;
 /** Parts may repeat, so a few bytes of lists could name more chunks than fit into memory. */
 const LISTED_IN_PARTS_MAX = WORKDIR_FILE_BYTES_MAX / CHUNK_BYTES_MIN + 1;
@@ -100,9 +103,12 @@ export interface StoredChunks {
   readonly single?: string;
 }
 
+type BlobWrites = OverlappingWrites<Omit<StoredChunks, 'hashes'>>;
+
 export class Blobs {
   /** Chunks that this process couldn't read. They count as missing until they are examined. */
   private readonly damaged = new Set<string>();
+  private overlapping: BlobWrites | null = null;
   readonly pins: ChunkPins;
 
   constructor(
@@ -223,6 +229,35 @@ export class Blobs {
     const cut = this.cut(pieces, size, earlier, whole);
     const stored = await this.storeChunks(cut, size, progress, ({ bytes }) => bytes);
     return this.pinned({ ...stored, hash: whole.hex() });
+  }
+
+  /** Runs `work`. What it gives to `storeSoon` is durable and readable once this resolves. */
+  async withOverlappingWrites(work: () => Promise<void>): Promise<void> {
+    const writes: BlobWrites = new OverlappingWrites(
+      (chunks) => this.keep(chunks),
+      (stored) => this.note(stored),
+    );
+    this.overlapping = writes;
+    try {
+      await work();
+    } finally {
+      this.overlapping = null;
+      await writes.finish();
+    }
+  }
+
+  /** Like `store`, but doesn't wait for the disk during `withOverlappingWrites`. Keeps `bytes`. */
+  async storeSoon(bytes: Uint8Array): Promise<BlobRef> {
+    const { overlapping } = this;
+    const size = bytes.byteLength;
+    if (overlapping === null || size > OVERLAPPING_BYTES_MAX) return this.store([bytes], size);
+    const { hash, chunks } = this.outline([bytes], size, null);
+    const missing = new Map<string, Chunk>();
+    for (const { hash, start, length } of chunks)
+      if (!this.holds(hash))
+        missing.set(hash, { hash, bytes: bytes.subarray(start, start + length) });
+    await overlapping.add([...missing.values()]);
+    return this.pinned({ size, hash, chunks: chunks.map((chunk) => chunk.hash) });
   }
 
   /** Hashes and cuts a content like `store`, but stores nothing. */

@@ -146,12 +146,14 @@ export async function addScanToDraft(
   const { found, moves } = findings;
   const recording = begin(input, draft, options, findings);
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
-  const { progress } = input.replica;
+  const { progress, blobs } = input.replica;
   draft.expectFiles?.(found.added.length - moves.moved.size);
-  await forEachInSteps(progress, 'reading', found.added.toSorted(byPath), (item) => {
-    const from = moves.moved.get(item.path);
-    return from === undefined ? recordNew(recording, item) : recordMove(recording, item, from);
-  });
+  await blobs.withOverlappingWrites(() =>
+    forEachInSteps(progress, 'reading', found.added.toSorted(byPath), (item) => {
+      const from = moves.moved.get(item.path);
+      return from === undefined ? recordNew(recording, item) : recordMove(recording, item, from);
+    }),
+  );
   await forEachInSteps(progress, 'reading', found.modified, (item) => recordEdit(recording, item));
   for (const entry of deletedEntries(findings)) recordDelete(recording, entry, staying.has(entry));
   const { put, removed, refused, late, texts, onDisk, state } = recording;

@@ -115,7 +115,11 @@ export function contentOf(
     }
   }
   const isEncoded = node !== null && isInOtherEncoding(bytes);
-  return wholeContentValue(replica, bytes).then((value) => ({ kind: 'whole', value, isEncoded }));
+  return wholeContentValue(replica, bytes, node === null).then((value) => ({
+    kind: 'whole',
+    value,
+    isEncoded,
+  }));
 }
 
 /**
@@ -185,11 +189,19 @@ function refuse({ refused }: Reading, { path }: ScannedItem, why: string): null 
   return null;
 }
 
-/** The value of the body for a content that doesn't merge. Stores its blob if it needs one. */
-export async function wholeContentValue({ blobs }: Replica, bytes: Uint8Array): Promise<Canonical> {
-  return bytes.byteLength <= WHOLE_INLINE_BYTES_MAX
-    ? bytes
-    : encodeBlobRef(await blobs.store([bytes], bytes.byteLength));
+/**
+ * The value of the body for a content that doesn't merge. Stores its blob if it needs one. A commit
+ * doesn't read the blob of a new file, so it can go on while the disk works.
+ */
+export async function wholeContentValue(
+  { blobs }: Replica,
+  bytes: Uint8Array,
+  isNewFile = false,
+): Promise<Canonical> {
+  if (bytes.byteLength <= WHOLE_INLINE_BYTES_MAX) return bytes;
+  return encodeBlobRef(
+    await (isNewFile ? blobs.storeSoon(bytes) : blobs.store([bytes], bytes.byteLength)),
+  );
 }
 
 /**
