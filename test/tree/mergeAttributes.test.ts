@@ -1,10 +1,13 @@
 /** Which files `.gitattributes` keeps from merging. */
 import assert from 'node:assert/strict';
+import type { FileStat } from '../../src/core/ports.js';
 import { mergeByGitAttributes } from '../../src/tree/scan/mergeAttributes.js';
+
+const stat = () => ({ kind: 'file' }) as FileStat;
 
 function assertWhole(files: Record<string, string>, whole: string[], merging: string[]): void {
   const read = (path: string) => (path in files ? Buffer.from(files[path]!) : null);
-  const mergeOf = mergeByGitAttributes({ read });
+  const mergeOf = mergeByGitAttributes({ read, stat });
   assert.deepEqual(
     [...whole, ...merging].filter((path) => mergeOf(path) === 'whole'),
     whole,
@@ -32,7 +35,7 @@ describe('merge attributes', () => {
 
   it('make a log of a file with merge=union', () => {
     const read = () => Buffer.from('*.sh merge=union\nrun.sh merge\n');
-    assert.deepEqual(['a.sh', 'run.sh'].map(mergeByGitAttributes({ read })), ['log', undefined]);
+    assert.deepEqual(['a.sh', 'run.sh'].map(mergeByGitAttributes({ read, stat })), ['log', undefined]);
   });
 
   it('leave the schema and files with fields alone', () => {

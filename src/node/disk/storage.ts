@@ -82,8 +82,8 @@ class DiskStorage implements NodeStorage {
 
   #read(path: Path, from: number, to: number, allocate?: Allocate): Uint8Array | null {
     const file = this.#folders.locate(path);
-    // For an empty range, checks first whether the file exists: an exception costs ten stats.
-    if (to <= from && this.#folders.stat(path) === undefined) return null;
+    // Most small files that a command asks for are missing, and an exception costs ten stats.
+    if ((to <= from || to === Infinity) && this.#folders.stat(path) === undefined) return null;
     const read = (fd: number): Uint8Array | null => readRange(fd, from, to, allocate);
     const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
     return withFileErrors(path, () => unlessMissing(() => withOpenFile(file, flags, read)));

@@ -38,6 +38,8 @@ type Parts = Readonly<Partial<Record<string, string>>>;
  * meanings, such as `01/02/2026` or a time in `IST`.
  */
 export function parseDate(text: string): number | null {
+  // Each form has a year. Compiling the forms would cost a query without dates a twentieth more time.
+  if (!/\d{4}/.test(text)) return null;
   const ordered = text.replace(YEAR_LAST, '$1 $2 $4 $3$5');
   const parts = FORMS.find((form) => form.test(ordered))?.exec(ordered)?.groups;
   if (parts === undefined) return null;

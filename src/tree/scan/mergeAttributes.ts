@@ -23,9 +23,10 @@ const ABOUT_MERGING = /^(?:binary|[-!]?merge|merge=.*)$/;
 const WHOLE = ['binary', '-merge', 'merge=binary'];
 
 /** The result reads each folder's file once, so make a new one for each commit. */
-export function mergeByGitAttributes(dir: Pick<WorkDir, 'read'>): DefaultMerge {
+export function mergeByGitAttributes(dir: Pick<WorkDir, 'read' | 'stat'>): DefaultMerge {
   const read = (path: string): string => {
-    const bytes = orNull(() => dir.read(path));
+    // Most folders have no such file, and a failed read costs ten times as much as a stat.
+    const bytes = orNull(() => dir.stat(path) && dir.read(path));
     return bytes === null ? '' : decodeSettingsFile(bytes);
   };
   const rulesIn = memoize(Infinity, (folder: string): readonly MergeRule[] => [
