@@ -2,6 +2,7 @@
 import { Listeners } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { AdvertisedLogHead } from '../../repo/history/api.js';
+import type { PeerRoom } from '../../sync/session/roomNotices.js';
 import type { VouchRequest } from '../../sync/session/vouching.js';
 
 /** How a connection reaches a device. */
@@ -16,6 +17,8 @@ export interface FollowSession {
   readonly isLinked: boolean;
   /** The commits that the device has confirmed. */
   readonly holds: () => readonly AdvertisedLogHead[];
+  /** What the device has no room for. */
+  peerRoom?: PeerRoom | null;
 }
 
 export class FollowSessions {
@@ -58,6 +61,11 @@ export class FollowSessions {
     if (session === null) return;
     this.sessions.add(session);
     this.listeners.notify(session);
+  }
+
+  notePeerRoom(session: FollowSession | null, room: PeerRoom | null): void {
+    if (session !== null) session.peerRoom = room;
+    this.update(session);
   }
 
   remove(session: FollowSession | null): void {

@@ -2,6 +2,7 @@
  * Stays connected to one remote. Sends new commits at once, and writes received changes to disk.
  * Reconnects after a lost connection.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { messageAndHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
@@ -134,6 +135,7 @@ export class RemoteFollower {
   private unreportedRefusal: string | null = null;
   /** Set while the remote has no room for files from here. */
   private noRoom: WnError | null = null;
+  private peerRoom: PeerRoom | null = null;
   private notingRoom = Promise.resolve();
   /** The last time when both sides had the same commits. Null once `saveState` has stored it. */
   private inSyncMs: number | null = null;
@@ -178,7 +180,11 @@ export class RemoteFollower {
         if (this.attempt.signal.aborted) continue;
         // A device that is away gets the commits as mail.
         if (!isDeviceUnavailableError(error))
-          await saveSyncFailure(this.live.repository.replica, this.remote.name, error);
+          await saveSyncFailure(
+            this.live.repository.replica,
+            this.remote.name,
+            error ?? this.noRoom,
+          );
         if (error?.code === 'usage') throw error;
         if (error?.code === 'denied' && this.options.retriesRefusals !== true) throw error;
         await this.waitForRetry(error);
@@ -205,6 +211,7 @@ export class RemoteFollower {
     this.inSyncMs = null;
     const have = this.peerHolds();
     await this.checkpoints.save();
+    await this.notingRoom;
     const { repository } = this.live;
     const { ports } = repository.replica;
     for (const { name } of [this.remote, ...vouchedFor]) {
@@ -416,9 +423,10 @@ export class RemoteFollower {
     }
   }
 
-  private noteLinked({ device, isLinked, holds }: FollowSession): void {
+  private noteLinked({ device, isLinked, holds, peerRoom = null }: FollowSession): void {
     if (!isLinked || device !== this.endpoint.device) return;
     [this.peerHolds, this.inSyncMs, this.failures] = [holds, this.context.clock.wallMs(), 0];
+    this.notePeerRoom(peerRoom);
     this.attempt.abort();
   }
 
@@ -439,6 +447,9 @@ export class RemoteFollower {
   }
 
   private notePeerRoom(room: PeerRoom | null): void {
+    // A link repeats this with each progress, and naming the files reads the whole history.
+    if (isDeepStrictEqual(room, this.peerRoom)) return;
+    this.peerRoom = room;
     const { live, remote } = this;
     const note = async (): Promise<void> => {
       const before = this.noRoom;
@@ -447,8 +458,8 @@ export class RemoteFollower {
       this.noRoom = error && new WnError(error.code, messageAndHint(error));
       if (before?.message === this.noRoom?.message) return;
       await saveSyncFailure(live.repository.replica, remote.name, this.noRoom);
-      this.unreportedRefusal = this.noRoom?.message ?? this.unreportedRefusal;
-      if (this.noRoom !== null) this.reporter.schedule();
+      const report = { remote: remote.name, ...NO_CHANGES, error: this.noRoom?.message ?? null };
+      if (this.noRoom !== null) await this.report(report, this.noRoom);
     };
     this.notingRoom = this.notingRoom.then(note).catch((error: unknown) => live.fail(error));
   }

@@ -337,17 +337,18 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     };
     const following: FollowHooks = {
       peerFiles: (trouble) => savePeerFiles(followed?.device ?? null, trouble),
+      peerRoom: (room) => live?.sessions.notePeerRoom(followed, room),
       listen: (listener) =>
         live === undefined ? shared.listen(listener) : live.subscribe(listener),
       settled: (outcome, holds) => {
-        const { received, sent, blobsReceived, peer: device } = outcome;
+        const { received, sent, blobsReceived, peer: device, peerRoom = null } = outcome;
         // A follower's session may last for days, so this doesn't wait for its end.
         const refused = refusedCommitsText(refusedInExchange(shared.replica, caller.from, outcome));
         if (refused !== null) host.onError(new WnError('invalid', refused));
         caller.isFollowing = true;
         const { way = 'address', isInPeerLink: isLinked = false } = caller;
-        followed =
-          device === null ? null : { device, way, isDialled: mode === 'follow', isLinked, holds };
+        const isDialled = mode === 'follow';
+        followed = device === null ? null : { device, way, isDialled, isLinked, holds, peerRoom };
         live?.sessions.update(followed);
         onProgress(received, sent, blobsReceived);
         checkpoints.save().catch(host.onError);

@@ -157,6 +157,20 @@ describe('an anchor with too little room', () => {
       assert.ok((await host.ok('anchor', 'list', '--root', 'root')).workspaces[0].bytes > 3 * MB);
     }));
 
+  it('is a finding under wn up, until the file is purged', () =>
+    inWorld(async (world) => {
+      const { ann } = await twoWorkspaces(world, { quota: '1MB' });
+      const { command } = await ann.serve('up', '--foreground', '--listen', '127.0.0.1:5000');
+      await world.advance(3_000);
+      ann.write('a.mp4', noise('a.mp4', 2 * MB));
+      await ann.ok('commit', '-m', 'video');
+      await world.advance(70_000);
+      assert.equal(command.output.match(/no room for a\.mp4/g)?.length, 1, command.output);
+      await followPurgeHint(ann, await ann.text('status'));
+      await world.advance(40_000);
+      assert.doesNotMatch(await ann.text('status'), /no room/);
+    }));
+
   it('fails the push of a version that doesn’t know NO_ROOM', async () => {
     const pattern = 'this.declinedByPeer = new Set(hashes);';
     const world = (
