@@ -45,7 +45,7 @@ import {
 } from '../app/workspace/repository.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { withGlobalFlags, type CommandContext } from './context.js';
-import { toWnError } from '../app/workspace/failure.js';
+import { toWnError, withSpaceToFree } from '../app/workspace/failure.js';
 import { globalFlags, type GlobalFlags } from './flags.js';
 import type { CommandPurpose } from './purposes.js';
 import {
@@ -174,7 +174,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       if (warning !== null && isCutUnseen(this.argv, this.context)) await this.notice(warning);
     } catch (error) {
       const { session } = this.context.shared;
-      const failure = withoutTickets(withArgumentHint(toWnError(error), this.argv, session));
+      const thrown = withSpaceToFree(toWnError(error), this.context.cwd);
+      const failure = withoutTickets(withArgumentHint(thrown, this.argv, session));
       ending = endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
     }
     this.#style = styleFor(this.context);

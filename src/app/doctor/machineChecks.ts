@@ -6,6 +6,7 @@ import { countWithNoun, timeAgoText } from '../results/counted.js';
 import { readUpState } from '../live/upState.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
+import { meansAllLanMembers } from '../remotes/connect/address.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
 const LOW_DISK_BYTES = 256 * 1024 * 1024;
@@ -20,10 +21,13 @@ export function checkDisk(
   probes: readonly RemoteProbe[],
 ): readonly Finding[] {
   const freeBytes = Math.min(freeDiskBytes(location.root), freeDiskBytes(location.data));
+  const drop = replica.config.remotes.some(({ url }) => !meansAllLanMembers(url))
+    ? 'to drop old versions that a remote keeps: wn gc --old-versions 30d'
+    : 'to see the largest files: wn stats';
   const repair =
     replica.ports.isBare === true
       ? 'free some space, or give the anchor a larger disk'
-      : 'free some space; to drop old versions that a remote keeps: wn gc --old-versions 30d';
+      : `free some space; ${drop}`;
   const findings = probes
     .filter(({ isDiskFull }) => isDiskFull)
     .map(({ name }) =>

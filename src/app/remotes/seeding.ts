@@ -60,16 +60,22 @@ async function seed(
   if (missed !== undefined && length < refs.length && String(after.versions) !== String(versions))
     return sumRemoteOutcomes(pushed, await seed(exchange, remote, after));
   const isFinal = failed.length === 0;
-  const next = isFinal
-    ? `, which no other remote has; add one that does, then run ${FETCH_OLD_VERSIONS} and wn sync`
-    : ` (${failuresText(failed)}); run wn sync again when that remote is in reach`;
   const lacksOmitted = (await shared.read(() => omittedContents(replica))).some(isMissed);
   const omitted = lacksOmitted ? await shared.read(() => omittedContentsText(replica)) : null;
-  const problem = [
-    ...(length === 0 ? [] : [`${name} lacks ${oldVersionsText(length)}${next}`]),
-    ...(omitted === null ? [] : [`${name} lacks ${omitted}; sync it with a copy that has them`]),
-  ].join('; ');
-  await saveSeedingState(replica, name, problem === '' ? null : { ...after, problem, isFinal });
+  const problemWith = (next: string): string =>
+    [
+      ...(length === 0 ? [] : [`${name} lacks ${oldVersionsText(length)}${next}`]),
+      ...(omitted === null ? [] : [`${name} lacks ${omitted}; sync it with a copy that has them`]),
+    ].join('; ');
+  const problemWithout = problemWith(
+    `, which no other remote has; add one that does, then run ${FETCH_OLD_VERSIONS} and wn sync`,
+  );
+  const problem = isFinal
+    ? problemWithout
+    : problemWith(` (${failuresText(failed)}); run wn sync again when that remote is in reach`);
+  const awaited = { remotes: failed.map((each) => each.name), problemWithout };
+  const state = { ...after, problem, isFinal, awaited };
+  await saveSeedingState(replica, name, problem === '' ? null : state);
   if (missed !== undefined && problem !== '') exchange.warnings.push(problem);
   return pushed;
 }

@@ -16,13 +16,19 @@ export interface SeedingState {
   readonly versions?: readonly string[];
   /** Why the last attempt left the remote incomplete. */
   readonly problem?: string;
+  /** The remotes that didn't answer, and the text that replaces `problem` once all are removed. */
+  readonly awaited?: { readonly remotes: readonly string[]; readonly problemWithout: string };
   /** True if every remote has answered, so that another attempt is of no use. */
   readonly isFinal?: boolean;
 }
 
 async function loadState({ config, ports }: Replica, name: string): Promise<SeedingState | null> {
   if (config.oldVersionsUpToMs === undefined) return null;
-  return readJsonCache(ports.storage, remoteStatePath(name, 'seeding'));
+  const state = await readJsonCache<SeedingState>(ports.storage, remoteStatePath(name, 'seeding'));
+  if (state?.awaited === undefined) return state;
+  const { remotes, problemWithout } = state.awaited;
+  const isAwaited = config.remotes.some((remote) => remotes.includes(remote.name));
+  return isAwaited ? state : { ...state, problem: problemWithout };
 }
 
 /** Null unless the remote is being seeded. */

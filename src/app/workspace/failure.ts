@@ -3,7 +3,9 @@
  * are bugs in wn: they become `internal`, with a hint on how to report them.
  */
 import { WnError } from '../../core/errors.js';
-import { toFileError } from '../../node/disk/faults.js';
+import { sizeText } from '../../core/text/sizes.js';
+import { errnoOf, toFileError } from '../../node/disk/faults.js';
+import { diskSpaceAt } from '../../node/disk/room.js';
 
 /** Codes that always come from a disk. Others may also come from the network. */
 const DISK_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS']);
@@ -25,6 +27,16 @@ export function toWnError(error: unknown): WnError {
     cause: error,
     hint: 'this is a bug in wn; run the command again with WN_LOG=debug and report what it prints',
   });
+}
+
+/** Says how much to free if the disk of `folder` is full: the reserve, in which purges and `gc` work. */
+export function withSpaceToFree(error: WnError, folder: string): WnError {
+  if (error.code !== 'disk_full' || errnoOf(error.cause) !== 'ENOSPC') return error;
+  const { freeBytes, reserveBytes } = diskSpaceAt(folder);
+  if (freeBytes >= reserveBytes) return error;
+  const enough = `${sizeText(reserveBytes - freeBytes)} is enough for wn purge and wn gc`;
+  const { code, message, hint, details, cause } = error;
+  return new WnError(code, message, { hint: hint ? `${hint}; ${enough}` : enough, details, cause });
 }
 
 export function interruptedError(hint?: string): WnError {

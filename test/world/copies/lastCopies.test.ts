@@ -85,7 +85,10 @@ describe('a remote that was away while wn gc dropped a version', () => {
       assert.match((await ann.ok('sync', 'usb')).note, /usb lacks 1 old version/);
       assert.match((await lacksOf(ann)).join(), /^usb lacks 1 old version/);
       assert.match((await ann.run('doctor')).text, /usb lacks 1 old version/);
+      await ann.run('remote', 'remove', 'nas');
+      assert.match((await ann.run('doctor')).text, /which no other remote has/);
       fs.renameSync(`${nas}-away`, nas);
+      await ann.ok('remote', 'add', 'nas', `file:${nas}`);
       await ann.ok('sync', 'usb');
       assert.deepEqual(await lacksOf(ann), []);
     }));
@@ -161,6 +164,12 @@ describe('a command in an anchor’s copy', () => {
         const { exit, failure } = await there(...line);
         assert.equal(exit, 0, `${line.join(' ')}: ${failure?.message}`);
       }
+      for (const flags of [[], ['--source', 'HEAD']])
+        assert.match(
+          (await there('restore', 'plan.pdf', ...flags)).failure!.message,
+          /no working files/,
+        );
+      assert.equal((await there('restore', 'plan.pdf', '--to', '../../out')).exit, 0);
       assert.deepEqual(fs.readdirSync(copy), ['.wn']);
     }));
 

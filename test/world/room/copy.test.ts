@@ -1,5 +1,6 @@
 /** A working copy on a disk that is too small, or that another program has filled. */
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { inWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
@@ -50,6 +51,22 @@ describe('a copy with too little room', () => {
       await followPurgeHint(ann, await outputOf(ann, 3, 'push'));
       await ben.ok('sync');
       assert.ok(hasNoise(ann, 'long.mp4', 10 * MB));
+    }));
+
+  it('says how much to free once the spare file is used up, and that is enough', () =>
+    inWorld(async (world) => {
+      const { ann, disk } = await smallLaptop(world);
+      ann.write('a.mp4', noise('a.mp4', 6 * MB));
+      await ann.ok('commit', '-m', 'video');
+      assert.doesNotMatch((await ann.run('doctor')).text, /--old-versions/, 'it has no remote');
+      rmSync(join(ann.folder, '.wn/spare.bin'));
+      disk.fill();
+      const purge = ['purge', 'a.mp4', '--ignore', '--yes'];
+      const said = await outputOf(ann, 1, ...purge);
+      const [, enough] = /([\d.]+) MB is enough/.exec(said) ?? assert.fail(said);
+      disk.empty();
+      disk.fill(Number(enough) * MB);
+      await ann.ok(...purge);
     }));
 
   for (const rebooted of [false, true]) {
