@@ -98,6 +98,10 @@ class Host implements Decider {
     return this.wait;
   }
 
+  waitInQueue(): Promise<never> {
+    return Promise.reject(new Error('not asked'));
+  }
+
   records(): Promise<readonly Uint8Array[]> {
     return Promise.resolve(this.held);
   }

@@ -27,6 +27,7 @@ describe('the share of each device in what may be under way', () => {
     const unused = (): Promise<never> => Promise.reject(new Error('not asked'));
     const host: Decider = {
       ...{ refresh: unused, waitForEntry: unused, records: unused, status: unused, attest: unused },
+      waitInQueue: unused,
       submit: () => new Promise((resolve) => answers.push(() => resolve(1))),
     };
     const shares = new RequestQuotas();

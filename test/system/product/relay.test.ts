@@ -178,7 +178,7 @@ for (const [scheme, way, tapOn] of WAYS) {
         const { result: id } = await device.json(['id']);
         secrets.push(['device', fromHex(parseDevice(String(id?.['device'])))]);
         const key = fs.readFileSync(join(device.home, 'device_ed25519'), 'utf8');
-        secrets.push(['seed', (await parseOpenSshKey(key, () => null)).seed]);
+        secrets.push(['seed', (await parseOpenSshKey(key, () => assert.fail())).seed]);
         const { result: log } = await device.json(['log', '--limit', '0']);
         for (const { commit } of log?.['items'] as readonly { readonly commit: string }[]) {
           secrets.push(
