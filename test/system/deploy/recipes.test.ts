@@ -4,20 +4,22 @@ import { execFile, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { parse } from 'yaml';
 import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { gitServer, gitUser, whyNoGitServer } from '../../support/gitserver.js';
 import { ROOT } from '../../support/program.js';
 import { skip, whyNo } from '../../support/skip.js';
+import {
+  blockWith,
+  CI_PAGE,
+  GITHUB_WORKFLOW,
+  gitHubStep,
+  gitLabStep,
+} from '../support/ciRecipes.js';
 
 type Env = Readonly<Record<string, string>>;
 
-const PAGE = fs.readFileSync(join(ROOT, 'docs/guide/ci.md'), 'utf8');
-const blocks = (language: string): string[] =>
-  PAGE.match(new RegExp(`(?<=^\`\`\`${language}\n).*?(?=^\`\`\`$)`, 'gms')) ?? [];
-const [SET_UP = ''] = blocks('sh');
-const GUARD = blocks('sh').find((block) => block.includes('fields.deployed')) ?? '';
-const [GITHUB = '', GITLAB = ''] = blocks('yaml');
+const SET_UP = blockWith(CI_PAGE, 'wn anchors add');
+const GUARD = blockWith(CI_PAGE, 'fields.deployed');
 const TOKEN = 's3cret';
 
 /** Fails if another job deploys at the same time. */
@@ -31,27 +33,6 @@ async function bash(script: string, cwd: string, env: Env): Promise<void> {
   await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', script], { cwd, env });
 }
 
-/** Each step has a shell of its own. */
-async function runGitHubJob(checkout: string, base: Env, ticket: string): Promise<void> {
-  const values: Env = { '${{ github.token }}': TOKEN, '${{ secrets.WN_TICKET }}': ticket };
-  const filled = (env: Env = {}): Env =>
-    Object.fromEntries(Object.entries(env).map(([name, value]) => [name, values[value] ?? value]));
-  const job = parse(GITHUB).jobs.deploy;
-  const given = { ...base, ...filled(job.env), GITHUB_SHA: 'c0ffee' };
-  for (const { run, env } of job.steps) {
-    if (run === undefined) continue;
-    await bash(run, checkout, { ...given, ...filled(env) });
-  }
-}
-
-/** All lines run in one shell. */
-function runGitLabJob(checkout: string, base: Env, ticket: string): Promise<void> {
-  const { before_script: before, script } = parse(GITLAB).deploy;
-  const lines: string[] = [...before, ...script];
-  const given = { WN_TICKET: ticket, CI_JOB_TOKEN: TOKEN, CI_COMMIT_SHA: 'c0ffee' };
-  return bash(lines.join('\n'), checkout, { ...base, ...given });
-}
-
 /** Asks the credential helpers of a job that has run. This makes no connection. */
 function offersToken(HOME: string, url: string): boolean {
   const tokens = { GIT_TOKEN: TOKEN, CI_JOB_TOKEN: TOKEN };
@@ -61,8 +42,8 @@ function offersToken(HOME: string, url: string): boolean {
 }
 
 const RECIPES = [
-  ['GitHub Actions', 'x-access-token', runGitHubJob],
-  ['GitLab CI', 'gitlab-ci-token', runGitLabJob],
+  ['GitHub Actions', 'x-access-token', gitHubStep],
+  ['GitLab CI', 'gitlab-ci-token', gitLabStep],
 ] as const;
 
 describe('the recipes for CI', function () {
@@ -71,11 +52,11 @@ describe('the recipes for CI', function () {
   it('have a workflow that passes actionlint', function () {
     const why = whyNo('actionlint', '-version', 'actionlint from conda-forge');
     if (why !== null) skip(this, why);
-    const linted = spawnSync('actionlint', ['-'], { input: GITHUB, encoding: 'utf8' });
+    const linted = spawnSync('actionlint', ['-'], { input: GITHUB_WORKFLOW, encoding: 'utf8' });
     assert.deepEqual([linted.status, linted.stdout + linted.stderr], [0, '']);
   });
 
-  for (const [name, user, runJob] of RECIPES) {
+  for (const [name, user, stepOf] of RECIPES) {
     it(`give two jobs of ${name} their own number, their turn and shared files`, async function () {
       const why = whyNoGitServer();
       if (why !== null) skip(this, why);
@@ -96,12 +77,13 @@ describe('the recipes for CI', function () {
         await bash(SET_UP.replace(/https:\S+/, server.create('app.git')), desk, own);
         const ticket = fs.readFileSync(join(top, 'ci.ticket'), 'utf8').trim();
         fs.writeFileSync(join(checkout, 'deploy.sh'), DEPLOY, { mode: 0o755 });
+        fs.writeFileSync(join(checkout, 'build.sh'), '#!/bin/sh\n', { mode: 0o755 });
         const { origin } = new URL(server.url);
-        const host = { GITHUB_SERVER_URL: origin, CI_SERVER_URL: origin };
+        const step = stepOf({ ticket, gitServer: origin, gitToken: TOKEN, sha: 'c0ffee' });
         const jobs = ['one', 'two'].map(folder).map((HOME) => {
           const own = { PATH: process.env['PATH'] ?? '', HOME, TMPDIR: HOME };
           const env = { ...own, CI: 'true', GIT_CONFIG_NOSYSTEM: '1' };
-          return runJob(checkout, { ...env, ...host }, ticket);
+          return bash(step.script, checkout, { ...env, ...step.env });
         });
         await Promise.allSettled(jobs);
         await Promise.all(jobs);

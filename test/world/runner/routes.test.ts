@@ -322,7 +322,8 @@ describe('a copy that moves a tag to where a tag has been', () => {
 describe('the guide’s recipe for a release', () => {
   const page = readFileSync(join(ROOT, 'docs/guide/ci.md'), 'utf8');
   const section = /^## Release and roll back$.*?^## /ms.exec(page)?.[0] ?? '';
-  const commands = (section.match(/^wn .*(?= --ticket)/gm) ?? []).map((line) =>
+  const lines = section.replaceAll('$BUILD', '7').match(/^wn .*(?= --ticket)/gm) ?? [];
+  const commands = lines.map((line) =>
     (line.match(/"[^"]*"|\S+/g) ?? []).slice(1).map((word) => word.replace(/["']/g, '')),
   );
 
@@ -331,16 +332,16 @@ describe('the guide’s recipe for a release', () => {
       const { desk, ok } = await onRoute(world, 'anchors');
       const [stage, read, publish, rollBack] = commands;
       for (const text of ['one\n', 'two\n', 'three\n']) {
-        desk.write('nginx.conf', text);
+        desk.write('builds/7.txt', text);
         await desk.ok('sync', '-m', 'edit');
         await ok(...stage!);
         assert.equal((await ok(...read!)).text, text);
-        desk.write('nginx.conf', 'not tested\n');
+        desk.write('builds/7.txt', 'not tested\n');
         await desk.ok('sync', '-m', 'edit');
         await ok(...publish!);
       }
       await ok(...rollBack!);
       await desk.ok('sync');
-      assert.equal(await desk.text('show', 'live:nginx.conf'), 'two\n');
+      assert.equal(await desk.text('show', 'live:builds/7.txt'), 'two\n');
     }));
 });
