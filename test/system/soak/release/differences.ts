@@ -7,7 +7,8 @@ import type { CommandRecord, StepRecord } from './record.js';
 const ANY_VALUE =
   /\.(error\.message|hint|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
 /** Repositories, and the lists of published folders, outside of `.wn`. `test/abi` checks stored data. */
-const STORED_DATA = /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|^\w+\.states\/[^/]+\.json$/;
+const STORED_DATA =
+  /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|\/\.wn-former\/data\/|^\w+\.states\/[^/]+\.json$/;
 
 /** Longer values are shown by their beginning and a hash. */
 const VALUE_CHARS_MAX = 90;
