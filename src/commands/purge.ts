@@ -1,5 +1,6 @@
 /** Erases files or a message from the history of all copies. */
 import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.js';
+import { withRunners, type WithRunners } from '../app/purge/runners.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
 import { tagsText } from '../app/purge/tags.js';
 import { outdatedText } from '../app/remotes/formatReaders.js';
@@ -58,7 +59,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked, note?}], remotes: [{name, erased, note?}], left, note?}; without --status also {paths, commits, outdated?, tags, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked, note?}], remotes: [{name, erased, note?}], runners?, left, note?}; without --status also {paths, commits, outdated?, tags, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<PurgeResult | PurgeStatus | ResultWithExitCode<PurgeResult>> {
     const { path: paths = [] } = this.args;
@@ -70,18 +71,19 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       });
     }
     const repository = await this.repository();
-    if (status) return purgeStatus(repository);
+    if (status) return withRunners(repository.replica, await purgeStatus(repository));
     const request =
       message === undefined
         ? { paths: paths.map((path) => repository.path(path)), keep, ignore }
         : { message };
-    const result = await purge(this.context, repository, request, {
+    const purged = await purge(this.context, repository, request, {
       timeoutMs,
       force: this.flags.force,
       confirm: async (preview) => yes || this.ask(preview),
       relatedFiles: filesBesideJobs,
       stopWriters: (group, nodes) => stopJobs(group, nodes, timeoutMs),
     });
+    const result = withRunners(repository.replica, purged);
     if (result.left.length === 0 && result.remotes.every(({ erased }) => erased)) return result;
     const partly =
       result.left.length > 0
@@ -149,7 +151,8 @@ function renderPurged(result: PurgeResult, out: TextOutput): void {
     out.line`${mark} some of the text is also in the message of ${firstOf(copies.messages).join(', ')}; to erase one: wn purge --message COMMIT`;
 }
 
-function renderStatus({ devices, remotes, left }: PurgeStatus, out: TextOutput): void {
+function renderStatus(status: WithRunners<PurgeStatus>, out: TextOutput): void {
+  const { devices, remotes, runners, left } = status;
   if (left.length === 0) out.line('this copy: erased');
   for (const text of left) out.line`this copy still has ${text}`;
   for (const { name, erased, note } of remotes) {
@@ -160,7 +163,9 @@ function renderStatus({ devices, remotes, left }: PurgeStatus, out: TextOutput):
     const open = revoked
       ? 'has no right any more, so it keeps what it has'
       : 'no report yet; it erases at its next sync';
-    out.line`device ${name}: ${erased ? 'erased' : (note ?? open)}`;
+    const done = note === undefined ? 'erased' : `erased (${note})`;
+    out.line`device ${name}: ${erased ? done : (note ?? open)}`;
   }
+  if (runners) out.line('runners (wn join --as) don’t report; each copy erases at its next sync');
   out.line('backups, bundles, snapshots and Git history keep what they have');
 }

@@ -94,6 +94,12 @@ describe('wn purge', function () {
       assert.match(ann.read('other.md'), /From Ben/);
       assert.equal(ann.read('purged/new.md'), 'Ben’s own.\n');
       await assertCopiesAgree(ann, ben);
+
+      assert.equal((await ann.ok('purge', '--status')).runners, undefined);
+      await ann.ok('invite', '--act', 'write', '--out', '../for-ci');
+      assert.match(await ann.text('purge', '--status'), /runners .* don’t report/);
+      await world.machine('ci').ok('join', join(world.root, 'for-ci'), '.', '--as', 'job');
+      assert.equal((await ann.ok('purge', '--status')).runners, true);
     }));
 
   it('with --keep goes on with the present content, and sets the edits of others aside', () =>
