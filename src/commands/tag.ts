@@ -5,6 +5,7 @@ import type { MovedTag } from '../app/history/moveTag.js';
 import { carryOutTagOrder, type TagOrder } from '../app/history/tagOrder.js';
 import {
   checkTagName,
+  commandForCommittedFiles,
   stateOfRevision,
   tagListing,
   type TagListing,
@@ -12,6 +13,7 @@ import {
 import { rivalsText, shortStateId, type TagResult } from '../app/results/tag.js';
 import { requireRightToTag } from '../app/runner/identity.js';
 import { hasCode, withHint } from '../core/errors.js';
+import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
@@ -131,11 +133,24 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       requireRightToTag(runner, order.strong);
       return access.moveTag({ ...order, token });
     }).catch((error: unknown) => {
+      if (hasCode(error, 'conflict')) throw this.withOwnFlags(error, order);
       if (!hasCode(error, 'unknown_outcome')) throw error;
       // Running a rollback again could take it back.
       const hint = `the tag may have moved or not; to find out, with the same --ticket: wn tag --show ${order.name} --strong`;
       throw withHint(error, hint);
     });
+  }
+
+  /** An anchor advises tagging the committed files without knowing the job's flags. */
+  private withOwnFlags(error: WnError, order: TagOrder): WnError {
+    const bare = `wn tag ${order.name} @`;
+    if (!error.hint?.endsWith(bare)) return error;
+    const { ticket = '', as } = this.flags;
+    // A hint must not put the secret into the job's log.
+    const source = ticket.includes('wn-ticket-') ? 'TICKET' : shellQuoteIfNeeded(ticket);
+    const runner = as === undefined ? '' : ` --as ${shellQuoteIfNeeded(as)}`;
+    const command = `${commandForCommittedFiles(order)} --ticket ${source}${runner}`;
+    return withHint(error, error.hint.slice(0, -bare.length) + command);
   }
 
   protected render(result: TagCommandResult, out: TextOutput): void {

@@ -60,7 +60,10 @@ describe('wn audit', function () {
       ['given', 'desk', 'desk'],
     ]);
     const text = await desk.text('audit');
-    assert.match(text, /desk +gave reader: read until .*\n.* gave ticket \w{8}: .*\n.* made the w/);
+    assert.match(
+      text,
+      /desk +gave reader: read until .*\n.* gave ticket \w{10}: .*\n.* made the w/,
+    );
     const page = await desk.ok('audit', '--limit', '1');
     assert.deepEqual((await desk.ok('audit', '--after', page.next)).items, items.slice(1));
   });

@@ -17,6 +17,7 @@ import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { configure, finishedConfiguration } from './changeMembers.js';
 import { askForSeat } from './seatCall.js';
 import { adminOf } from './votingRight.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 /** A move names the last entry, so it fails if another request is decided while it travels. */
 const MOVE_ATTEMPTS_MAX = 5;
@@ -82,7 +83,7 @@ async function joinAsLearner(group: ConsensusClient, timeoutMs: number): Promise
   const caps = capsToVote(replica);
   if (caps === null) {
     throw new WnError('denied', 'this device lacks the right to vote in place of the anchors', {
-      hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin,vote',
+      hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin,vote'}`,
     });
   }
   const id = (await group.ledger()).state.nextMember;

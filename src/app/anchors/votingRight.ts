@@ -22,6 +22,7 @@ import { changeRoster } from '../group/roster/changeRoster.js';
 import { grantEnd, type GrantEnd } from '../results/grantEnd.js';
 import { freeMemberName } from '../results/memberNames.js';
 import type { Repository } from '../workspace/repository.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 interface RightToVote {
   readonly chain: CapChain;
@@ -57,7 +58,7 @@ export async function rightToVote(repository: Repository, device: DeviceId): Pro
   const verified = leaf === null ? null : verifyChain(leaf, authority);
   if (leaf === null || own === null || verified?.ok !== true) {
     throw new WnError('denied', 'this device lacks the right to add an anchor', {
-      hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin,vote,delegate',
+      hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin,vote,delegate'}`,
     });
   }
   if (isKnown) return { chain: signedLinksOf(verified.chain), isNew: false };
@@ -112,7 +113,7 @@ export async function adminOf({ replica, signer }: Repository): Promise<Entitled
   const admin = entitledSigner(replica, await signer(), 'admin');
   if (admin !== null) return admin;
   throw new WnError('denied', 'this device lacks the right to change who decides', {
-    hint: 'nothing was changed; ask another member: wn invite --act write,strong,admin',
+    hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin'}`,
   });
 }
 

@@ -42,6 +42,7 @@ import { tokenFromFlagOrEnv } from './token.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { acceptedEarlierRelease, noteUnansweredRelease } from './repeatRelease.js';
 import { hasChunksToHandIn } from '../group/requests/basisHere.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 export interface ClaimResult {
   readonly path: string;
@@ -124,8 +125,11 @@ export async function releasingOnFailure(
 }
 
 const TRIES_MAX = 8;
-const MISSING_RIGHT_WARNING =
-  'this device lacks the right to claim; ask for a ticket: wn invite --act write,strong';
+
+function missingRightWarning(replica: Replica): string {
+  const next = howMemberGetsRight(replica) ?? 'ask for a ticket: wn invite --act write,strong';
+  return `this device lacks the right to claim; ${next}`;
+}
 
 /**
  * Claims the most urgent free file that matches the query and that this device may claim. Throws
@@ -154,7 +158,7 @@ export async function claimNext(
     const free = claimableNodes(replica, withSkippedLast(repository, found));
     if (free.length === 0) {
       for (const line of await matches.warnings()) await options.warn?.(line);
-      if (!mayClaimAnything(replica)) await options.warn?.(MISSING_RIGHT_WARNING);
+      if (!mayClaimAnything(replica)) await options.warn?.(missingRightWarning(replica));
       break;
     }
     const candidates = free.slice(0, CLAIM_CANDIDATES_MAX);

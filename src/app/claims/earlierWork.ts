@@ -11,6 +11,7 @@ import { NOTHING_MATERIALISED, type MaterialiseResult } from '../../tree/write/m
 import type { ConsensusClient } from '../group/client.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Warn } from './findCurrent.js';
+import { hiddenWorkError, HOLDERS_WORK } from './hiddenWork.js';
 
 /**
  * Throws `unreachable` if the work can't be fetched, and `clock`, `conflict` or `failed` if the
@@ -58,7 +59,7 @@ async function checkNotPending(
   if (authors.length === 0) return;
   const holders = await earlierHolders(group, node);
   if (!authors.some((device) => holders.has(device))) return;
-  throw new WnError('clock', `${WORK} has arrived, but doesn’t count here yet`, {
+  throw new WnError('clock', `${HOLDERS_WORK} has arrived, but doesn’t count here yet`, {
     hint: 'wn status says why; if this machine’s clock is behind, set it and claim again',
   });
 }
@@ -109,16 +110,12 @@ async function writeEarlierWork(
     if (path !== undefined)
       throw notFetched([`the content of ${path} didn’t arrive`, ...failures].join('; '));
   }
-  const blocked = files.waiting.find(isTheirs);
-  if (blocked !== undefined) {
-    throw new WnError('conflict', `your uncommitted change to ${blocked} hides ${WORK}`, {
-      hint: 'commit that change (wn commit), or move the file away; then claim again',
-    });
-  }
+  const blocked = files.waiting.filter(isTheirs);
+  if (blocked.length > 0) throw hiddenWorkError(group.repository, blocked.toSorted());
   const withheld = files.withheld.map((path) => ({ path, why: '.wnignore names it' }));
   const unwritten = [...files.unwritten, ...withheld].find(({ path }) => isTheirs(path));
   if (unwritten !== undefined) {
-    throw new WnError('failed', `${unwritten.path} can’t show ${WORK}: ${unwritten.why}`, {
+    throw new WnError('failed', `${unwritten.path} can’t show ${HOLDERS_WORK}: ${unwritten.why}`, {
       hint: 'fix that, then claim again',
     });
   }
@@ -135,15 +132,17 @@ async function checkTagShowsWork(group: ConsensusClient, node: NodeId): Promise<
   );
   const path = untagged.find((each) => wasHandedInBy(replica, holders, each));
   if (path === undefined) return;
-  throw new WnError('failed', `${path} can’t show ${WORK}: this copy follows the tag ${tag}`, {
-    hint: 'claim in another copy, or move the tag first',
-  });
+  throw new WnError(
+    'failed',
+    `${path} can’t show ${HOLDERS_WORK}: this copy follows the tag ${tag}`,
+    {
+      hint: 'claim in another copy, or move the tag first',
+    },
+  );
 }
 
-const WORK = 'the work of an earlier holder';
-
 function notFetched(why: string): WnError {
-  return new WnError('unreachable', `${WORK} can’t be fetched: ${why}`, {
+  return new WnError('unreachable', `${HOLDERS_WORK} can’t be fetched: ${why}`, {
     hint: 'claim again once wn pull brings it',
   });
 }

@@ -9,6 +9,7 @@ import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
+import { hiddenWorkError, HOLDERS_WORK } from './hiddenWork.js';
 import { HoldersWork } from './holdersWork.js';
 import { skipTask } from './skippedTasks.js';
 
@@ -48,24 +49,17 @@ async function findFault(
     const node = (state.entries.get(path) ?? replica.view.entry(path))?.node;
     return node !== undefined && holders.hasChangedElsewhere(node, path);
   };
-  const edited = uncommitted.find(isOthersWork);
-  if (edited !== undefined) {
-    const path = pathAsShellArgument(edited);
-    return new WnError('conflict', `your uncommitted change to ${edited} hides ${WORK}`, {
-      hint: `the command wasn’t run; to drop that change: wn restore ${path}; to keep it: wn commit ${path}; then claim again`,
-    });
-  }
+  const edited = uncommitted.filter(isOthersWork);
+  if (edited.length > 0) return hiddenWorkError(group.repository, edited, 'the command wasn’t run');
   const conflict = conflicts.find((each) => holders.isSideOf(each));
   if (conflict !== undefined) {
-    return new WnError('conflict', `a conflict in ${conflict.path} may hide ${WORK}`, {
+    return new WnError('conflict', `a conflict in ${conflict.path} may hide ${HOLDERS_WORK}`, {
       hint: `the command wasn’t run; resolve the conflict first: wn conflicts ${pathAsShellArgument(conflict.path)}`,
     });
   }
   const behind = unwritten.find(isOthersWork);
   if (behind === undefined) return null;
-  return new WnError('failed', `${behind} doesn’t show ${WORK} yet`, {
+  return new WnError('failed', `${behind} doesn’t show ${HOLDERS_WORK} yet`, {
     hint: 'the command wasn’t run; wn status says why; fix that, then claim again',
   });
 }
-
-const WORK = 'the work of an earlier holder';

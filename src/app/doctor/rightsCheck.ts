@@ -37,7 +37,7 @@ export function checkRights({ replica }: Repository): readonly Finding[] {
   );
   const valid = inUse.filter((signed) => whyNotInForce(replica, signed) === null);
   const ending = [...groupBy(valid, ({ cap }) => cap.aud).values()].flatMap((held) =>
-    held.filter((signed) => endsWithin(WARNING_DAYS, signed) && !isRenewed(signed, held)),
+    held.filter((signed) => endsWithin(WARNING_DAYS, signed) && !isRenewed(replica, signed, held)),
   );
   ending.sort((a, b) => (a.cap.exp ?? 0) - (b.cap.exp ?? 0));
   const findings = ending.map((signed) => {
@@ -46,31 +46,51 @@ export function checkRights({ replica }: Repository): readonly Finding[] {
     // A ticket itself may also delegate, which its runners must not get.
     const invite = `on a device that may invite, run: ${inviteCommand(replica, runnerTickets.get(id) ?? signed)}`;
     const urgent = endsWithin(PROBLEM_DAYS, signed) ? problem : warning;
+    const asMember = memberRepair(replica, signed, nowMs + WARNING_DAYS * DAY_MS);
     if (cap.aud === replica.device)
       return urgent(
         `the right of this device ${ends}`,
-        `${invite}; here: wn join TICKET, then wn sync`,
+        asMember ?? `${invite}; here: wn join TICKET, then wn sync`,
         THIS_DEVICE,
       );
     if (runnerTickets.has(id)) {
       return urgent(
         `a ticket that runners use ${ends}`,
-        `${invite}; give the runners the new ticket, then end the old one: wn cap revoke ${showId(id)}`,
+        asMember ??
+          `${invite}; give the runners the new ticket, then end the old one: wn cap revoke ${showId(id)}`,
       );
     }
     const name = holderText(holders.show(cap.aud));
     return warning(
       `the right of ${name} ${ends}`,
-      `${invite}; at ${name}: wn join TICKET, then wn sync; for an anchor instead: wn anchor allow TICKET --root DIR`,
+      asMember ??
+        `${invite}; at ${name}: wn join TICKET, then wn sync; for an anchor instead: wn anchor allow TICKET --root DIR`,
       name,
     );
   });
   return orOk(findings, `no right ends within ${WARNING_DAYS} days`);
 }
 
-/** True if another right allows as much for longer. */
-function isRenewed({ cap }: SignedCap, held: readonly SignedCap[]): boolean {
-  return held.some(
+/** Null unless the holder belongs to a member. A ticket would leave the membership to expire. */
+function memberRepair({ authority }: Replica, { cap }: SignedCap, soonMs: number): string | null {
+  const key = authority.roster.key(cap.aud);
+  const member = key?.endedMs === null ? authority.roster.member(key.member) : null;
+  if (member === null) return null;
+  const { name, kind, terms } = member;
+  const renew = `wn member set ${name} --expires 90d`;
+  const isEnding = (terms.exp ?? Infinity) < soonMs;
+  if (kind === 'ci')
+    return `an admin runs: ${isEnding ? `${renew}, then ` : ''}wn member invite ${name} --out FILE; give the runners the new secret`;
+  if (isEnding) return `an admin runs: ${renew}; then on each device of ${name}: wn sync`;
+  return `the role of ${name} stays; if that isn’t enough, an admin runs: wn member set ${name} --role ROLE`;
+}
+
+/** True if another right allows as much for longer. A ticket doesn't renew a membership. */
+function isRenewed(replica: Replica, { id, cap }: SignedCap, held: readonly SignedCap[]): boolean {
+  const { roster } = replica.authority;
+  const renewals =
+    roster.enrolment(id) === null ? held : held.filter((one) => roster.enrolment(one.id) !== null);
+  return renewals.some(
     ({ cap: other }) => (other.exp ?? Infinity) > (cap.exp ?? Infinity) && capCovers(other, cap),
   );
 }

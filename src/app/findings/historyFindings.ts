@@ -25,6 +25,7 @@ import { rivalsText, tagResult } from '../results/tag.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 import { lastEnd } from '../results/grantEnd.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 /** The subject of findings about this device's own right. */
 export const THIS_DEVICE = 'this device';
@@ -149,7 +150,7 @@ function quarantineFindings(replica: Replica): readonly CopyFinding[] {
 }
 
 function rightFindings(
-  { ports }: Replica,
+  replica: Replica,
   { mayCommit, mayCommitUntil, mayRead, mayReadUntil }: HistoryStatus,
   showTimeAs: (iso: string) => string,
 ): readonly CopyFinding[] {
@@ -160,13 +161,15 @@ function rightFindings(
         subject,
         message: 'the right of this device has ended',
         repair:
+          howMemberGetsRight(replica) ??
           'ask a member for a ticket (wn invite), then run here: wn join TICKET, then wn sync',
         line: 'this device can’t commit here any more, because its right has ended; ask for a new one: wn request',
       }),
     ];
   }
   const [what, until] = mayCommit ? ['commit', mayCommitUntil] : ['read', mayReadUntil];
-  if (until === null || Date.parse(until) >= ports.clock.wallMs() + RIGHT_WARNING_MS) return [];
+  if (until === null || Date.parse(until) >= replica.ports.clock.wallMs() + RIGHT_WARNING_MS)
+    return [];
   const message = `this device may ${what} here until ${showTimeAs(until)}`;
   const repair = 'to go on, ask for a new right in time: wn request';
   return [finding('right_ends', { subject, message, repair })];

@@ -31,6 +31,7 @@ import { workCopyAfterClaimCheck } from '../strong/commitLevel.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { deviceLabel } from '../results/authorship.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 export interface TagRequest {
   readonly name: string;
@@ -123,12 +124,13 @@ export function checkMove(
 }
 
 /** Throws `denied`. */
-export function capForTags({ author, root }: Replica, isStrong: boolean): CapId {
+export function capForTags(replica: Replica, isStrong: boolean): CapId {
+  const { author, root } = replica;
   const held = author.held.find(({ cap }) => capAllowsTags(cap));
   if (held !== undefined && (!isStrong || author.may(['write', 'strong'], [root]))) return held.id;
   const right = held === undefined ? 'execute' : 'strong';
   throw new WnError('denied', `this device lacks the right ${right} in the whole workspace`, {
-    hint: 'nothing was changed; servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute',
+    hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute'}`,
   });
 }
 

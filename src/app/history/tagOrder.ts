@@ -48,7 +48,7 @@ export async function carryOutTagOrder(
   const expected = expect === null ? undefined : (seenState ?? (await stateOf(expect))).id;
   const state = order.isDelete
     ? null
-    : await (rev === null ? shownState(repository, name) : stateOf(rev));
+    : await (rev === null ? shownState(repository, order) : stateOf(rev));
   const moved = await moveTag(context, repository, { ...order, state, expected });
   return unchecked.length === 0 ? moved : { ...moved, unchecked };
 }

@@ -2,6 +2,7 @@
 import { hasCode, WnError } from '../../core/errors.js';
 import { currentStateOf, stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
 import {
   describeMoment,
@@ -17,6 +18,7 @@ import { countWithNoun, firstFew } from '../results/counted.js';
 import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js';
 import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
 import type { Repository } from '../workspace/repository.js';
+import type { TagOrder } from './tagOrder.js';
 
 /** Throws `usage`. A name must not mean something else on a copy that lacks the tag. */
 export function checkTagName(name: string, nowMs: number): void {
@@ -31,14 +33,25 @@ function hintForName(name: string): string {
   return `begin with a letter, and use up to ${TAG_NAME_CHARS_MAX} of a-z, A-Z, 0-9 and . _ - + /, as in v1.2 or site/live`;
 }
 
+/** The command of the order, with `@` as its revision. */
+export function commandForCommittedFiles(order: TagOrder): string {
+  const { name, force, strong, expect, message, token } = order;
+  const values = Object.entries({ expect, message, token }).flatMap(([flag, value]) =>
+    value == null ? [] : `--${flag}=${shellQuoteIfNeeded(String(value))}`,
+  );
+  return ['wn tag', name, '@', force && '--force', strong && '--strong', ...values]
+    .filter(Boolean)
+    .join(' ');
+}
+
 /**
  * The state of the files on disk, which the user may have tested. Throws `conflict` if they aren't
  * the committed ones, or have open conflicts.
  */
-export function shownState({ own, replica }: Repository, name: string): Promise<TagState> {
+export function shownState({ own, replica }: Repository, order: TagOrder): Promise<TagState> {
   const refuse = (message: string, next: string): never => {
     throw new WnError('conflict', message, {
-      hint: `nothing was tagged; ${next}, or tag the committed files as they are with wn tag ${name} @`,
+      hint: `nothing was tagged; ${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,
     });
   };
   // Under the lock, so that nothing arrives between the checks and the description.

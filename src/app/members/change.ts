@@ -58,7 +58,7 @@ export async function changeMember(
     return { ...ended, before, member: before, changed: ended.revoked.length > 0 };
   }
   const isNarrowed = (select().rights ?? []).length > 0;
-  const leftovers = isNarrowed ? leftoversOf(repository, member, member.keys) : {};
+  const leftovers = isNarrowed ? leftoversOf(repository, member, member.keys) : null;
   const { result, plan } = await endInRoster(context, repository, select, options);
   if (result.stillListed)
     throw new WnError('no_quorum', 'the old secrets have ended, but nothing else was changed', {
@@ -72,7 +72,7 @@ export async function changeMember(
   );
   const { unknown = [], ...rest } = result;
   const staying = nonEmpty({ unknown: isNarrowed ? unknown : [], beyondRole });
-  return { ...rest, ...staying, ...leftovers, before, member: after, changed: true };
+  return { ...rest, ...staying, ...leftovers?.(plan), before, member: after, changed: true };
 }
 
 /** Call this after the change. A right from `wn recover` outranks every member, and so stays. */

@@ -24,6 +24,7 @@ import {
   type PlannedEnding,
 } from '../rights/endingPreview.js';
 import type { RevokeResult } from '../rights/endRights.js';
+import { watchVoidedEarlier } from '../rights/quarantine.js';
 import { RevocationPlan } from '../rights/revocationPlan.js';
 import { allCapsOfDevice, devicesWithRight, type Ending } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
@@ -113,6 +114,7 @@ export async function endInRoster(
     hasRemotes: replica.config.remotes.length > 0,
   };
   const { voided } = replica.history;
+  const voidedEarlier = watchVoidedEarlier(replica, since);
   const endOlderRights = async (): Promise<void> => {
     const older = planOlder();
     if (older.isEmpty) return;
@@ -136,14 +138,15 @@ export async function endInRoster(
   const stillListed = outcome.state === 'revoked';
   const gone = new Set([...before].filter((device) => !staying.has(device)));
   const voters = stillListed ? [] : await removeVoters(context, repository, gone);
-  const { sentTo, unsent } = await sendEnding(context, repository, fetch);
+  const { sentTo, unsent, cutOff } = await sendEnding(context, repository, fetch);
   const quarantined = quarantineCountIfGrown(replica, voided);
   const result = {
     ...shown,
     ...(stillListed && { stillListed }),
     ...(voters.length > 0 && { voters }),
     ...(quarantined > 0 && { quarantined }),
-    ...nonEmpty({ sentTo, unsent: gone.has(replica.device) ? [] : unsent }),
+    ...voidedEarlier(),
+    ...nonEmpty({ sentTo, cutOff, unsent: gone.has(replica.device) ? [] : unsent }),
   };
   return { plan, result };
 }

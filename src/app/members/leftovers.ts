@@ -3,7 +3,9 @@ import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { nonEmpty } from '../../core/collections.js';
 import type { RosterKey, RosterMember } from '../../caps/roster/records.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import type { RosterPreview } from '../group/roster/plan.js';
 import { freeMemberName } from '../results/memberNames.js';
+import { holdersOf } from '../rights/chains.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import type { Repository } from '../workspace/repository.js';
 import { serverDevices } from './serverCopies.js';
@@ -18,12 +20,15 @@ export interface Leftovers {
   readonly letIn?: readonly string[];
 }
 
-/** Call this before `keys`, which belong to `leaving`, lose their rights. */
+/**
+ * Call this before `keys`, which belong to `leaving`, lose their rights. The returned function takes
+ * the plan of the change, and leaves out what ends with it.
+ */
 export function leftoversOf(
   repository: Repository,
   leaving: RosterMember,
   keys: readonly DeviceId[],
-): Leftovers {
+): (plan: RosterPreview) => Leftovers {
   const { replica } = repository;
   const { roster } = replica.authority;
   const holders = new CapHolderLookup(replica);
@@ -44,12 +49,26 @@ export function leftoversOf(
   const others = [...roster.members()].filter(
     ({ number, removedMs }) => removedMs === null && number !== leaving.number,
   );
-  const namesWith = (isMeant: (member: RosterMember, key: RosterKey) => boolean): string[] =>
-    others
-      .filter((member) => roster.keysOf(member).some((key) => isMeant(member, key)))
-      .map(({ name }) => name);
-  return nonEmpty({
-    knownSecrets: namesWith((_member, key) => key.kind === 'ticket' && isMadeByThem(key)),
-    letIn: namesWith(mayBeTheirs),
-  });
+  const keysWith = (isMeant: (member: RosterMember, key: RosterKey) => boolean): NamedKey[] =>
+    others.flatMap((member) =>
+      roster
+        .keysOf(member)
+        .filter((key) => isMeant(member, key))
+        .map(({ key }) => ({ name: member.name, key })),
+    );
+  const secrets = keysWith((_member, key) => key.kind === 'ticket' && isMadeByThem(key));
+  const machines = keysWith(mayBeTheirs);
+  return (plan) => {
+    const ended = holdersOf(plan.ended);
+    const staying = (found: readonly NamedKey[]): string[] => [
+      ...new Set(found.filter(({ key }) => !ended.has(key)).map(({ name }) => name)),
+    ];
+    return nonEmpty({ knownSecrets: staying(secrets), letIn: staying(machines) });
+  };
+}
+
+interface NamedKey {
+  /** The name of the key's member. */
+  readonly name: string;
+  readonly key: DeviceId;
 }

@@ -165,14 +165,16 @@ async function remove(
   options: RosterEndingOptions,
   select: () => MemberEnding & { readonly member: RosterMember },
 ): Promise<RemovalResult> {
-  let before = { member: '' };
+  let member = '';
+  let leftovers: ReturnType<typeof leftoversOf> | undefined;
   const selectAndNote = (): MemberEnding => {
     const ending = select();
-    before = { member: ending.member.name, ...leftoversOf(repository, ending.member, ending.keys) };
+    member = ending.member.name;
+    leftovers = leftoversOf(repository, ending.member, ending.keys);
     return ending;
   };
-  const { result } = await endInRoster(context, repository, selectAndNote, options);
-  return { ...result, ...before };
+  const { result, plan } = await endInRoster(context, repository, selectAndNote, options);
+  return { ...result, member, ...leftovers?.(plan) };
 }
 
 function endingOf(result: RemovalResult): Removed {

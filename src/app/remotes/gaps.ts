@@ -18,6 +18,7 @@ import { ACCEPT_LOSS } from '../results/damage.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { isDeviceRefused } from './refusals.js';
 import { commitWaits } from './waitingCommits.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 export type GapKind =
   /** Files of a storage are damaged, or need others that are missing. */
@@ -194,7 +195,8 @@ export function gapsOfRight(replica: Replica): readonly Gap[] {
   });
   const message =
     `this device’s right ${isRevoked ? 'was revoked' : 'has expired'}, so the others accept no new work from it; ` +
-    'ask a member for a new ticket (wn invite), and run here: wn join TICKET';
+    (howMemberGetsRight(replica) ??
+      'ask a member for a new ticket (wn invite), and run here: wn join TICKET');
   return hasLeft ? [] : gapsOfKind('right', [message]);
 }
 

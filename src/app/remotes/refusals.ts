@@ -81,12 +81,21 @@ export function remoteLacksRightError(
   device: DeviceId | null,
   cause: WnError | null,
 ): WnError {
+  const { roster } = replica.authority;
+  const key = device === null ? null : roster.key(device);
+  const member = key && roster.member(key.member);
+  // A grant or a ticket would give a member's device a right beside its role.
+  const letIn = member
+    ? ''
+    : '; to let it in again, run there wn request, and here wn cap grant LINE';
+  const renew = member
+    ? `wn member set ${member.name} --expires 90d`
+    : 'wn invite, and there wn join TICKET or wn anchor allow TICKET';
   const hint =
     device !== null && wasDeviceRevoked(replica, device)
-      ? `its right was revoked; to remove it: wn remote remove ${name}; to let it in again, run there ` +
-        'wn request, and here wn cap grant LINE'
+      ? `its right was revoked; to remove it: wn remote remove ${name}${letIn}`
       : 'to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; ' +
-        'to renew its right, run here wn invite, and there wn join TICKET or wn anchor allow TICKET';
+        `to renew its right, run here ${renew}`;
   return new WnError('denied', REMOTE_LACKS_RIGHT_TEXT, {
     hint,
     details: cause?.details ?? {},

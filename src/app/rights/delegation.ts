@@ -13,6 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import { checkMoreRights } from '../group/roster/moreRights.js';
 import { grantEnd, type GrantEnd } from '../results/grantEnd.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 export interface DelegationOptions {
   /** The value of `--act`. */
@@ -73,7 +74,9 @@ export function planDelegation(replica: Replica, options: DelegationOptions): De
     own === undefined ? null : verifyChain(own, withExtraCaps(authority, author.carried));
   if (own === undefined || chain?.ok !== true) {
     throw new WnError('denied', 'this device has no valid right here', {
-      hint: 'ask another member for a ticket (wn invite) and use it here: wn join TICKET',
+      hint:
+        howMemberGetsRight(replica) ??
+        'ask another member for a ticket (wn invite) and use it here: wn join TICKET',
     });
   }
   const scope = options.path === null ? own.cap.scope : asked;

@@ -3,6 +3,7 @@ import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import type { Remote } from '../../repo/config/api.js';
 import { lacksAuthorisedMajority } from '../anchors/groupStatus.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { whyNotInForce } from '../results/capabilities.js';
@@ -26,6 +27,7 @@ import {
   type UnreachedRemote,
 } from './endingExchange.js';
 import { previewEnding, type EndingPreview } from './endingPreview.js';
+import { watchVoidedEarlier, type VoidedEarlier } from './quarantine.js';
 import type { RevocationPlan } from './revocationPlan.js';
 import { allCapsOfDevice, devicesWithRight, planRevocation, type Ending } from './revoke.js';
 
@@ -40,7 +42,7 @@ export interface EndingOptions {
   readonly host?: LiveWorkspace;
 }
 
-export interface RevokeResult extends EndingPreview {
+export interface RevokeResult extends EndingPreview, VoidedEarlier {
   /**
    * The last commit of the revocation. There are several if it needs several of this device's
    * capabilities. Absent in a dry run.
@@ -59,6 +61,8 @@ export interface RevokeResult extends EndingPreview {
   /** The remotes that have the revocation now, and those that still need it. */
   readonly sentTo?: readonly string[];
   readonly unsent?: readonly string[];
+  /** Copies on servers that have no right, and so never get the revocation. */
+  readonly cutOff?: readonly Pick<Remote, 'name' | 'url'>[];
   /** False if there is no remote to tell. */
   readonly hasRemotes: boolean;
 }
@@ -82,7 +86,11 @@ export async function endRights(
     const ending = await select(fetch);
     const plan = await planRevocation(context, replica, ending);
     const preview = await previewEnding(repository, plan, ending, fetch.before);
-    if (!dryRun) return carryOut(context, repository, plan, ending, preview);
+    if (!dryRun) {
+      const voidedEarlier = watchVoidedEarlier(replica, ending.since);
+      const done = await carryOut(context, repository, plan, ending, preview);
+      return { ...done, ...voidedEarlier() };
+    }
     const staying = devicesWithRight(replica, (signed) => !plan.ends(signed));
     const voters = await votersLosingRight(replica, devicesWithRight(replica), staying);
     return { ...preview, ...(voters.length > 0 && { voters }), dryRun };

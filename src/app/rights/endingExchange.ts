@@ -6,6 +6,7 @@
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
 import { frontierNow, type Frontier } from '../../repo/history/api.js';
+import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
@@ -15,6 +16,7 @@ import { throughUpLinks } from '../remotes/linked.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import type { RevokeResult } from './endRights.js';
 
 const CONNECT_MS = 5_000;
 const SILENCE_MS = 10_000;
@@ -78,8 +80,8 @@ export async function sendEnding(
   repository: Repository,
   { reached }: FetchOutcome,
   shared?: SharedReplica,
-): Promise<{ readonly sentTo: readonly string[]; readonly unsent: readonly string[] }> {
-  const { replica } = repository;
+): Promise<Required<Pick<RevokeResult, 'sentTo' | 'unsent' | 'cutOff'>>> {
+  const { replica, location } = repository;
   const isMember = (remote: Remote): boolean => !isFormerMember(repository, remote);
   // Once they knew, remotes would refuse the `wn push` that scripts run after giving up a right.
   const members = replica.author.held.length === 0 ? [] : reached.filter(isMember);
@@ -88,13 +90,17 @@ export async function sendEnding(
   const unsent = replica.config.remotes.filter(
     (one) => !sentTo.includes(one.name) && isMember(one),
   );
-  return { sentTo, unsent: unsent.map(({ name }) => name) };
+  const cutOff = replica.config.remotes
+    .filter((one) => !isMember(one) && endpointOrNull(one, location.root)?.ssh)
+    .map(({ name, url }) => ({ name, url }));
+  return { sentTo, unsent: unsent.map(({ name }) => name), cutOff };
 }
 
 /** True if the remote is a device without a right, which gets nothing from this copy. */
 function isFormerMember({ replica, location }: Repository, remote: Remote): boolean {
   const { authority, ports } = replica;
-  const device = endpointOrNull(remote, location.root)?.device ?? null;
+  const { ssh = null, device: named = null } = endpointOrNull(remote, location.root) ?? {};
+  const device = ssh === null ? named : lastDeviceAtRemote(ports.storage, remote.name);
   return device !== null && authority.actingCap(device, ports.clock.wallMs()) === null;
 }
 

@@ -1,5 +1,6 @@
 /** Words for the end of a right, for the terminal and the board. They fit a screen with any number of members. */
 import { groupBy } from '../../core/collections.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { shortTime } from '../results/authorship.js';
 import { rightText } from '../results/capabilities.js';
 import { countWithNoun, firstFew } from '../results/counted.js';
@@ -43,6 +44,11 @@ export function endingLines(result: RevokeResult, given: EndingWords = {}): read
     ...workLines(result, words),
     ...groupLines(result, isOwn),
     ...atMost(logins, loginText),
+    ...atMost(
+      result.cutOff ?? [],
+      ({ name, url }) =>
+        `${name} has no right, so it never learns of this, and devices whose right has ended can still pull what it has; by hand: delete the copy at ${url}; here: wn remote remove ${shellQuoteIfNeeded(name)}`,
+    ),
   ];
 }
 
@@ -112,6 +118,7 @@ function workLines(
   if (voids !== undefined && dryRun)
     lines.push(`${countWithNoun(voids, 'commit')} after that point would become void`);
   if (quarantined !== undefined) lines.push(quarantineText(quarantined));
+  lines.push(...voidedEarlierLines(result));
   const [first] = unreached;
   if (first !== undefined) {
     const names = firstFew(unreached.map(({ name }) => name));
@@ -124,6 +131,18 @@ function workLines(
     );
   }
   return lines;
+}
+
+function voidedEarlierLines({ voidedEarlier = [] }: RevokeResult): readonly string[] {
+  if (voidedEarlier.length === 0) return [];
+  const ids = voidedEarlier.slice(0, ENDED_LINES_MAX).map(({ commit }) => commit.slice(0, 10));
+  const more = voidedEarlier.length - ids.length;
+  return [
+    'these are stamped before that point, but void, because a thief can set the clock back:',
+    ...ids.map((id, at) => `  ${id} ${firstFew(voidedEarlier[at]!.paths)}`),
+    ...(more > 0 ? [`  and ${more} more in wn quarantine list`] : []),
+    `check each with wn show COMMIT; to bring them back: wn quarantine adopt ${ids.join(' ')}`,
+  ];
 }
 
 function groupLines(result: RevokeResult, isOwn: boolean): readonly string[] {

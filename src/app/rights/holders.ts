@@ -82,9 +82,10 @@ export class CapHolderLookup {
   }
 }
 
-/** A holder in a line of text. */
-export function holderText({ device, deviceName, kind }: CapHolder): string {
+/** A holder in a line of text. A ticket goes by the id of its capability, which `wn cap revoke` takes. */
+export function holderText(holder: CapHolder & { readonly cap?: string }): string {
+  const { device, deviceName, kind, cap } = holder;
   return kind === 'ticket'
-    ? `ticket ${device.slice(-8)}`
+    ? `ticket ${cap?.slice(0, 10) ?? device.slice(-8)}`
     : deviceNameOrShortKey(device, deviceName);
 }

@@ -2,6 +2,7 @@
  * Lists and adopts work in quarantine: commits that arrived after their author's right had been
  * revoked.
  */
+import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { hlcToHex } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
@@ -32,6 +33,7 @@ import {
 } from '../results/paging.js';
 import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { auditEventBaseOf, type AuditEventBase } from './audit.js';
+import type { Ending } from './revoke.js';
 
 export interface QuarantineItem extends AuditEventBase {
   /** Current or last paths of the changed files. */
@@ -44,6 +46,28 @@ export function listQuarantine(replica: Replica, options: PageOptions): Page<Qua
 
   const page = pageOf(quarantineOf(replica).waiting, keyOf, descending, isSortKey, options);
   return { ...page, items: page.items.map((change) => quarantineItem(replica, change)) };
+}
+
+export interface VoidedEarlier {
+  /** Changes that `--since` has made void although their stamps are earlier. Oldest first. */
+  readonly voidedEarlier?: readonly QuarantineItem[];
+}
+
+/**
+ * Call this before a revocation, and the returned function after it. Only the user can tell honest
+ * work that this copy got late from a thief's backdated work.
+ */
+export function watchVoidedEarlier(replica: Replica, since: Ending['since']): () => VoidedEarlier {
+  if (since === null) return () => ({});
+  const before = new Set(quarantineOf(replica).waiting.map(({ id }) => id));
+  return () => {
+    const earlier = quarantineOf(replica).waiting.filter(
+      ({ id, hlc }) => hlc <= since.time && !before.has(id),
+    );
+    return nonEmpty({
+      voidedEarlier: earlier.toReversed().map((change) => quarantineItem(replica, change)),
+    });
+  };
 }
 
 function quarantineItem(replica: Replica, change: RevokedChange): QuarantineItem {

@@ -17,7 +17,7 @@ export function renderOtherRights(
       .map((right) => [
         ' ',
         out.style.bold(right.member ?? 'no member'),
-        `${otherHolderText(right)}: ${rightText(right, out.style.time)}; ${whoHasText(right)}`,
+        `${holderText(right)}: ${rightText(right, out.style.time)}; ${whoHasText(right)}`,
       ]),
   );
   if (rights.length > linesMax)
@@ -25,11 +25,6 @@ export function renderOtherRights(
   const unknown = rights.find(({ heldBy, kind }) => heldBy === 'unknown' && kind === 'device');
   if (unknown === undefined) return;
   out.prose`if you know whose device ${holderText(unknown)} is: wn member invite NAME --key ${unknown.device}`;
-}
-
-/** `wn cap revoke` takes the id of a ticket's capability. */
-function otherHolderText(right: OtherRight): string {
-  return right.kind === 'ticket' ? `ticket ${right.cap.slice(0, 10)}` : holderText(right);
 }
 
 function whoHasText({ heldBy, kind }: OtherRight): string {

@@ -95,7 +95,7 @@ function renderPlan(
 ): void {
   renderMemberTable(members, out);
   for (const right of others.slice(0, OTHERS_LISTED_MAX))
-    out.prose`no member, and ends with its maker’s right: ${right.kind === 'ticket' ? `ticket ${right.cap.slice(0, 10)}` : holderText(right)}, ${rightText(right, out.style.time)}`;
+    out.prose`no member, and ends with its maker’s right: ${holderText(right)}, ${rightText(right, out.style.time)}`;
   if (others.length > OTHERS_LISTED_MAX)
     out.prose`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
   if (unfit !== undefined)

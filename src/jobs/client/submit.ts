@@ -37,6 +37,7 @@ import { findJob, jobPath, JOB_SPEC_FIELD } from './load.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 /** The value of the field `run`, with only those settings that the submitter gave. */
 export type JobSpecValue = ReadonlyMap<string, Value>;
@@ -63,10 +64,10 @@ export function randomJobName({ ports }: Replica, command: readonly string[]): s
 /**
  * Throws `denied` if this device lacks the `execute` right, because workers would ignore its jobs.
  */
-export function checkExecuteRight({ author }: Replica): void {
-  if (author.held.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.execute))) return;
+export function checkExecuteRight(replica: Replica): void {
+  if (replica.author.held.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.execute))) return;
   throw new WnError('denied', 'this device lacks the right execute here', {
-    hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong,execute',
+    hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask for a ticket with it: wn invite --act write,strong,execute'}`,
   });
 }
 

@@ -95,7 +95,7 @@ export class Placeholders {
       .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)/g, '[TIME]')
       .replace(/(?<=\baside\/)\d{4}-\d\d-\d\dT\d{6}Z/g, '[TIME]')
       .replace(/\b\d+(\.\d+)? (ms|kB|MB|KiB|MiB)\b/g, '[N] $2')
-      .replace(/(?<=^ended: (?:ticket )?)\w{8}(?=,)/gm, '[NAME]')
+      .replace(/(?<=^ended: )\w{8}(?=,)|(?<=^ended: ticket )\w+(?=,)/gm, '[NAME]')
       .replace(/(?<=^jobs\/\w+-)\w{8}(?=\.md)/gm, '[RANDOM]')
       .replace(/(?<=\bentry )\d+|(?<=, term )\d+/g, '[N]')
       .replace(/(\w)\1{39,}/g, '$1$1$1[…]')

@@ -153,7 +153,51 @@ describe('more rights', () => {
   );
 });
 
+describe('the hints after a right has ended', () => {
+  it(
+    'name void work from before the theft, and no secret that has ended',
+    withTeam(async (team, ann) => {
+      const ben = await hire(team, 'ben', '--role', 'admin');
+      ben.write('honest.md', 'Honest.\n');
+      await ben.ok('sync', '-m', 'honest');
+      await team.world.advance(2 * 3_600_000);
+      ben.write('stolen.md', 'Damage.\n');
+      await ben.ok('sync', '-m', 'damage');
+      await ben.ok('member', 'add', 'malci', '--ci', '--out', team.newFile());
+      const said = await ann.text('device', 'revoke', 'ben', '--since', '1h ago');
+      assert.doesNotMatch(said, /has made the secret/);
+      await ann.ok(.../wn (quarantine adopt .*)/.exec(said)![1]!.split(' '));
+      assert.deepEqual([ann.has('honest.md'), ann.has('stolen.md')], [true, false]);
+    }),
+  );
+
+  it(
+    'call a ticket by the id that wn cap revoke takes',
+    withTeam(async (team, ann) => {
+      const will = await hire(team, 'will', ...DELEGATING);
+      await will.ok('invite', '--out', team.newFile());
+      await will.ok('sync');
+      const said = await ann.text('member', 'set', 'will', '--role', 'reader', '--dry-run');
+      const id = /would end: ticket (\w+)/.exec(said)![1]!;
+      assert.match(await ann.text('member', 'list'), new RegExp(`ticket ${id}`));
+      assert.match(await ann.text('cap', 'revoke', id), new RegExp(`ended: ticket ${id}`));
+    }),
+  );
+});
+
 describe('a copy on a server', () => {
+  it(
+    'is named as cut off when it is removed',
+    withTeam(async (team, ann) => {
+      team.host('nas');
+      await ann.ok('clone', '.', 'nas:nas');
+      const said = await ann.text('member', 'remove', 'nas');
+      assert.doesNotMatch(said, /not yet sent/);
+      await ann.ok(.../never learns of this.*wn (remote remove \w+)/.exec(said)![1]!.split(' '));
+      await ann.ok('sync');
+    }),
+  );
+
   it(
     'outlasts the writer who has made it, if the remover syncs with it',
     withTeam(async (team, ann) => {

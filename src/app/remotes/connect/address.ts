@@ -353,6 +353,11 @@ export function defaultFolderName(address: Address): string {
 }
 
 function badAddress(text: string): WnError {
+  if (/^wn:\/\/z\w+@[^/]+:\d+\/?$/i.test(text)) {
+    return new WnError('usage', `this address lacks /WORKSPACE-ID at its end: ${text}`, {
+      hint: 'an anchor can host many workspaces; to see the whole address, run in a copy that syncs with it: wn remote list',
+    });
+  }
   const hint = /^wn:/i.test(text)
     ? 'copy the whole address that wn anchor or wn serve prints: wn://KEY@HOST:PORT'
     : 'give a folder, as /media/stick/notes, or a host: ssh://me@desk/~/notes, me@desk:notes; wn remote add --help lists all forms';
