@@ -18,7 +18,7 @@ import { countWithNoun, firstFew } from '../results/counted.js';
 import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js';
 import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
 import type { Repository } from '../workspace/repository.js';
-import type { TagOrder } from './tagOrder.js';
+import type { TagRequest } from './moveTag.js';
 
 /** Throws `usage`. A name must not mean something else on a copy that lacks the tag. */
 export function checkTagName(name: string, nowMs: number): void {
@@ -33,8 +33,12 @@ function hintForName(name: string): string {
   return `begin with a letter, and use up to ${TAG_NAME_CHARS_MAX} of a-z, A-Z, 0-9 and . _ - + /, as in v1.2 or site/live`;
 }
 
+type TagFlags = Pick<TagRequest, 'name' | 'force' | 'strong' | 'message' | 'token'> & {
+  readonly expect: string | null;
+};
+
 /** The command of the order, with `@` as its revision. */
-export function commandForCommittedFiles(order: TagOrder): string {
+export function commandForCommittedFiles(order: TagFlags): string {
   const { name, force, strong, expect, message, token } = order;
   const values = Object.entries({ expect, message, token }).flatMap(([flag, value]) =>
     value == null ? [] : `--${flag}=${shellQuoteIfNeeded(String(value))}`,
@@ -48,7 +52,7 @@ export function commandForCommittedFiles(order: TagOrder): string {
  * The state of the files on disk, which the user may have tested. Throws `conflict` if they aren't
  * the committed ones, or have open conflicts.
  */
-export function shownState({ own, replica }: Repository, order: TagOrder): Promise<TagState> {
+export function shownState({ own, replica }: Repository, order: TagFlags): Promise<TagState> {
   const refuse = (message: string, next: string): never => {
     throw new WnError('conflict', message, {
       hint: `nothing was tagged; ${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,

@@ -3,7 +3,6 @@ import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
-import type { Remote } from '../../repo/config/api.js';
 import { lacksAuthorisedMajority } from '../anchors/groupStatus.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { whyNotInForce } from '../results/capabilities.js';
@@ -23,6 +22,7 @@ import {
 import {
   fetchBeforeEnding,
   sendEnding,
+  type EndingDelivery,
   type FetchOutcome,
   type UnreachedRemote,
 } from './endingExchange.js';
@@ -62,7 +62,7 @@ export interface RevokeResult extends EndingPreview, VoidedEarlier {
   readonly sentTo?: readonly string[];
   readonly unsent?: readonly string[];
   /** Copies on servers that have no right, and so never get the revocation. */
-  readonly cutOff?: readonly Pick<Remote, 'name' | 'url'>[];
+  readonly cutOff?: EndingDelivery['cutOff'];
   /** False if there is no remote to tell. */
   readonly hasRemotes: boolean;
 }

@@ -16,7 +16,6 @@ import { throughUpLinks } from '../remotes/linked.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import type { RevokeResult } from './endRights.js';
 
 const CONNECT_MS = 5_000;
 const SILENCE_MS = 10_000;
@@ -36,6 +35,12 @@ export interface FetchOutcome {
   readonly reached: readonly Remote[];
   /** These may have work that this copy lacks. */
   readonly unreached: readonly UnreachedRemote[];
+}
+
+export interface EndingDelivery {
+  readonly sentTo: readonly string[];
+  readonly unsent: readonly string[];
+  readonly cutOff: readonly Pick<Remote, 'name' | 'url'>[];
 }
 
 export interface ExchangeChoice {
@@ -80,7 +85,7 @@ export async function sendEnding(
   repository: Repository,
   { reached }: FetchOutcome,
   shared?: SharedReplica,
-): Promise<Required<Pick<RevokeResult, 'sentTo' | 'unsent' | 'cutOff'>>> {
+): Promise<EndingDelivery> {
   const { replica, location } = repository;
   const isMember = (remote: Remote): boolean => !isFormerMember(repository, remote);
   // Once they knew, remotes would refuse the `wn push` that scripts run after giving up a right.
