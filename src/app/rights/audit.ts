@@ -148,7 +148,8 @@ function findAll(replica: Replica): Iterable<Found> {
     const isOfDecision =
       authority.roster.isStarted && (record.ops === 0 || replica.strong.decisions.isCut(ref));
     if (record.state === 'held' || (record.state !== 'live' && !isOfDecision)) {
-      found.push({ key: [hlcToHex(record.hlc), record.id], ref, cap: null });
+      // The `~` lists the commit before its grants, whatever their hashes are.
+      found.push({ key: [hlcToHex(record.hlc), `~${record.id}`], ref, cap: null });
     }
     const commit = history.commit(ref);
     if (commit.id === ws) for (const { id } of authority.roots) carry(ref, record.hlc, id);
