@@ -37,7 +37,8 @@ export async function sweepFiles(storage: Storage): Promise<number> {
   for (const { patterns, leftover } of DATA_FILES) {
     for (const folder of leftover === undefined ? [] : patterns.map((each) => each.slice(0, -1))) {
       const files = await storage.list(folder);
-      if (files.length === 0) continue;
+      // A folder without files goes too, but not at the price of a new lock file.
+      if (files.length === 0 && leftover?.lock !== undefined) continue;
       const unlock = leftover?.lock === undefined ? () => {} : await storage.lock(leftover.lock);
       if (unlock === null) continue;
       try {
