@@ -175,12 +175,9 @@ export const DATA_FILES: readonly DataFileRow[] = [
     },
   ),
   ...rows(
-    { holds: 'nothing', purge: 'keep', damage: 'fetched' },
-    { 'purges/ strong/erased': '[the orders of purges](purge.md#format), and their progress' },
-  ),
-  ...rows(
     { holds: 'nothing', purge: 'keep', damage: 'rebuilt' },
     {
+      'purges/ strong/erased': '[the orders of purges](purge.md#format), and their progress',
       format:
         '`wn repository 1` and a line feed. With `receive.tag`, a second line says `follows a tag`',
       place:

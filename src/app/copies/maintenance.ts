@@ -155,7 +155,7 @@ async function checkAndRepairCopy(
   const result = { ...left, ...repaired, mended, ...(adopted && { folder: adopted }) };
   if (left.ok && anchor === null && mended.length > 0)
     await (await openCurrentRepository(context)).work.updateFiles();
-  if (left.ok || !left.problems.every(isTreeProblem)) return result;
+  if (left.ok || !left.problems.every(canBeRebuilt)) return result;
   // With a new index every file counts as changed, so missing files are written again.
   await (await reindexAt(context, location)).close();
   const folder = await renewTreeRecord(context);
@@ -296,7 +296,7 @@ export async function packRepository(context: Context): Promise<CompactionResult
  */
 const TREE_DAMAGED = 'the record of the working directory is damaged';
 
-const isTreeProblem = ({ what }: LogProblem): boolean => what === TREE_DAMAGED;
+const canBeRebuilt = ({ file }: LogProblem): boolean => rowOfDataFile(file)?.damage === 'rebuilt';
 
 async function treeProblems({ ports, history }: Replica): Promise<readonly LogProblem[]> {
   const { damagedFile: file } = await TreeState.load(

@@ -99,6 +99,11 @@ export function isFormatDamaged(storage: Storage): boolean {
   return exists && !/^wn repository [1-9]\d*\n/.test(formatText(storage));
 }
 
+/** A new copy gets its format before its first log, so a kill can't leave this state. */
+export async function isFormatLost(storage: Storage): Promise<boolean> {
+  return (await storage.size('format')) === null && (await storage.list('logs')).length > 0;
+}
+
 export function isKnownFormatLine(line: string): boolean {
   const version = versionInLine(line) ?? 0;
   return version >= 1 && version <= NEWEST_FORMAT;
@@ -124,7 +129,9 @@ export async function checkRepositoryFormat(storage: Storage): Promise<void> {
   const bytes = await storage.read('format');
   if (bytes === null) {
     throw new WnError('no_repository', 'the data folder here (.wn) holds no repository', {
-      hint: 'move it away; then, to make one here: wn init; to join one: wn join TICKET',
+      hint: (await isFormatLost(storage))
+        ? 'it has a history, but no file named format; run: wn fsck --repair'
+        : 'move it away; then, to make one here: wn init; to join one: wn join TICKET',
     });
   }
   const line = Buffer.from(bytes).toString('utf8');

@@ -3,6 +3,7 @@ import { utf8 } from '../../core/bytes.js';
 import type { Storage } from '../../core/ports.js';
 import {
   isFormatDamaged,
+  isFormatLost,
   markFollowing,
   REPOSITORY_FORMAT_LINE,
   readConfigIfValid,
@@ -52,7 +53,8 @@ export async function restoreInvalidConfig(storage: Storage): Promise<boolean> {
 
 /** Writes the first format, which the caller must raise to what the data needs. True if it did. */
 export async function restoreDamagedFormat(storage: Storage): Promise<boolean> {
-  const config = isFormatDamaged(storage) ? readConfigIfValid(storage) : null;
+  const isDamaged = isFormatDamaged(storage) || (await isFormatLost(storage));
+  const config = isDamaged ? readConfigIfValid(storage) : null;
   if (config === null) return false;
   await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
   await markFollowing(storage, config.settings['receive.tag'] !== undefined);
