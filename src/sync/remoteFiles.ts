@@ -29,6 +29,8 @@ export const REMOTE_STATE_EXTENSIONS = [
   'locked',
   /** The damage that the last exchange couldn't heal: for a storage, the number of its files. */
   'damaged',
+  /** Exists while the copy there says that it hasn't erased all that was purged. */
+  'erasing',
   /** The time until which it wants no requests. */
   'pause',
   /** The next segment number of exchanges that overtake another. */

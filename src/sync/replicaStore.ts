@@ -26,7 +26,7 @@ import {
   PurgeFilter,
   takeChunksAndHeal,
 } from '../repo/upkeep/api.js';
-import { isOrderLog } from '../repo/purge/api.js';
+import { erasureStateOf, isOrderLog, type ErasureState } from '../repo/purge/api.js';
 import { chunkHashesForPeer, referencedChunks } from '../repo/chunksForPeer.js';
 import { advertisedLogHeads, runsMissingFromPeer, runsWithWaitingCommits } from '../repo/runs.js';
 import { vectorEntries, type HeadsVector } from './session/have.js';
@@ -123,6 +123,10 @@ export class ReplicaStore implements SyncStore, BundleSource {
     if (replica.purges.isEmpty || replica.purges.isDue('logs') || this.knownDamage.lacksCommits)
       return null;
     return new PurgeFilter(replica, (work) => this.inTurn(() => replica.transact(work)));
+  }
+
+  erasureState(): ErasureState {
+    return erasureStateOf(this.replica);
   }
 
   get forks(): ForkRepair {

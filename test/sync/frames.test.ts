@@ -164,6 +164,11 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
     hashes: devices,
     quotaBytes: fc.option(fc.nat()),
   }),
+  fc.record({
+    type: fc.constant('erasing' as const),
+    isErasing: fc.boolean(),
+    hasLeftovers: fc.boolean(),
+  }),
   fc.record({ type: fc.constant('spread' as const), hasUnconfirmed: fc.boolean() }),
   fc.record({ type: fc.constant('vouch' as const), anchors: devices, strongIndex: fc.nat() }),
   fc.record({
@@ -260,6 +265,7 @@ const NUMBER = {
   confirm: 151,
   confirmed: 152,
   noRoom: 153,
+  erasing: 154,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

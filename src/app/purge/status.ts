@@ -11,6 +11,7 @@ import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { loadStorageState } from '../../sync/storage/memory.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { storageAddressOf } from '../remotes/decidingStorage.js';
+import { loadPeerErasure } from '../remotes/peerErasure.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { capsEverGranted } from '../results/capabilities.js';
@@ -53,6 +54,9 @@ export interface PurgeStatus {
 const DAMAGE_NOTE = 'damage there may keep it from erasing; run there: wn fsck --repair';
 const PARTLY_NOTE =
   'has erased its history, but has edits or copies of the files; to list them, run there: wn purge --status';
+const LATE_NOTE = 'may have edits of purged files that came late';
+const STORAGE_DAMAGE_NOTE = 'damaged files there may have purged content; see: wn status';
+const ERASING_NOTE = 'it has the purge, but hasn’t finished it';
 const GIT_NOTE = 'the host keeps replaced commits until it prunes them';
 
 /** `failures` has the errors of an exchange that has just run, by remote. */
@@ -76,6 +80,15 @@ export async function purgeStatus(
   const remotes = replica.config.remotes.filter(({ url }) => !meansAllLanMembers(url));
   const atRemotes = new Set(remotes.map(({ name }) => lastDeviceAtRemote(storage, name)));
   const reportOf = (device: DeviceId) => erasureReportOf(replica, device, newest);
+  // Every place may have got the same late edits, and only a further order erases them.
+  const isLate = await hasLateContent(replica);
+  const stateOf = (device: DeviceId): { erased: boolean; note?: string } => {
+    const first = reportOf(device);
+    const last = first && erasureReportOf(replica, device, replica.purges.all.at(-1)!);
+    if (first === null) return { erased: false };
+    if ((last ?? first) === 'partly') return { erased: false, note: PARTLY_NOTE };
+    return last === null || isLate ? { erased: false, note: LATE_NOTE } : { erased: true };
+  };
   const devices = replica.authority
     .allDevices()
     .filter((device) => device !== replica.device && holders.show(device).kind === 'device')
@@ -83,14 +96,16 @@ export async function purgeStatus(
     .filter((device) => !atRemotes.has(device) || reportOf(device) !== null)
     .map((device) => ({
       name: nameOf(device),
-      erased: reportOf(device) === 'erased',
-      ...(reportOf(device) === 'partly' && { note: PARTLY_NOTE }),
+      ...stateOf(device),
       revoked: replica.authority.capsInForce(device, replica.ports.clock.wallMs()).length === 0,
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  const states = remotes.map((remote) => remoteState(replica, remote, failures.get(remote.name)));
+  const states = remotes.map(async (remote) => {
+    const state = await remoteState(replica, remote, failures.get(remote.name));
+    return state.erased && isLate ? { ...state, erased: false, note: LATE_NOTE } : state;
+  });
   const note = (await takePurgeNotices(replica)).join('; ');
-  const left = await leftHere(repository);
+  const left = await leftHere(repository, isLate);
   return { purges, devices, remotes: await Promise.all(states), left, ...(note && { note }) };
 }
 
@@ -108,30 +123,34 @@ async function remoteState(
 ): Promise<PurgeStatus['remotes'][number]> {
   const address = storageAddressOf(url);
   const have = (await loadRemoteState(storage, name))?.have ?? [];
-  if (!address && (await storage.size(remoteStatePath(name, 'damaged'))) !== null)
-    return { name, erased: false, note: failure ?? DAMAGE_NOTE };
+  const isDamaged = (await storage.size(remoteStatePath(name, 'damaged'))) !== null;
+  if (!address && isDamaged) return { name, erased: false, note: failure ?? DAMAGE_NOTE };
+  const said = await loadPeerErasure(storage, name);
+  if (said !== 'erased')
+    return {
+      name,
+      erased: false,
+      note: failure ?? (said === 'partly' ? PARTLY_NOTE : ERASING_NOTE),
+    };
   const erased = address
     ? (await loadStorageState(storage, name)).erasedOrders === purges.all.length
     : purges.all.every((order) => includesOrder(have, order));
+  if (!erased && isDamaged) return { name, erased, note: failure ?? STORAGE_DAMAGE_NOTE };
   const note = failure ?? (erased && address?.kind.startsWith('git') ? GIT_NOTE : undefined);
   return { name, erased, ...(note !== undefined && { note }) };
 }
 
-async function leftHere(repository: Repository): Promise<readonly string[]> {
+async function leftHere(repository: Repository, isLate: boolean): Promise<readonly string[]> {
   const { replica } = repository;
   const next = mayPurge(replica)
     ? 'run: wn sync'
     : 'run wn sync, then the same on a device that may purge';
   const waits = replica.purges.isDue('logs') && replica.knownDamage.lacksCommits;
-  if (waits) {
-    return dataLosses(replica)
-      .filter(({ kind }) => kind === 'commits')
-      .map((loss) => `the purged history, because ${damageText(loss)}`);
-  }
+  const losses = waits ? dataLosses(replica).filter(({ kind }) => kind === 'commits') : [];
+  if (losses.length > 0)
+    return losses.map((loss) => `the purged history, because ${damageText(loss)}`);
   return [
-    ...((await hasLateContent(replica))
-      ? [`hidden content of purged files, such as changes that came late; ${next}`]
-      : []),
+    ...(isLate ? [`hidden content of purged files, such as changes that came late; ${next}`] : []),
     ...(await purgeLeftovers(repository)).map(({ text }) => text),
   ];
 }

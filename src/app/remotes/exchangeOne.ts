@@ -45,6 +45,7 @@ import { updateSeedingState } from './seedingState.js';
 import { exchangeAndRepairForks } from './forkRounds.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
 import { noRoomError, saysNoRoom, withUnsentTexts } from './noRoom.js';
+import { withPeerErasure } from './peerErasure.js';
 import { isNoRoomThere } from '../../sync/session/refusal.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
@@ -262,11 +263,15 @@ async function exchangeWithNewMember(
   endpoint: Endpoint,
   mode: SyncMode,
 ): Promise<SyncReport> {
-  const refused = await exchangeAndRepairForks(exchange, endpoint, mode);
+  const session = (): Promise<SyncReport> =>
+    withPeerErasure(exchange, endpoint.remote.name, () =>
+      exchangeAndRepairForks(exchange, endpoint, mode),
+    );
+  const refused = await session();
   if (!isUnknownMemberError(refused.error)) return refused;
   const pulled = await exchangeAndRepairForks(exchange, endpoint, 'pull');
   if (!pulled.ok) return pulled;
-  const report = await exchangeAndRepairForks(exchange, endpoint, mode);
+  const report = await session();
   const [received, bytes] = [pulled.received + report.received, pulled.bytes + report.bytes];
   return { ...report, received, bytes, blobsReceived: pulled.blobsReceived + report.blobsReceived };
 }

@@ -16,7 +16,13 @@ import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { commitsNewestFirst, frontierNow, type AcceptedOrder } from '../../repo/history/api.js';
 import { isRunner } from '../../repo/introduction.js';
-import { hasUnerasedCommits, namesOfPaths, type PurgedNames } from '../../repo/purge/api.js';
+import {
+  hasUnerasedCommits,
+  namesOfPaths,
+  UNREPORTED_ERASURE,
+  type ErasureState,
+  type PurgedNames,
+} from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
 import { editsOfPurgedFiles, eraseTraces } from '../../repo/upkeep/api.js';
@@ -31,17 +37,19 @@ interface PurgedCopy extends CopyWithPurges {
 }
 
 const NOTICES = 'purges/notices';
-/** Exists until this copy has reported that it has erased all. Has the last report, or is empty. */
-const UNREPORTED = 'purges/unreported';
 
-/** `partly`: something is left that only the device's user can remove. */
-export type ErasureReport = 'erased' | 'partly';
+export type ErasureReport = Exclude<ErasureState, 'erasing'>;
 
 /** Runs under the lock. */
 export async function afterPurge(context: Context, copy: PurgedCopy, at: PurgeStep): Promise<void> {
-  if (at.step === 'erasing') removePurgedLogLines(context, at.names);
-  else if (at.step === 'releasing') await noteReleasedFiles(copy, at.files);
-  else await reportErasureIfDue(copy);
+  if (at.step === 'erasing') {
+    removePurgedLogLines(context, at.names);
+    await copy.arrivals.notePurge(at.names);
+  } else if (at.step === 'releasing') await noteReleasedFiles(copy, at.files);
+  else {
+    await copy.arrivals.endPurge();
+    await reportErasureIfDue(copy);
+  }
 }
 
 async function noteReleasedFiles(repository: PurgedCopy, files: PurgedFiles): Promise<void> {
@@ -49,13 +57,14 @@ async function noteReleasedFiles(repository: PurgedCopy, files: PurgedFiles): Pr
   const { storage } = replica.ports;
   // Notes may have been written since the history was erased, and a file may have had another name here.
   if (!replica.purges.isDue('logs')) await eraseTraces(replica, namesOfPaths(files.paths));
+  await repository.arrivals.notePurge(namesOfPaths(files.paths), files.paths.length > 0);
   const setAside = [...(await editsOfPurgedFiles(storage)), ...files.setAside];
   const notices = noticesOf({ ...files, setAside }, (path) => join(location.data, path));
   if (notices.length > 0) {
     const all = new Set([...(await readNotices(storage)), ...notices]);
     await storage.replace(NOTICES, utf8(JSON.stringify([...all])));
   }
-  await storage.replace(UNREPORTED, new Uint8Array());
+  await storage.replace(UNREPORTED_ERASURE, new Uint8Array());
 }
 
 /** Removes the lines that name a purged file from the logs of `wn up` and of schedules. */
@@ -115,7 +124,8 @@ function reportMessage({ id }: AcceptedOrder, report: ErasureReport): string {
 async function dueReport(copy: PurgedCopy): Promise<ErasureReport | null> {
   const { replica } = copy;
   const { purges, ports } = replica;
-  const last = ports.storage.readSync(UNREPORTED, 0, 0) && ports.storage.readSync(UNREPORTED);
+  const last =
+    ports.storage.readSync(UNREPORTED_ERASURE, 0, 0) && ports.storage.readSync(UNREPORTED_ERASURE);
   if (last === null || purges.isDue('logs') || purges.isDue('files')) return null;
   const left = await purgeLeftovers(copy);
   if (hasUnerasedCommits(replica) || left.some(({ needsUser }) => !needsUser)) return null;
@@ -126,20 +136,25 @@ async function dueReport(copy: PurgedCopy): Promise<ErasureReport | null> {
 async function reportErasureIfDue(copy: PurgedCopy): Promise<void> {
   const report = await dueReport(copy);
   if (report === null) return;
-  await commitReport(copy, report);
+  // Earlier versions look for a report on the first of these orders.
+  for (const order of new Set([newestPurge(copy.replica), copy.replica.purges.all.at(-1)]))
+    if (order !== undefined) await commitReport(copy, order, report);
   const { storage } = copy.replica.ports;
   await (report === 'erased'
-    ? storage.remove(UNREPORTED)
-    : storage.replace(UNREPORTED, utf8(report)));
+    ? storage.remove(UNREPORTED_ERASURE)
+    : storage.replace(UNREPORTED_ERASURE, utf8(report)));
 }
 
 /**
  * Makes the commit by which `wn purge --status` knows that this device has erased. Earlier programs
  * hold that commit, so their `wn status` asks for an update.
  */
-async function commitReport({ replica, signer }: PurgedCopy, report: ErasureReport): Promise<void> {
-  const order = newestPurge(replica);
-  if (order === undefined || isRunner(replica)) return;
+async function commitReport(
+  { replica, signer }: PurgedCopy,
+  order: AcceptedOrder,
+  report: ErasureReport,
+): Promise<void> {
+  if (isRunner(replica)) return;
   if (erasureReportOf(replica, replica.device, order) === report) return;
   try {
     const key = await signer();

@@ -13,6 +13,7 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { PURGED_IN_HOOK, type PurgedNames } from '../../repo/purge/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
@@ -86,6 +87,11 @@ export class Arrivals {
     return hasHook(this.copy, 'arrived') && (this.has(NOTED) || this.has(DUE));
   }
 
+  /** True until the hook has succeeded for the purged files. It needs their paths to remove its copies. */
+  get hasPurgedPaths(): boolean {
+    return this.has(PURGED_IN_HOOK);
+  }
+
   /** Why the hook's last run failed. Null if it didn't. */
   get failure(): string | null {
     const bytes = this.isDue ? this.storage.readSync(FAILED) : null;
@@ -108,6 +114,19 @@ export class Arrivals {
     await this.storage.append(NOTED, utf8(`\0${paths.join('\0')}\0`));
     this.hasNoted = true;
     this.onNoted?.();
+  }
+
+  /** Call it under the writer lock. `willNote`: the purged files are about to leave the folder. */
+  async notePurge(names: PurgedNames, willNote = false): Promise<void> {
+    const isNoted = names.areIn([...this.read(DUE), ...this.read(NOTED)].join('\n'));
+    if (!isNoted && !willNote) return;
+    if (hasHook(this.copy, 'arrived')) await this.storage.replace(PURGED_IN_HOOK, new Uint8Array());
+    else if (isNoted) await this.forget();
+  }
+
+  /** Call it after the files are updated. A purge that has left them all on disk has noted no path. */
+  async endPurge(): Promise<void> {
+    if (this.hasPurgedPaths && !this.isDue) await this.forget();
   }
 
   /**
@@ -151,7 +170,7 @@ export class Arrivals {
 
   /** Drops what is due, so that a hook that is set later doesn't get old paths. */
   async forget(): Promise<void> {
-    for (const file of [NOTED, DUE, FAILED]) await this.storage.remove(file);
+    for (const file of [NOTED, DUE, FAILED, PURGED_IN_HOOK]) await this.storage.remove(file);
   }
 
   private async runOnce(exclusive: Exclusive): Promise<WnError | null> {
@@ -162,6 +181,11 @@ export class Arrivals {
     const failure = paths.length === 0 ? null : await this.run(paths);
     if (failure === null) {
       for (const file of [DUE, FAILED]) await storage.remove(file);
+      if (!this.has(PURGED_IN_HOOK) || this.has(NOTED)) return null;
+      // The hook may have printed the purged paths.
+      for (const file of [hookLogPath('arrived'), PURGED_IN_HOOK]) await storage.remove(file);
+      // The report of the erasure has waited for the hook.
+      await exclusive(() => work.updateFiles());
       return null;
     }
     const message = `hooks.arrived failed: ${failure.why}`;

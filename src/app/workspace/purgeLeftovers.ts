@@ -26,9 +26,18 @@ export async function purgeLeftovers(copy: CopyWithPurges): Promise<readonly Pur
   const { replica, location, arrivals } = copy;
   const left: PurgeLeftover[] = [];
   const add = (text: string, needsUser: boolean): void => void left.push({ text, needsUser });
+  if (replica.purges.isDue('logs')) add('the purged history; run: wn sync', false);
+  else if (replica.purges.isDue('files') && replica.ports.isBare !== true)
+    add('the purged files, or notes on them; run: wn sync', false);
   if (isLedgerDue(replica)) add('entries of the strong log on purged files; run: wn sync', false);
   if (hasPurgedConflicts(replica))
     add('a conflict of a purged file in the conflicts file; run: wn sync', false);
+  if (arrivals.hasPurgedPaths) {
+    const { failure } = arrivals;
+    const next =
+      failure === null ? 'run: wn sync' : `${failure}; repair the hook, and run: wn sync`;
+    add(`the names of purged files, which hooks.arrived has yet to get; ${next}`, failure !== null);
+  }
   for (const path of await editsOfPurgedFiles(replica.ports.storage)) {
     const file = join(location.data, path);
     add(`your version of a purged file; delete it when you are done: ${file}`, true);

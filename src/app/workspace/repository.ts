@@ -373,7 +373,7 @@ export function repositoryFromReplica(
     );
   };
   repository.arrivals.publisher = new LinkPublisher(context, repository, work, repository.arrivals);
-  work.onPurge = (files) => afterPurge(context, repository, files);
+  work.onPurge = (step) => afterPurge(context, repository, step);
   return repository;
 }
 

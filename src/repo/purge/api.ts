@@ -1,5 +1,11 @@
 /** What other layers may use of purges. */
 export { readableCommits } from './chunks.js';
+export {
+  erasureStateOf,
+  PURGED_IN_HOOK,
+  UNREPORTED_ERASURE,
+  type ErasureState,
+} from './erasureState.js';
 export { hasUnerasedCommits, listingsOfCommit } from './standIns.js';
 export type { PurgeLedgerPort } from './state.js';
 export { includesOrder, isOrderLog } from './transfer.js';

@@ -6,7 +6,8 @@ export { fsck, gc, type CompactionResult } from './checkAndRepair.js';
 export { checkOwnSignature } from '../badSignatures.js';
 export { chunkPlanOf, type DeclinedChunks } from './chunkPlan.js';
 export { dropChunks } from './dropChunks.js';
-export { finishPurges, hasUnfinishedPurges, isLedgerDue } from './erasePurged.js';
+export { finishPurges, hasUnfinishedPurges } from './erasePurged.js';
+export { isLedgerDue } from '../purge/erasureState.js';
 export { examineDamage, ingestAndHeal, takeChunksAndHeal } from './heal.js';
 export { findDamagedCommits, headsBeforeDamage } from './healSegments.js';
 export {

@@ -9,6 +9,7 @@ import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
 import { findDamagedCommits } from './healSegments.js';
 import { eraseTraces } from './purgeTraces.js';
+import { isLedgerDue } from '../purge/erasureState.js';
 import { namesInHistory } from '../purge/names.js';
 import { sweep } from './sweep.js';
 import { damage } from '../log/records.js';
@@ -35,11 +36,6 @@ export function hasUnfinishedPurges(replica: Replica): boolean {
   if (purges.isOrdering) return false;
   if (replica.strong.unreadOrders.length > 0) return true;
   return (purges.isDue('logs') || isLedgerDue(replica)) && !replica.knownDamage.lacksCommits;
-}
-
-/** A ledger that lacks an order's entry also lacks the deletes that make its stand-ins safe. */
-export function isLedgerDue({ purges, strong }: Replica): boolean {
-  return purges.isDue('ledger') && purges.all.at(-1)!.index <= strong.index;
 }
 
 /**

@@ -16,6 +16,7 @@ import type {
   CommitRun,
   StrongBranch,
 } from './store.js';
+import type { ErasureState } from '../../repo/purge/api.js';
 import type { PeerDamage } from './damageNotices.js';
 import type { FileTrouble } from './fileNotices.js';
 import type { Confirmation, Vouch } from './vouching.js';
@@ -151,6 +152,8 @@ export interface SyncOutcome {
   readonly wentBack: boolean;
   /** What the peer has last said about damage in its copy. */
   readonly peerDamage?: PeerDamage;
+  /** Absent unless the peer has said that it hasn't erased all that was purged. */
+  readonly peerErasure?: ErasureState;
   /** What the peer has last said that it couldn't write. */
   readonly peerFiles?: FileTrouble | undefined;
   /** Set if this side has no room for some files. */

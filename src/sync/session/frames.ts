@@ -39,6 +39,7 @@
  * 151 CONFIRM id, with chunks?, [pending…]    between anchors: say when all before this is stored
  * 152 CONFIRMED id, whole?, [device…]    with the devices that the sender refuses
  * 153 NO_ROOM [hash…], quota | null    the sender won't fetch these files (`roomNotices.ts`)
+ * 154 ERASING erasing?, leftovers?   the sender hasn't erased all that was purged; again when that changes
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -364,7 +365,13 @@ const ROOM_MESSAGES = {
   },
 };
 
-const ALL_MESSAGES = { ...MESSAGES, ...ADVISORIES, ...ROUTING_MESSAGES, ...ROOM_MESSAGES };
+const ALL_MESSAGES = {
+  ...MESSAGES,
+  ...ADVISORIES,
+  ...ROUTING_MESSAGES,
+  ...ROOM_MESSAGES,
+  erasing: { isErasing: YES_NO, hasLeftovers: YES_NO },
+};
 const MESSAGE = union('message', 'type', ALL_MESSAGES, 0, {
   ledger: FIRST_IGNORABLE_TYPE,
   announce: 146,

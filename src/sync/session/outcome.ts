@@ -3,6 +3,7 @@ import type { WnError } from '../../core/errors.js';
 import { forkedRanges } from '../../repo/history/api.js';
 import type { ChunkQueue } from './chunkQueue.js';
 import type { DamageNotices } from './damageNotices.js';
+import type { ErasureNotices } from './erasureNotices.js';
 import type { SyncOutcome } from './effects.js';
 import type { FileNotices } from './fileNotices.js';
 import type { DoneMessage } from './frames.js';
@@ -34,6 +35,7 @@ export interface SessionFacts {
   readonly live: FollowPhase | null;
   readonly strong: StrongLogTransfer;
   readonly damage: DamageNotices;
+  readonly erasure: ErasureNotices;
   readonly files: FileNotices;
   readonly room: RoomNotices;
   readonly said: PeerStatements;
@@ -74,6 +76,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     // Forked logs are sent as missing, which doesn't mean that the peer lost commits.
     wentBack: forks === 0 && compared?.wentBack === true && damage.ofPeer === null,
     ...(damage.ofPeer !== null && { peerDamage: damage.ofPeer }),
+    ...(facts.erasure.ofPeer !== 'erased' && { peerErasure: facts.erasure.ofPeer }),
     ...(files.ofPeer !== null && { peerFiles: files.ofPeer }),
     ...(facts.room.isDeclining && { hasDeclinedChunks: true }),
     ...(facts.room.ofPeer !== null && { peerRoom: facts.room.ofPeer }),

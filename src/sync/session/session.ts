@@ -59,6 +59,7 @@ import { isStrongEvent, StrongLogTransfer } from './strong.js';
 import { forkedRanges } from '../../repo/history/api.js';
 import { ChunkQueue } from './chunkQueue.js';
 import { DamageNotices } from './damageNotices.js';
+import { ErasureNotices } from './erasureNotices.js';
 import { FileNotices } from './fileNotices.js';
 import { checkProvenByNow } from './hello.js';
 import { CommitRouting } from './routing.js';
@@ -93,6 +94,7 @@ export class SyncSession {
   private ended = false;
   private readonly repairStage: string | undefined;
   private readonly damage: DamageNotices;
+  private readonly erasure: ErasureNotices;
   private files: FileNotices;
   private readonly room: RoomNotices;
   readonly routing: CommitRouting;
@@ -101,6 +103,7 @@ export class SyncSession {
     this.out.extendsDigest = config.isInProcess !== true;
     this.repairStage = config.store.forks?.stage;
     this.damage = new DamageNotices(config.store);
+    this.erasure = new ErasureNotices(config.store);
     this.files = new FileNotices(config.ownFiles);
     this.room = new RoomNotices(config.store);
     this.opening = new Handshake(config);
@@ -160,7 +163,7 @@ export class SyncSession {
 
   private on(event: SyncEvent): readonly SyncEffect[] {
     if (isStrongEvent(event))
-      return [...this.strong.settle(event), ...this.damage.due(), ...this.advance()];
+      return [...this.strong.settle(event), ...this.notices(), ...this.advance()];
     switch (event.on) {
       case 'open':
         return this.open();
@@ -171,7 +174,7 @@ export class SyncSession {
         this.settle(event);
         this.halves?.incoming.checkStored();
         return [
-          ...this.damage.due(),
+          ...this.notices(),
           ...(this.halves?.incoming.askForSmallFiles() ?? []),
           ...this.advance(),
         ];
@@ -210,6 +213,10 @@ export class SyncSession {
     }
   }
 
+  private notices(): readonly SyncEffect[] {
+    return [...this.damage.due(), ...this.erasure.due()];
+  }
+
   private open(): readonly SyncEffect[] {
     if (this.config.mode === 'answer') return [];
     const flight = this.opening.dial(this.config.mode, this.routing.questions());
@@ -236,6 +243,7 @@ export class SyncSession {
       return this.greet(message, frame);
     }
     if (message?.type === 'damage') return this.damage.take(message);
+    if (message?.type === 'erasing') return this.erasure.take(message);
     if (message?.type === 'files') {
       const answer = this.files.take(message, this.halves.peer.hello.mode === 'follow');
       return this.following ? [...answer, { do: 'peerFiles', trouble: this.files.ofPeer }] : answer;
@@ -303,7 +311,7 @@ export class SyncSession {
     const abouts = about === undefined ? [] : [encodeMessage(about())];
     return [
       ...sends(flight),
-      ...this.damage.due(),
+      ...this.notices(),
       ...sends(abouts),
       ...this.files.due(),
       ...announce,
@@ -467,7 +475,7 @@ export class SyncSession {
       const { satisfied } = incoming;
       const digest = digestWithGreetings(peer.greetings, out.digest);
       const end = sendMessage({ type: 'end', commits: out.commits, satisfied, digest });
-      effects.push(...this.damage.due(), end);
+      effects.push(...this.notices(), end);
     }
     const isThrough = this.endSent && incoming.done && this.acknowledged(incoming);
     const follows = peer.hello.mode === 'follow';
@@ -488,6 +496,7 @@ export class SyncSession {
     this.out.extendsDigest = false;
     this.assumed = null;
     this.damage.stop();
+    this.erasure.stop();
     this.live = new FollowPhase({
       ...halves,
       store: this.config.store,
@@ -576,7 +585,7 @@ export class SyncSession {
   }
 
   private get facts(): SessionFacts {
-    const { opening, out, live, strong, damage, files, room, said } = this;
-    return { opening, out, live, strong, damage, files, room, said, ...this.halves };
+    const { opening, out, live, strong, damage, erasure, files, room, said } = this;
+    return { opening, out, live, strong, damage, erasure, files, room, said, ...this.halves };
   }
 }

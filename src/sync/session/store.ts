@@ -23,6 +23,7 @@ import type { HeadsVector } from './headsVector.js';
 import type { ChunkReservations } from './chunkReservations.js';
 import type { CommitSources } from './commitSources.js';
 import type { KnownDamage } from '../../repo/damage/record.js';
+import type { ErasureState } from '../../repo/purge/api.js';
 import type { DeclinedChunks } from '../../repo/upkeep/api.js';
 
 export type {
@@ -98,6 +99,7 @@ export interface SyncStoreQueries {
   /** Missing if the store can't repair forks. */
   readonly forks?: ForkRepair;
   readonly knownDamage?: KnownDamage;
+  erasureState?(): ErasureState;
   /** Looks for the cause in this copy, after the peer has refused commits. */
   checkRefused?(refused: readonly RejectedRun[]): void;
   have(): readonly AdvertisedLogHead[];

@@ -88,9 +88,9 @@ async function checkSegments(
       sizes[name] = part.size;
       continue;
     }
-    if (session.isHopeless(name, part.tag)) continue;
-    const segment = await session.fetch(part);
-    isWhole &&= segment !== 'locked';
+    const segment = session.isHopeless(name, part.tag) ? 'damaged' : await session.fetch(part);
+    // Whoever has the key can still read most of a damaged file.
+    isWhole &&= segment !== 'locked' && segment !== 'damaged';
     if (typeof segment === 'string') continue;
     if (
       !hasLists &&

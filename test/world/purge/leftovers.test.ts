@@ -63,6 +63,40 @@ describe('what a purge leaves in a copy', () => {
       }));
   }
 
+  it('is named until the hook has got it: the path of a purged file', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await startPair(world);
+      await ben.ok('config', 'hooks.arrived', 'false');
+      ann.write('SECRET-name.md', 'text\n');
+      await ann.ok('sync', '-m', 'add');
+      await ben.run('sync');
+      await ann.ok('purge', 'SECRET-name.md', '--yes');
+      assert.match((await stateOfBen(ann, ben)).note, /run there: wn purge --status/);
+      assert.match((await ben.ok('purge', '--status')).left.join(), /hooks\.arrived failed/);
+      await ben.ok('config', 'hooks.arrived', 'true');
+      assert.equal((await stateOfBen(ann, ben)).erased, true);
+      assert.deepEqual(secretsIn(world, /SECRET-name/), []);
+    }));
+
+  it('counts again after its report: a late edit that has reached it', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await startPair(world);
+      const cat = await invite(ann, 'cat');
+      cat.write('conf/db.conf', 'password=SECRET-late\nport=1\n');
+      await cat.ok('commit', '--force', '-m', 'late');
+      await ann.ok('purge', 'conf/db.conf', '--yes');
+      assert.equal((await stateOfBen(ann, ben)).erased, true);
+      for (const each of [cat, ben]) await each.ok('sync');
+      for (const verb of ['pull', 'sync']) {
+        await ann.ok(verb);
+        const [{ erased, note }] = (await ann.ok('purge', '--status')).devices;
+        assert.deepEqual([erased, /came late/.test(note)], [false, true], `after wn ${verb}`);
+      }
+      await ann.ok('sync');
+      assert.equal((await stateOfBen(ann, ben)).erased, true);
+      assert.deepEqual(secretsIn(world, /SECRET-late/, ben.folder), []);
+    }));
+
   it('has no chunk of a commit that was refused, and nothing that a kill has left', () =>
     inWorld(async (world) => {
       const [ann] = await startPair(world);
