@@ -3,9 +3,12 @@ import { WnError } from '../../core/errors.js';
 import { encodePayload } from '../../core/model/frame.js';
 import { logId, type LogId } from '../../core/model/ids.js';
 import { commitsInRange } from '../history/change.js';
+import { commitKey } from '../history/history.js';
 import { stageSegments } from '../log/rewrite.js';
 import { encodeSegment } from '../log/segment.js';
+import { UNREPORTED_ERASURE } from '../purge/erasureState.js';
 import type { Replica } from '../replica.js';
+import { partlyHealedSegments } from './healSegments.js';
 
 /**
  * Returns true if the history is shorter now. `forgetFiles` runs in that case, before anything may
@@ -14,17 +17,25 @@ import type { Replica } from '../replica.js';
 export function acceptLoss(replica: Replica, forgetFiles: () => Promise<void>): Promise<boolean> {
   const { knownDamage, author, ports } = replica;
   return replica.transact(async () => {
+    const { lacksCommits } = knownDamage;
+    const healed = partlyHealedSegments(replica);
     if (knownDamage.state.segments.length > 0 || knownDamage.isHistoryCut)
       refuseWithoutGenesis(replica);
     // The rebuild cuts the logs at their damage.
-    if (knownDamage.state.segments.length > 0) await replica.renewAfterCut();
-    const logs = knownDamage.state.cutLogs.map(({ dev, epoch }) => logId(dev, epoch));
+    if (healed.size > 0)
+      await replica.renewAfterCut(() => stageSegments(ports.storage, [...healed.values()].flat()));
+    else if (knownDamage.state.segments.length > 0) await replica.renewAfterCut();
+    const cut = knownDamage.state.cutLogs.map(({ dev, epoch }) => logId(dev, epoch));
+    const logs = [...new Set([...cut, ...healed.keys()])];
     const streams = (await Promise.all(logs.map((log) => cutAtSignature(replica, log)))).flat();
     if (streams.length > 0)
       await replica.renewAfterCut(() => stageSegments(ports.storage, streams));
     // A copy that turns up later may still have the old end of this copy's log.
     if (logs.length > 0 && author.log !== null) await author.leaveLogIfAmong([author.log]);
     if (logs.length > 0) await forgetFiles();
+    // The report of an erasure may be among the lost commits.
+    if (lacksCommits && !replica.purges.isEmpty)
+      await ports.storage.replace(UNREPORTED_ERASURE, new Uint8Array());
     await knownDamage.update({ segments: [], cutLogs: [], chunks: {} });
     return logs.length > 0;
   });
@@ -35,7 +46,7 @@ function refuseWithoutGenesis({ history, knownDamage, ws }: Replica): void {
   const isLost = knownDamage.state.segments.some(
     ({ log, missing }) => log === at?.log && missing[0]?.[0] === at.seq,
   );
-  if (at !== null && !isLost) return;
+  if (at !== null && (!isLost || knownDamage.replacements.has(commitKey(at)))) return;
   throw new WnError('damage', 'the workspace’s first commit is lost, and all others rest on it', {
     hint: 'your files are untouched; to start a new workspace with them: wn init --fresh',
   });

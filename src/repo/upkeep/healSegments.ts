@@ -3,6 +3,7 @@
  * its peers that the log ends before the damage, so that they send the rest as in any sync. A commit
  * with the id that the index has is the lost one, whoever sends it.
  */
+import { groupBy } from '../../core/collections.js';
 import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { verifyCommit, type Commit } from '../../core/model/commit.js';
 import { decodePayload, encodePayload } from '../../core/model/frame.js';
@@ -188,6 +189,31 @@ async function rewriteCompleteSegments(replica: Replica): Promise<void> {
     const others = needed.length === 0 ? ['a file of the history'] : [];
     await knownDamage.update({ segments }, { commits: needed.length, others });
   }
+}
+
+/**
+ * By log: the first damaged segment up to its first commit that no peer has sent, if peers have sent
+ * earlier ones. Those are only in memory, since a segment is written again only once it is whole.
+ */
+export function partlyHealedSegments({
+  history,
+  knownDamage,
+}: Replica): ReadonlyMap<LogId, readonly Uint8Array[]> {
+  const { replacements, state } = knownDamage;
+  const streams = new Map<LogId, readonly Uint8Array[]>();
+  for (const [log, segments] of groupBy(state.segments, (segment) => segment.log)) {
+    const { first, missing } = segments.reduce((a, b) => (a.first < b.first ? a : b));
+    const gaps = missing.flatMap(([from, to]) => commitsInRange({ log, first: from, last: to }));
+    const lost = gaps.find((at) => !replacements.has(commitKey(at)));
+    if (lost === undefined || lost === gaps[0]) continue;
+    const commits = commitsInRange({ log, first, last: lost.seq - 1 }).map((at) => {
+      const commit = replacements.get(commitKey(at)) ?? history.commitOnce(at);
+      const place = history.place(at);
+      return { place, payload: encodePayload(commit, place) };
+    });
+    streams.set(log, layOutSegment(commits).streams);
+  }
+  return streams;
 }
 
 /** Copies keep different signatures of a log, so the new records can differ in length from the old. */

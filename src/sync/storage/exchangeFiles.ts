@@ -296,9 +296,12 @@ class Exchange {
     this.unopened = listed.filter(isHopeless).map((part) => [part, 'damaged']);
     this.damaged = new Set(this.unopened.map(([part]) => session.nameOf(part)));
     this.forgetMovedCommits();
+    // A repair needs the commits that an earlier process has read, but couldn't store yet.
+    const rereads = session.given.searchesAll === true && store.knownDamage?.lacksCommits === true;
     // An earlier version may have stored a segment's commits without their content.
     const known = session.memory.segments.map((each) =>
-      (each.tried === undefined && !holdsCommits(store, each)) || slots.lacksEntriesOf(each)
+      ((each.tried === undefined || rereads) && !holdsCommits(store, each)) ||
+      slots.lacksEntriesOf(each)
         ? { ...each, tried: '' }
         : each,
     );

@@ -143,6 +143,21 @@ describe('damage and a purge', () => {
       for (const machine of [ann, ben]) await assertWholeAndErased(machine);
     }));
 
+  it('keep what a remote has of a lost log, if only its last commit was unsent', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'storage');
+      ann.write('mine.md', 'only here\n');
+      await ann.ok('commit', '-m', 'unsent');
+      ann.remove(filesWith(ann.folder, 'only here').find((name) => name.includes('logs/'))!);
+      assert.match((await ann.run('purge', 'keys.md', '--yes')).failure!.hint!, /--accept-loss$/);
+      await ann.ok('fsck', '--repair', '--accept-loss');
+      await ann.ok('sync', '-m', 'again');
+      await ann.ok('purge', 'keys.md', '--yes');
+      await ben.ok('sync');
+      assert.equal(ben.read('mine.md'), 'only here\n');
+      for (const machine of [ann, ben]) await assertWholeAndErased(machine);
+    }));
+
   it('miss no chunk of a purged file', () =>
     inWorld(async (world) => {
       const { ann, ben } = await setUp(world, 'anchor');
