@@ -59,6 +59,11 @@ import {
   RARE_FAULTS,
 } from '../test/world/simulation/plantedFaults.js';
 import {
+  findRetentionFault,
+  RETENTION_FAULTS,
+} from '../test/world/simulation/retention/plantedFaults.js';
+import { runRetention } from '../test/world/simulation/retention/run.js';
+import {
   damagedShapeOf,
   operatedShapeOf,
   runApplication,
@@ -101,6 +106,8 @@ function measuredTests(): string[] {
 const PLANTED = Object.entries({ ...COMMON_FAULTS, ...RARE_FAULTS, ...OPERATOR_FAULTS });
 const UNDONE = Object.entries(UNDONE_REPAIRS);
 const PLANTED_IN_STAFF = Object.entries(STAFF_FAULTS);
+const PLANTED_IN_RETENTION = Object.entries(RETENTION_FAULTS);
+const retentionSteps = new Map<string, number>();
 const staffSteps = new Map<string, number>();
 let timesAllOk = 0;
 const kills = runKills();
@@ -206,6 +213,20 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     run: async (number) => {
       const [name, fault] = PLANTED_IN_STAFF[number - 1] ?? assert.fail(`no bug ${number}`);
       console.log(`${name}: ${await findStaffFault(fault, 100)}`);
+    },
+  },
+  'application-retention': {
+    what: 'histories with damage, purges, wn gc --old-versions and a full disk together',
+    n: 200,
+    run: async (seed) => void (await runRetention(seed, { counts: retentionSteps })),
+    end: () => console.log(countsText(retentionSteps)),
+  },
+  'retention-faults': {
+    what: 'bugs that are planted in purges, wn gc and wn fsck, each of which that simulation must find',
+    n: PLANTED_IN_RETENTION.length,
+    run: async (number) => {
+      const [name, fault] = PLANTED_IN_RETENTION[number - 1] ?? assert.fail(`no bug ${number}`);
+      console.log(`${name}: ${await findRetentionFault(fault, 100)}`);
     },
   },
   'purge-kills': {

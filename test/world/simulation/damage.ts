@@ -33,7 +33,7 @@ const HARMS: Record<string, (bytes: Buffer, at: number) => Buffer | null> = {
   remove: () => null,
 };
 
-function harmed(random: Seeded, bytes: Uint8Array): { how: string; bytes: Buffer | null } {
+export function harmed(random: Seeded, bytes: Uint8Array): { how: string; bytes: Buffer | null } {
   const [harm, apply] = random.pick(Object.entries(HARMS));
   // Some files end in zeros that are kept for later writes.
   const at = random.int(0, Math.max(0, bytes.findLastIndex(Boolean)));
