@@ -107,7 +107,7 @@ export async function endRights(
   const sent = await sendEnding(context, syncing, fetch, shared);
   const count = (): number => quarantineCountIfGrown(replica, voided);
   const quarantined = await (live?.read(count) ?? count());
-  return { ...result, ...(quarantined > 0 && { quarantined }), ...nonEmpty(sent) };
+  return { ...result, ...(quarantined > 0 && { quarantined }), ...nonEmpty({ ...sent }) };
 }
 
 async function carryOut(
