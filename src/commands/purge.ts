@@ -1,6 +1,5 @@
 /** Erases files or a message from the history of all copies. */
 import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.js';
-import { withRunners, type WithRunners } from '../app/purge/runners.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
 import { tagsText } from '../app/purge/tags.js';
 import { outdatedText } from '../app/remotes/formatReaders.js';
@@ -71,19 +70,18 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       });
     }
     const repository = await this.repository();
-    if (status) return withRunners(repository.replica, await purgeStatus(repository));
+    if (status) return purgeStatus(repository);
     const request =
       message === undefined
         ? { paths: paths.map((path) => repository.path(path)), keep, ignore }
         : { message };
-    const purged = await purge(this.context, repository, request, {
+    const result = await purge(this.context, repository, request, {
       timeoutMs,
       force: this.flags.force,
       confirm: async (preview) => yes || this.ask(preview),
       relatedFiles: filesBesideJobs,
       stopWriters: (group, nodes) => stopJobs(group, nodes, timeoutMs),
     });
-    const result = withRunners(repository.replica, purged);
     if (result.left.length === 0 && result.remotes.every(({ erased }) => erased)) return result;
     const partly =
       result.left.length > 0
@@ -151,8 +149,7 @@ function renderPurged(result: PurgeResult, out: TextOutput): void {
     out.line`${mark} some of the text is also in the message of ${firstOf(copies.messages).join(', ')}; to erase one: wn purge --message COMMIT`;
 }
 
-function renderStatus(status: WithRunners<PurgeStatus>, out: TextOutput): void {
-  const { devices, remotes, runners, left } = status;
+function renderStatus({ devices, remotes, runners, left }: PurgeStatus, out: TextOutput): void {
   if (left.length === 0) out.line('this copy: erased');
   for (const text of left) out.line`this copy still has ${text}`;
   for (const { name, erased, note } of remotes) {

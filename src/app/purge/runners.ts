@@ -3,21 +3,9 @@ import { isGuestTicketCap, isRunnerCap, isTicketCap } from '../../caps/cap.js';
 import type { Replica } from '../../repo/replica.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from '../rights/chains.js';
-import type { PurgeStatus } from './status.js';
-
-export type WithRunners<Status> = Status & { readonly runners?: true };
-
-export function withRunners<Status extends PurgeStatus>(
-  replica: Replica,
-  status: Status,
-): WithRunners<Status> {
-  return status.purges.length > 0 && mayHaveRunners(replica)
-    ? { ...status, runners: true }
-    : status;
-}
 
 /** Nobody learns of a runner that only reads, so a ticket with which no device has joined counts too. */
-function mayHaveRunners(replica: Replica): boolean {
+export function mayHaveRunners(replica: Replica): boolean {
   const all = allCaps(replica);
   if (all.some(({ cap }) => isRunnerCap(cap))) return true;
   const used = new Set(all.map(({ cap }) => cap.prf));

@@ -22,6 +22,7 @@ import { erasureReportOf, newestPurge, takePurgeNotices } from '../workspace/aft
 import { purgeLeftovers } from '../workspace/purgeLeftovers.js';
 import { hasLateContent } from '../strong/latePurges.js';
 import { mayPurge } from '../strong/purgeOrders.js';
+import { mayHaveRunners } from './runners.js';
 
 export interface PurgeStatus {
   /** Oldest first. */
@@ -37,7 +38,7 @@ export interface PurgeStatus {
     readonly name: string;
     readonly erased: boolean;
     readonly revoked: boolean;
-    /** Present if the device has erased its history, and has something else left. */
+    /** Present if the device has erased its history, and has or may have something else left. */
     readonly note?: string;
   }[];
   readonly remotes: readonly {
@@ -45,6 +46,8 @@ export interface PurgeStatus {
     readonly erased: boolean;
     readonly note?: string;
   }[];
+  /** Present if there may be copies of runners, which don't report. */
+  readonly runners?: true;
   /** What this copy still holds, each with the next step. Empty if it has erased everything. */
   readonly left: readonly string[];
   /** What has happened to this user's edits. Each is given once. */
@@ -54,6 +57,8 @@ export interface PurgeStatus {
 const DAMAGE_NOTE = 'damage there may keep it from erasing; run there: wn fsck --repair';
 const PARTLY_NOTE =
   'has erased its history, but has edits or copies of the files; to list them, run there: wn purge --status';
+const UNCHECKED_NOTE =
+  'reported by an earlier version, which may keep edits in .wn/purges/edits and .wn/aside';
 const LATE_NOTE = 'may have edits of purged files that came late';
 const STORAGE_DAMAGE_NOTE = 'damaged files there may have purged content; see: wn status';
 const ERASING_NOTE = 'it has the purge, but hasn’t finished it';
@@ -87,7 +92,8 @@ export async function purgeStatus(
     const last = first && erasureReportOf(replica, device, replica.purges.all.at(-1)!);
     if (first === null) return { erased: false };
     if ((last ?? first) === 'partly') return { erased: false, note: PARTLY_NOTE };
-    return last === null || isLate ? { erased: false, note: LATE_NOTE } : { erased: true };
+    if (last === null || isLate) return { erased: false, note: LATE_NOTE };
+    return { erased: true, ...(last === 'unchecked' && { note: UNCHECKED_NOTE }) };
   };
   const devices = replica.authority
     .allDevices()
@@ -106,7 +112,8 @@ export async function purgeStatus(
   });
   const note = (await takePurgeNotices(replica)).join('; ');
   const left = await leftHere(repository, isLate);
-  return { purges, devices, remotes: await Promise.all(states), left, ...(note && { note }) };
+  const rest = { ...(mayHaveRunners(replica) && { runners: true as const }), left };
+  return { purges, devices, remotes: await Promise.all(states), ...rest, ...(note && { note }) };
 }
 
 /** Neither reports. An anchor that is a remote shows as that, and a voter erases with its group. */

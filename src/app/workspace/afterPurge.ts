@@ -37,6 +37,8 @@ interface PurgedCopy extends CopyWithPurges {
 }
 
 const NOTICES = 'purges/notices';
+/** Begins the salt of a report, because earlier versions know a report only by its exact message. */
+const CHECKED_REPORT_MARK = utf8('checked');
 
 export type ErasureReport = Exclude<ErasureState, 'erasing'>;
 
@@ -160,6 +162,7 @@ async function commitReport(
     const key = await signer();
     checkSignerOwnsCopy(replica.device, key);
     const draft = await replica.author.draft(reportMessage(order, report));
+    draft.beginSaltWith(CHECKED_REPORT_MARK);
     draft.add({ op: 'format', version: FORMAT_WITH_PURGES });
     replica.author.commit(draft);
   } catch (error) {
@@ -170,19 +173,25 @@ async function commitReport(
   await replica.flush(await signer());
 }
 
-/** The device's newest report on this order. Null if there is none. */
+/**
+ * The device's newest report on this order. Null if there is none. `unchecked` is that of an earlier
+ * version, which reports without looking for what is left.
+ */
 export function erasureReportOf(
   { history, fold }: Replica,
   device: DeviceId,
   order: AcceptedOrder,
-): ErasureReport | null {
+): ErasureReport | 'unchecked' | null {
   const own = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev === device);
   for (const ref of commitsNewestFirst(history, new Map(own))) {
     // A day allows for clocks that differ.
     if (hlcMs(ref.record.hlc) < order.timeMs - STRONG_STAMP_AGE_MAX_MS) break;
-    const messages = fold.groups.of(history.commit(ref)).map((group) => group?.msg);
-    for (const report of ['erased', 'partly'] as const)
-      if (messages.includes(reportMessage(order, report))) return report;
+    for (const group of fold.groups.of(history.commit(ref))) {
+      if (group?.msg === reportMessage(order, 'partly')) return 'partly';
+      if (group?.msg !== reportMessage(order, 'erased')) continue;
+      const isChecked = CHECKED_REPORT_MARK.every((byte, at) => group.salt[at] === byte);
+      return isChecked ? 'erased' : 'unchecked';
+    }
   }
   return null;
 }

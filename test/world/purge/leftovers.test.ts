@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DATA_FILES } from '../../../src/repo/dataFiles.js';
-import { inWorld } from '../load.js';
+import { inWorld, loadWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { binaryWith, BUCKET, invite, secretsIn } from './secrets.js';
 
@@ -58,7 +58,8 @@ describe('what a purge leaves in a copy', () => {
         const file = left[0].split(': ').at(-1);
         assert.match(file, /aside.*conf.db\.conf$/);
         rmSync(file);
-        assert.equal((await stateOfBen(ann, ben)).erased, true);
+        const { erased, note } = await stateOfBen(ann, ben);
+        assert.deepEqual([erased, note], [true, undefined]);
         assert.deepEqual(secretsIn(world), []);
       }));
   }
@@ -111,6 +112,20 @@ describe('what a purge leaves in a copy', () => {
       await ann.ok('purge', 'dump.bin', '--yes');
       assert.deepEqual(secretsIn(world, /SECRET-(first|second)/), []);
     }));
+
+  it('is in doubt after the report of an earlier version', async () => {
+    const pattern = 'draft.beginSaltWith(CHECKED_REPORT_MARK);';
+    const file = 'app/workspace/afterPurge.ts';
+    const world = (await loadWorld({ file, pattern, replacement: '' }))();
+    try {
+      const [ann, ben] = await startPair(world);
+      await ann.ok('purge', 'conf/db.conf', '--yes');
+      assert.equal((await stateOfBen(ann, ben)).erased, true);
+      assert.match(await ann.text('purge', '--status'), /ben: erased \(reported by an earlier/);
+    } finally {
+      await world.dispose();
+    }
+  });
 
   it('has no note with a name that the file had earlier', () =>
     inWorld(async (world) => {
