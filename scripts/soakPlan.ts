@@ -7,6 +7,8 @@ export interface PlannedSoak {
   readonly soak: string;
   /** Fewer runs than the soak's default. */
   readonly n?: number;
+  /** The first seed, which for some soaks is the number of a check. */
+  readonly seed?: number;
   /** Packages that the soak needs besides those of `.ci/programs`, separated by spaces. */
   readonly debian?: string;
   readonly conda?: string;
@@ -25,9 +27,11 @@ export const SOAK_PLAN = {
   /** `.ci/run`: at most two minutes. */
   ci: [{ soak: 'release-short' }],
 
-  /** `npm run release`: about ten minutes on two cores. The first takes one core for that long. */
+  /** `npm run release`: about ten minutes on two cores. */
   release: [
-    { soak: 'release' },
+    // The comparison of the scenarios takes one core for that long, so all else runs beside it.
+    { soak: 'release', n: 1 },
+    { soak: 'release', n: 6, seed: 2 },
     { soak: 'application', n: 10 },
     { soak: 'application-operator', n: 5 },
     { soak: 'application-runners', n: 5 },

@@ -12,9 +12,14 @@ const ROOT = join(import.meta.dirname, '..');
 const AT_ONCE = 2;
 
 /** Returns whether the soak has passed. */
-async function run({ soak, n }: PlannedSoak): Promise<boolean> {
+async function run({ soak, n, seed = 1 }: PlannedSoak): Promise<boolean> {
   console.log(`${soak}: started`);
-  const args = ['scripts/soak.ts', soak, ...(n === undefined ? [] : ['--n', `${n}`])];
+  const args = [
+    'scripts/soak.ts',
+    soak,
+    `--seed=${seed}`,
+    ...(n === undefined ? [] : [`--n=${n}`]),
+  ];
   // The loader of the tests, under which the product's code runs faster than under tsx.
   const child = spawn(process.execPath, ['--import', './test/support/typescript.mjs', ...args], {
     cwd: ROOT,

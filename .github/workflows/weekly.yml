@@ -59,11 +59,12 @@ jobs:
       - env:
           SOAK: ${{ matrix.soak }}
           RUNS: ${{ matrix.n }}
+          FIRST: ${{ matrix.seed || 1 }}
           AWS_EC2_METADATA_DISABLED: 'true'
         run: |
           export WASI_TESTSUITE="$PWD/outside"
           export KEDA_CRD="$PWD/outside/config/crd/bases/keda.sh_scaledobjects.yaml"
-          npm run soak -- "$SOAK" ${RUNS:+--n "$RUNS"}
+          npm run soak -- "$SOAK" --seed "$FIRST" ${RUNS:+--n "$RUNS"}
 
   # The simulation of consensus groups, and the check that no cost grows faster than its work.
   script:
