@@ -13,6 +13,8 @@ import { World } from '../simulation/world.js';
 const noise = (word: string, bytes: number): Buffer =>
   createHash('shake256', { outputLength: bytes }).update(word).digest();
 const KEPT = noise('kept', 700_000);
+/** Larger than `KEPT`, so that it makes room for that pack wherever the chunks are cut. */
+const LOOSE = noise('loose', 800_000);
 
 const sweepIn = (replica: Replica) => replica.transact(() => sweep(replica));
 
@@ -47,7 +49,7 @@ async function assertOnlyKeptIsLeft(device: Device): Promise<void> {
 async function withGarbage(): Promise<Device> {
   const { first: ann } = await World.begin(1, 1);
   await storeLoose(ann, Buffer.concat([KEPT, noise('tail', 600_000)]));
-  await storeLoose(ann, noise('loose', 400_000));
+  await storeLoose(ann, LOOSE);
   await commit(ann, 'kept.bin', KEPT);
   return ann;
 }
@@ -99,7 +101,7 @@ describe('the sweep', () => {
         ann.restart();
         await ann.open();
         // This commit would rely on the chunks that the index still names.
-        const again = noise('loose', 400_000);
+        const again = LOOSE;
         await commit(ann, 'again.bin', again);
         assert.ok(contentOf(ann.replica, 'again.bin').equals(again), `killed at step ${step}`);
         assert.ok(contentOf(ann.replica, 'kept.bin').equals(KEPT), `killed at step ${step}`);

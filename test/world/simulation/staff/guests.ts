@@ -43,7 +43,9 @@ const WAYS = {
   async board(office, by, guest) {
     const { text } = await by.run('board', '--at', 'https://a1', '--phone', '--for', '0', '--json');
     const ticket = new URL(JSON.parse(text.split('\n')[0]!).address).searchParams.get('key')!;
-    await office.insist(by, 'sync');
+    // By its name, since another remote may be the laptop of a former member.
+    if (office.hub.device?.machine !== by)
+      await office.insist(by, 'sync', await office.nameOf({ machine: by }, office.hub));
     await office.join(guest.name, ticket, '--via', office.hub.url);
     return [];
   },
