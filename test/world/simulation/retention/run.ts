@@ -12,6 +12,7 @@ import { storyOf } from '../run.js';
 import type { StepCounts } from '../staff/office.js';
 import { checkFsck, checkVersions, Erasures } from './properties.js';
 import { RetentionSteps } from './steps.js';
+import type { CopyStore } from './stores.js';
 import { HUBS, Team } from './team.js';
 
 export interface RetentionRunOptions {
@@ -78,10 +79,20 @@ async function settle(team: Team, steps: RetentionSteps): Promise<void> {
         team.mayLackCommits.has(copy) || (team.mayLackChunks && copy.hasDamage('chunk'));
       await checkFsck(team, copy, '--repair', ...(round > 2 && hasLoss ? ['--accept-loss'] : []));
     }
+    // No device has what the bucket has lost. Each sync then names this command.
+    if (round > 2 && team.bucket?.hasDamage('segment') && (await isBucketDamaged(team.ann)))
+      await checkFsck(team, team.ann, '--repair', '--accept-loss');
     const damaged = copies.find((copy) => copy.damaged.size > 0);
     if ((await steps.askStatus(team.ann)) && damaged === undefined) break;
     const stuck = damaged ? `${damaged.name} stays damaged` : 'the purge doesn’t end';
     assert.ok(round < SETTLING_ROUNDS_MAX, `stuck: ${stuck}`);
   }
   for (const copy of copies) assert.ok(await checkFsck(team, copy), `stuck: ${copy.name}’s fsck`);
+}
+
+async function isBucketDamaged(device: CopyStore): Promise<boolean> {
+  const { result } = await device.run('sync');
+  return /damaged or missing; [^"]*if none has it: wn fsck --repair --accept-loss/.test(
+    JSON.stringify(result),
+  );
 }
