@@ -146,6 +146,9 @@ export class Replica extends ReplicaState {
     return (this.openLedger ??= this.ports.ledger?.(this));
   }
 
+  /** Runs under the lock, before an order hides the names and contents of its files. */
+  beforeOrder?: () => Promise<unknown>;
+
   /** Erases the traces of purged files outside the repository. Runs under the lock. */
   onErasing?: (names: PurgedNames) => Promise<void>;
 

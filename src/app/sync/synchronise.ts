@@ -23,8 +23,6 @@ export async function synchronise(
   const repository = await openRepositoryToHeal(context);
   const budget = new UpkeepBudget(options.isScheduled === true ? 'schedule' : 'command');
   await checkBeforeSync(context, repository, { budget });
-  // Repairs the tree state first. Once a purge has arrived, no repair can find the purged files.
-  await repository.work.treeState().catch(rethrowIfBug);
   const committed = await commitBeforeExchange(context, repository, options);
   const remotes = await chooseRemotes(repository, options);
   const exchanging = exchangeInRounds(context, repository, options, remotes, committed, budget);

@@ -32,6 +32,7 @@ export interface PurgeState {
 
 export interface PurgeStateWithLedger extends PurgeState {
   purgeLedger(): Promise<PurgeLedgerPort>;
+  readonly beforeOrder?: () => Promise<unknown>;
 }
 
 /** The part of a purge that needs the consensus code. */

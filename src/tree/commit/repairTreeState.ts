@@ -11,6 +11,7 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { segmentPath } from '../../repo/log/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { forEachInSteps } from '../../core/progress.js';
+import { lastKnownPath } from '../paths/lastPath.js';
 import { whyUnsafePath } from '../paths/names.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { isIgnored } from '../scan/ruleFiles.js';
@@ -73,7 +74,7 @@ export async function repairTreeState(input: RepairInput): Promise<void> {
   const entries = new Map<string, TreeEntry>();
   const find = entryFinder(input, true);
   const placed = new Set<NodeId>();
-  const shown = [...replica.view.walk()];
+  const shown = [...filesAwaitingPurge(replica), ...replica.view.walk()];
   await forEachInSteps(replica.progress, 'comparing', shown, ({ node, path }) => {
     const entry = find(node, path);
     if (entry === null) return;
@@ -92,6 +93,19 @@ export async function repairTreeState(input: RepairInput): Promise<void> {
   await state.replaceAll([...entries.values()]);
   noteLastRecord(replica, state);
   replica.ports.onRepair?.(REPAIRED);
+}
+
+/** An order that comes with the strong log deletes its files before anybody has read it. */
+function mayAwaitPurge(replica: Replica, node: NodeId): boolean {
+  return replica.strong.unreadOrders.length > 0 && replica.view.pathOf(node) === null;
+}
+
+function filesAwaitingPurge(replica: Replica): readonly Pick<TreeEntry, 'node' | 'path'>[] {
+  return replica
+    .dirtyNodes()
+    .filter((node) => mayAwaitPurge(replica, node))
+    .map((node) => ({ node, path: lastKnownPath(replica.view, node) }))
+    .filter(({ path }) => replica.view.entry(path) === null);
 }
 
 /** Once for each new or restored index, corrects the entries that files are ahead of. Needs the lock. */
@@ -168,7 +182,8 @@ function entryByContent(
   const blank = { path, node, type, stamp: null, hash: '', base: null, invalid: false };
   if (type === 'folder') return blank;
   if (known !== null && known === there && isUpToDate(replica, known)) return null;
-  const shown = replica.view.record(node).shown ? renderNode(replica, node, path) : null;
+  const isExpected = replica.view.record(node).shown || mayAwaitPurge(replica, node);
+  const shown = isExpected ? renderNode(replica, node, path) : null;
   if (shown === null || shown.type === 'folder') return null;
   const signature = { ...statSignatureOf(stat, replica.ports.clock.wallMs()), mtimeMs: -1 };
   if (shown.type === 'symlink')

@@ -4,7 +4,7 @@
  * the network.
  */
 import type { Signer } from '../../core/model/crypto.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { nullOn, orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
@@ -135,6 +135,8 @@ export class WorkCopy {
     private readonly grouped = false,
   ) {
     this.followed = new FollowedTag(replica);
+    // A repair of the tree state needs what the order hides. But only the order lets commits heal.
+    replica.beforeOrder = () => this.treeState().catch(nullOn('damage'));
     replica.onErasing = (names) => this.onPurge({ step: 'erasing', names });
   }
 

@@ -173,3 +173,92 @@ describe('damage and a purge', () => {
       await ben.ok('status', '--check');
     }));
 });
+
+describe('a purge that meets a damaged tree state', () => {
+  const loseTreeState = ({ folder }: SimMachine): void => {
+    for (const name of ['state', 'journal'])
+      fs.rmSync(join(folder, '.wn/tree', name), { force: true });
+  };
+
+  for (const route of ['folder', 'storage', 'anchor'] as const) {
+    it(`removes the file in a pull through a ${route}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await setUp(world, route);
+        if (route === 'folder') await ann.ok('remote', 'remove', 'ben');
+        await ann.ok('purge', 'keys.md', '--yes');
+        loseTreeState(ben);
+        await ben.ok('pull');
+        await assertWholeAndErased(ben);
+      }));
+  }
+
+  it('removes the file if it comes in a bundle', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'folder');
+      await ann.ok('remote', 'remove', 'ben');
+      await ann.ok('purge', 'keys.md', '--yes');
+      await ann.ok('bundle', '../bundle');
+      loseTreeState(ben);
+      await ben.ok('unbundle', '../bundle');
+      await assertWholeAndErased(ben);
+    }));
+
+  it('removes the file if a peer calls', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'folder');
+      loseTreeState(ben);
+      await ann.ok('purge', 'keys.md', '--yes');
+      await assertWholeAndErased(ben);
+    }));
+
+  it('removes the file under wn up', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'anchor');
+      const up = ben.start('up', '--foreground', '--listen', '127.0.0.1:5000');
+      await world.advance(5_000);
+      loseTreeState(ben);
+      await ann.ok('purge', 'keys.md', '--yes');
+      await world.advance(5_000);
+      assert.equal((await up.stop()).exit, 0, up.output);
+      await assertWholeAndErased(ben);
+    }));
+
+  for (const isEdited of [false, true]) {
+    it(`takes ${isEdited ? 'an edited' : 'the'} file out of the copy that decides`, () =>
+      inWorld(async (world) => {
+        const { ann } = await setUp(world, 'folder');
+        ann.write('scans/passport.bin', Buffer.concat([noise(300_000, 1), Buffer.from(SECRET)]));
+        await ann.ok('commit', '-m', 'scan');
+        const [cat, ticket] = [world.machine('cat'), join(world.root, 'for-cat')];
+        const rights = 'write,delete,strong,purge';
+        await ann.ok('invite', '--act', rights, '--via', ann.folder, '--out', ticket);
+        await cat.ok('join', ticket, '.');
+        await cat.ok('sync');
+        if (isEdited) ann.write('keys.md', `password ${SECRET}\nmine\n`);
+        loseTreeState(ann);
+        const { exit } = await cat.run('purge', 'keys.md', 'scans', '--yes');
+        assert.equal(exit, isEdited ? 3 : 0);
+        const { left } = (await ann.run('purge', '--status')).result;
+        assert.equal(left.length, isEdited ? 1 : 0);
+        for (const text of left) {
+          const file = text.split(': ').at(-1);
+          assert.match(fs.readFileSync(file, 'utf8'), /mine/);
+          fs.rmSync(file);
+        }
+        await assertWholeAndErased(ann);
+      }));
+  }
+
+  for (const route of ['folder', 'anchor'] as const) {
+    it(`removes the file if a commit is damaged, too, through a ${route}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await setUp(world, route);
+        if (route === 'folder') await ann.ok('remote', 'remove', 'ben');
+        await ann.ok('purge', 'keys.md', '--yes');
+        loseTreeState(ben);
+        flip(ben, 'lanterns');
+        await ben.ok('sync');
+        await assertWholeAndErased(ben);
+      }));
+  }
+});
