@@ -86,6 +86,23 @@ describe('a damaged device', () => {
       await ben.ok('fsck', '--full');
     }));
 
+  it('heals the commits of a large file while it lacks chunks', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await withBen(world);
+      for (const version of ['one', 'two']) {
+        const hash = createHash('shake256', { outputLength: 1_100_000 });
+        ann.write('film.bin', hash.update(version).digest());
+        await ann.ok('commit', 'film.bin', '--force', '-m', version);
+      }
+      await ben.ok('sync');
+      ben.remove('film.bin');
+      damage(ben, PACK);
+      await ben.run('fsck', '--full');
+      fs.rmSync(largest(ben, LOG));
+      await ben.ok('sync');
+      await ben.ok('fsck', '--full');
+    }));
+
   it('gets all its logs back when the other side calls', () =>
     inWorld(async (world) => {
       const { ann, ben } = await withBen(world);

@@ -2,6 +2,7 @@
  * Chooses which of the missing chunks a copy fetches if it has no room for all of them. A large file
  * is taken whole or not at all, so that no upload runs for an hour and then fails.
  */
+import { unlessDamaged } from '../../core/errors.js';
 import { CHUNK_BYTES_MAX, LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { roomFor, type Room } from '../../core/model/room.js';
@@ -174,8 +175,10 @@ function missingVersions(replica: Replica, missing: ReadonlySet<string>) {
   const versions: MissingVersion[] = [];
   let unlistedBytes = 0;
   for (const node of tables.suffixes(key.table('largeFile'))) {
-    const current = currentBlobRefs(fold.node(node));
-    const all = [...bodyChanges(replica, node)].flatMap(({ ref }) => ref ?? []).concat(current);
+    // A damaged commit must not stop the exchange that heals it. Its chunks count as small files.
+    const current = unlessDamaged(() => currentBlobRefs(fold.node(node))) ?? [];
+    const changes = unlessDamaged(() => [...bodyChanges(replica, node)]) ?? [];
+    const all = changes.flatMap(({ ref }) => ref ?? []).concat(current);
     for (const ref of new Map(all.map((each) => [each.hash, each])).values()) {
       const chunks = blobs.chunksOf(ref) ?? [];
       if (chunks.length === 0) unlistedBytes += ref.size;
