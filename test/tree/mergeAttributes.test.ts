@@ -35,7 +35,10 @@ describe('merge attributes', () => {
 
   it('make a log of a file with merge=union', () => {
     const read = () => Buffer.from('*.sh merge=union\nrun.sh merge\n');
-    assert.deepEqual(['a.sh', 'run.sh'].map(mergeByGitAttributes({ read, stat })), ['log', undefined]);
+    assert.deepEqual(['a.sh', 'run.sh'].map(mergeByGitAttributes({ read, stat })), [
+      'log',
+      undefined,
+    ]);
   });
 
   it('leave the schema and files with fields alone', () => {
