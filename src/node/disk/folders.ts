@@ -37,7 +37,10 @@ export class StorageFolders {
   }
 
   stat(path: Path): fs.Stats | undefined {
-    return withFileErrors(path, () => fs.lstatSync(this.absolute(path), { throwIfNoEntry: false }));
+    // The option covers only a missing file, and not a file in the place of a folder above it.
+    const read = (): fs.Stats | undefined =>
+      fs.lstatSync(this.absolute(path), { throwIfNoEntry: false });
+    return withFileErrors(path, () => unlessMissing(read)) ?? undefined;
   }
 
   /** Makes the missing folders above `path`. Throws the system's errors. */

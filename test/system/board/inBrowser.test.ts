@@ -6,7 +6,7 @@ import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-c
 
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { eventually } from '../../support/anchor.js';
-import { dragByTouch, faultsOf, openBrowser } from '../support/chromium.js';
+import { dragByTouch, faultsOf, openBrowser, untilTrue } from '../support/chromium.js';
 import { BoardProcess } from '../../support/browser.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 import { assertMeasured } from '../../support/measured.js';
@@ -273,7 +273,7 @@ describe('the board in a browser', function () {
     await page.getByText('Take a coat.', { exact: true }).waitFor();
     await page.locator('.embed').getByText('The ferry leaves').waitFor();
     await page.getByRole('img', { name: 'bag.svg' }).scrollIntoViewIfNeeded();
-    await page.waitForFunction('document.querySelector(".prose img").naturalWidth === 9');
+    await untilTrue(page, 'document.querySelector(".prose img")?.naturalWidth === 9');
     assert.deepEqual(await faultsOf(page), []);
 
     const path = 'notes/deep/Packing list.md';

@@ -8,7 +8,7 @@ import type { Browser, Page } from 'playwright-core';
 import { AnchorProcess, eventually } from '../../support/anchor.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
-import { faultsOf, openBrowser } from '../support/chromium.js';
+import { faultsOf, openBrowser, untilTrue } from '../support/chromium.js';
 
 const PHONE = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true } as const;
 const PICTURE = readFileSync(join(import.meta.dirname, '../../../docs/img/board-work.png'));
@@ -56,7 +56,7 @@ describe('a phone’s browser at an anchor', function () {
   it('keeps photos while it is offline, and adds each once', async () => {
     await page.context().setOffline(true);
     await choose('Take a photo', PHOTO);
-    await page.waitForFunction('document.querySelector(".waiting-file img")?.naturalWidth > 0');
+    await untilTrue(page, 'document.querySelector(".waiting-file img")?.naturalWidth > 0');
     await choose('Add a file', { ...PHOTO, name: 'big.bin', buffer: Buffer.alloc(2_000_000) });
     await page.getByText('“big.bin” is too large').waitFor();
     assert.deepEqual(await faultsOf(page), []);
@@ -80,7 +80,7 @@ describe('a phone’s browser at an anchor', function () {
       document.querySelector('.prose').dispatchEvent(drop);
     }`);
     await page.getByRole('link', { name: 'dropped.txt' }).waitFor();
-    await page.waitForFunction('document.querySelector(".prose img")?.naturalWidth > 0');
+    await untilTrue(page, 'document.querySelector(".prose img")?.naturalWidth > 0');
     await page
       .getByText(/^\S+ \(browser\)$/)
       .first()

@@ -10,6 +10,8 @@ import {
   type Page,
 } from 'playwright-core';
 
+import { eventually } from '../../support/anchor.js';
+
 import { skip } from '../../support/skip.js';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
@@ -80,4 +82,9 @@ export async function dragByTouch(page: Page, from: Locator, to: Locator): Promi
 async function centre(locator: Locator): Promise<readonly [number, number]> {
   const { x, y, width, height } = (await locator.boundingBox())!;
   return [x + width / 2, y + height / 2];
+}
+
+/** `page.waitForFunction` repeats its test by `eval`, which the board's security policy forbids. */
+export async function untilTrue(page: Page, expression: string): Promise<void> {
+  await eventually(expression, () => page.evaluate<boolean>(expression));
 }
