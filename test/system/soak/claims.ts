@@ -232,6 +232,7 @@ async function settle(agent: Device): Promise<void> {
     const { stdout } = await agent.run(['--json', 'commit', '--resume', ...PATIENCE]);
     const { ok, error } = onlyDocument(stdout);
     if (ok) return;
-    assert.equal(error?.code, 'conflict', error?.message);
+    // The paused holder works in these folders, too, and its open requests must be fenced.
+    assert.match(String(error?.code), /^(conflict|fenced)$/, error?.message);
   }
 }
