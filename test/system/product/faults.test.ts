@@ -27,6 +27,8 @@ describe('faults of the disk', function () {
 
   /** Fills the disk to the last byte. Returns a function that frees it. */
   function fill(): () => void {
+    // Otherwise wn makes room by deleting this file.
+    for (const { root } of [a, b]) fs.rmSync(join(root, '.wn/spare.bin'), { force: true });
     const file = join(disk.folder, 'filler');
     const fd = fs.openSync(file, 'w');
     const block = Buffer.alloc(65_536);
