@@ -51,7 +51,10 @@ describe('faults of the disk', function () {
     const text = Array.from({ length: 20_000 }, (_, i) => `${i * 7919}\n`).join('');
     a.write('b.md', text);
     const free = fill();
-    assert.match(await a.refuses(['commit'], 1, 'disk_full'), /nothing that was ack.*\nfree \d+ KB/);
+    assert.match(
+      await a.refuses(['commit'], 1, 'disk_full'),
+      /nothing that was ack.*\nfree \d+ KB/,
+    );
     await a.json(['log']);
     free();
     assert.equal((await a.json(['fsck', '--full'])).result?.['ok'], true);
