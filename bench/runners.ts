@@ -202,7 +202,7 @@ const rowsAt = (key: string, name: string, host: Host, sizes: readonly string[])
 
 await measureSection(
   'bench:runners',
-  `The three commands of the [CI recipe](../guide/ci.md), on loopback: the median of ${BUILDS_MEASURED} builds after a first one. They take turns with the builds of a second workspace that begins at build 10. The other peer is one build that joins, draws, locks and syncs. The earlier builds were made in process, as one device, and uploaded at once. The owner has just synced, so a copy begins at a current [starting point](../design/runners.md#starting-points).`,
+  `The three commands of the [CI recipe](../guide/ci.md), on loopback: the median of ${BUILDS_MEASURED} builds after a first one. They take turns with the builds of a second workspace that begins at build 10. The other peer is one build that joins, draws, locks and syncs. The earlier builds were made in process, as one device, and uploaded at once. That join is the first with its ticket, so the owner has left no [starting point](../design/runners.md#starting-points) yet.`,
   Object.fromEntries([
     ...rowsAt('anchor', 'an anchor', onAnchor, Object.keys(WORKSPACES)),
     ...rowsAt('git', 'a Git host', onGitHost, ['10', '1000', '10000']),
