@@ -61,11 +61,13 @@ describe('a phone’s browser at an anchor', function () {
     await page.getByText('“big.bin” is too large').waitFor();
     assert.deepEqual(await faultsOf(page), []);
 
-    await page.context().setOffline(false);
+    // Types before the photo's link can arrive, because `fill` would replace that link too.
     await page.getByRole('button', { name: 'Edit text' }).click();
     await page
       .getByRole('textbox', { name: 'Text' })
       .fill('# Repair the roof\n\nIt still leaks.\n');
+    await page.context().setOffline(false);
+    await page.getByText('Saving merges both.').waitFor();
     await page.evaluate(`{
       const data = new DataTransfer();
       data.items.add(new File(['tiles'], 'pasted.txt'));
