@@ -2,6 +2,7 @@
  * `publish.link`: writes each state into a folder of its own, has the check judge that folder, and
  * then switches a symlink to it. The files come from the history, so no local edit is published.
  * Damage behind the link is repaired in the same way, so that the hooks build and reload again.
+ * Added files start no repair, or a service that writes a cache there would reload at each sync.
  *
  * The link is the truth. The record in `.wn/published.json` only saves work, and keeps the reason
  * for the list of findings.

@@ -2,6 +2,9 @@
  * The JSON by which a page keeps its offline copy current. Files are spread over buckets by their
  * ids. The page sends a digest for each bucket, learns the stamps of the files in those that differ,
  * and fetches the files whose stamps it lacks. So the server keeps no state for a page.
+ *
+ * A position in the logs would be shorter. But a claim, a revocation or a change of `wn.yaml` alters
+ * files that no new commit names.
  */
 import type { Board, Card, CardSummary, WorkspaceInfo } from './types.js';
 

@@ -40,7 +40,10 @@ export function isDeletedFile({ view, purges }: Replica, node: NodeId): boolean 
   );
 }
 
-/** Returns true if the file was deleted. Throws `not_found` if it was purged. */
+/**
+ * The server's commit follows the delete, so an offline edit wouldn't beat it as a concurrent one does.
+ * Returns true if the file was deleted. Throws `not_found` if it was purged.
+ */
 export async function reviveIfDeleted(session: BoardSession, id: string): Promise<boolean> {
   const { replica, own } = session.repository;
   const node = parseFileId(id);

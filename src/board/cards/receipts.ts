@@ -17,7 +17,7 @@ import type { Repository } from '../../app/workspace/repository.js';
 
 /** The rest of the salt stays random, so that a key that is used again makes no worknode twice. */
 const MARK_BYTES = 10;
-/** How far the browser's clock may be ahead of this machine's. */
+/** How far the browser's clock may be ahead. Beyond that, a late repeat could be saved twice. */
 const CLOCK_MARGIN_MS = 2 * 86_400_000;
 /** A change has its salt in one of its first commits, so the rest of an import needn't be read. */
 const PARTS_READ_MAX = 4;

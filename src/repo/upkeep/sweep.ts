@@ -1,7 +1,13 @@
 /**
  * Frees what nothing refers to: temporary files, the leftovers of kills, and the chunks of failed
  * commits and of purged files. `wn gc` and a purge both use it. It deletes before it writes, so it
- * works on a full disk. `docs/design/decisions.md` says why it is safe beside other processes.
+ * works on a full disk.
+ *
+ * It holds the writer lock. Other processes store chunks without that lock, which is safe:
+ *
+ * - A strong commit, an attachment or a job pins its chunks (`blobs/pins.ts`).
+ * - A transfer checks its new files under the lock, and follows a chunk to its new pack. Chunks that
+ *   came before their commit are fetched again.
  */
 import type { Path, Storage } from '../../core/ports.js';
 import { DATA_FILES } from '../dataFiles.js';

@@ -1,6 +1,7 @@
 /**
  * Stores the offline copy in IndexedDB. The first view reads only the buckets, which are few and have
  * no texts. Unsent changes are in another database, so that this one can be deleted at any time.
+ * After a purge it is deleted whole, because a browser may keep deleted records in its files.
  */
 import type { DBSchema } from 'idb';
 
