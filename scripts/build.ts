@@ -1,7 +1,8 @@
 /**
  * Builds `dist`: the bundle of the program, its V8 code cache (`bin/load.js`), the library, the page
  * of `wn board`, the addons, the licences, the standalone file, and oclif's manifest. Nothing in
- * `dist` loads a package from `node_modules`.
+ * `dist` loads a package from `node_modules`, because Node's search for a package would go through
+ * each folder above `dist`.
  */
 import {
   chmodSync,

@@ -48,7 +48,7 @@ const NEARLY_FULL = 0.9;
  * while it is young, which costs the garbage collector least.
  */
 const LATER_GROUP_BYTES = 64 * 1024;
-/** Beyond this size, a draft's groups go to its spool. */
+/** Beyond this size, groups go to the spool, and take the disk's space twice for a while. */
 const MEMORY_BYTES_MAX = 8 * 1024 * 1024;
 /** A commit needs up to two groups for its ops, and one for its entry mark. */
 const MARKS_PER_COMMIT_MAX = COMMIT_OP_GROUPS_MAX - 3;

@@ -1,7 +1,8 @@
 /**
- * The code at the top of the standalone file. It unpacks the package's files once, and then starts
- * them as `bin/wn.js` does. `process.argv[1]` stays the standalone file, so that schedules and
- * services name a path that outlasts the unpacked files, and follows upgrades.
+ * The code at the top of the standalone file. It unpacks the package's files once, because addons,
+ * threads and child processes need real files, and then starts them as `bin/wn.js` does.
+ * `process.argv[1]` stays the standalone file, so that schedules and services name a path that
+ * outlasts the unpacked files, and follows upgrades.
  */
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';

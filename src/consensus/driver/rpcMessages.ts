@@ -10,9 +10,17 @@
  *   4 ATTEST   timeoutMs, hops, nonce, worknode     → 12 ATTESTED
  *   5 WAIT     timeoutMs, hops, index               → 13 WOKEN
  *   6 SUBMIT_EARLY, like SUBMIT, while the requests' commits are still on their way
- *   7 QUEUE    timeoutMs, hops, waiter              → 14 PLACED
+ *   7 QUEUE    timeoutMs, hops, [node, id, rank | null, leftMs]    → 14 PLACED
  *
- * Any of them may be answered by 11 REFUSED. `hops` limits how many more members may forward the
+ *   8 REACHED  index             the ledger has the outcomes, or all that a majority had confirmed
+ *   9 RECORDS  last?, [record…]
+ *  10 STATE    group, term, leader | null, commit, [[device, address, role, state]…]
+ *  11 REFUSED  code, text
+ *  12 ATTESTED [[member id, configuration's index, index, last, signature]…]
+ *  13 WOKEN                      after a later entry, or at the time-out
+ *  14 PLACED   [rank, turn?] | null
+ *
+ * Any call may be answered by 11 REFUSED. `hops` limits how many more members may forward the
  * call. Unknown types are refused.
  */
 import {

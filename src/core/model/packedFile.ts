@@ -1,7 +1,15 @@
 /**
- * Layout of packed entries in the working directory's record (docs/design/format.md). Has only
- * the parts that scan threads need to detect unchanged files without loading the rest of the
- * program. `tree/snapshot/entry.ts` has worknode, hash and base.
+ * Layout of packed entries in the working directory's record. Has only the parts that scan threads
+ * need to detect unchanged files without loading the rest of the program. `tree/snapshot/entry.ts`
+ * has worknode, hash and base.
+ *
+ *     entry = flags (u8) ‖ worknode (16) ‖ hash of the content (32)
+ *             ‖ size, mtime, ctime, birth time, inode (five doubles LE)
+ *             ‖ length of path (u16 LE) ‖ length of base (u32 LE) ‖ path ‖ base in CBOR
+ *
+ * The two lowest bits of `flags` are the type. `stamped` says that the five numbers are valid, and
+ * `hasPrivacy` that the two bits above it are. `ownMode` is set if the mode on disk said otherwise
+ * than `private`.
  */
 import type { NodeType } from './op.js';
 import type { FileStat } from '../ports.js';
@@ -17,7 +25,6 @@ export const PACKED_FLAG_BITS = {
   ownMode: 128,
 } as const;
 
-/** flags u8, node 16, hash 32, five doubles, path u16 + bytes, base u32 + CBOR. */
 export const PACKED_STAT_OFFSET = 1 + 16 + 32;
 export const PATH_LENGTH_OFFSET = PACKED_STAT_OFFSET + 40;
 export const BASE_LENGTH_OFFSET = PATH_LENGTH_OFFSET + 2;

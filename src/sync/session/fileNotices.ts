@@ -1,6 +1,8 @@
 /**
  * Tells the peer which files this side couldn't write, so that a sender doesn't take stored commits
- * for written files. A side without such trouble sends nothing.
+ * for written files. A side without such trouble sends nothing, so a session without FILES ends
+ * the earlier report. The answering side writes its files after the session, and sends FILES before it
+ * closes the connection. The dialler waits for that if it has sent data, or has received a FILES.
  */
 import { equalBytes } from '../../core/bytes.js';
 import type { SyncEffect } from './effects.js';

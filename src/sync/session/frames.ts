@@ -25,21 +25,23 @@
  * 134 RECEIVED bytes                 of BLOB frames so far; also a sign of life (`chunkFlow.ts`)
  * 135 PIECE   last?, bytes of a BLOB frame
  * 136 AWAITED [hash…]                lacking, but on their way in another session; before DONE
- * 137 DAMAGE  known?, suspected?     the sender has damaged data; again when that changes
+ * 137 DAMAGE  known?, suspected?     the sender has damaged data; again when that changes (`damageNotices.ts`)
  * 138 TRAIL   forked?, [[index, hash]…]    before the first LEDGER (`branches.ts`)
  * 139 FORKED  last shared entry | null
  * 140 BRANCH  after, last?, bytes   like RECORDS
  * 141 COMPARED                      the peer's branches are stored
- * 142 FILES   [[path, reason]…], total, failure | null    what the sender couldn't write
+ * 142 FILES   [[path, reason]…], total, failure | null    what the sender couldn't write (`fileNotices.ts`)
  * 146 ANNOUNCE all?, [device…], hub?    offer these commits instead of sending them (`offers.ts`)
  * 147 OFFER   [[device, epoch, [[seq, head]]]…]    the sender has these commits
  * 148 FETCH   [[device, epoch, [[seq, head]?]]…], last page?, lasting?    send what follows
  * 149 SPREAD  unconfirmed?           answer for the other anchors, too (`vouching.ts`)
- * 150 VOUCH   [device…], index       those anchors are in step with the sender
+ *             `unconfirmed` if they may lack commits that the sender brought earlier
+ * 150 VOUCH   [device…], index       those anchors are in step, and no entry after `index` was proposed
  * 151 CONFIRM id, with chunks?, [pending…]    between anchors: say when all before this is stored
  * 152 CONFIRMED id, whole?, [device…]    with the devices that the sender refuses
+ *             `whole` if it is a sound anchor, holds nothing back, and has folded none of `pending`
  * 153 NO_ROOM [hash…], quota | null    the sender won't fetch these files (`roomNotices.ts`)
- * 154 ERASING erasing?, leftovers?   the sender hasn't erased all that was purged; again when that changes
+ * 154 ERASING erasing?, leftovers?   the sender hasn't erased all that was purged (`erasureNotices.ts`)
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.

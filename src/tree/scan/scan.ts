@@ -1,6 +1,9 @@
 /**
  * Finds the differences between the working directory and its recorded entries. Reads only files
  * whose stamp has changed. `findMoves.ts` and `record.ts` interpret the differences.
+ *
+ * `wn status` scans even while `wn up` watches the folder, because Linux reports no event for a write
+ * through `mmap`, or through a hard link in another folder.
  */
 import { hashHex } from '../../core/model/crypto.js';
 import { orNull, pathFaultOrThrow } from '../../core/errors.js';

@@ -9,6 +9,8 @@
  *                    [1, [[entry, hash]…], [path…], number]        an intent
  *     tree/invalid   see `snapshotLabel.ts`
  *
+ * `core/model/packedFile.ts` has the layout of an entry.
+ *
  * A journal record that goes with a commit counts only if that commit is stored. The record is
  * durable first, so there is never one without the other. An intent announces files that are about
  * to be written or removed, and holds until the next record of kind 0. `recover.ts` uses it after a
