@@ -1,6 +1,6 @@
 /**
  * Benchmarks syncs over a Git host against Git itself: the same HTTPS server with a password, on
- * loopback, alternating in one run. `npm run bench:git` writes its section of `docs/reference/figures.md`.
+ * loopback, alternating in one run. Run it with `npm run bench:git`.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -6,10 +6,9 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildRelease, PROMISED_RELEASES } from '../test/support/release.js';
+import { earlierProgram } from './earlierProgram.js';
 import { medianSample, row, run, type Row, type Sample } from './measure.js';
 import { measureSection } from './results.js';
 
@@ -45,15 +44,6 @@ const GIT: Tool = {
   commit: (cwd) => run(['sh', '-c', `git add . && ${GIT_COMMIT} -qm work`], { cwd }),
   clone: (cwd, to) => run(['git', 'clone', '-q', '--no-local', '.', to], { cwd }),
 };
-
-function earlierProgram(): string {
-  const given = process.env['EARLIER_WN'];
-  if (given !== undefined) return given;
-  const folder = fs.mkdtempSync(join(tmpdir(), 'wn-release-'));
-  process.once('exit', () => fs.rmSync(folder, { recursive: true, force: true }));
-  buildRelease(PROMISED_RELEASES[0], folder);
-  return join(folder, 'bin/wn.js');
-}
 
 /** In the order of a row's figures. */
 const TOOLS = [wnAt(join(ROOT, 'bin/wn.js')), wnAt(earlierProgram()), GIT];

@@ -2,7 +2,7 @@
  * `npm run bench:jobs` measures durable jobs of three recorded steps: jobs a second with many at once,
  * and the time from submitting one to its result. Peers are BullMQ with a Redis that syncs each write
  * (`appendfsync always`), and the Restate server from npm. All use this machine and disk, one after
- * the other. Needs `redis-server` (Debian's package). Writes its section of `docs/reference/figures.md`.
+ * the other. Needs `redis-server` (Debian's package).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -80,10 +80,8 @@ function listRow({ wn, shell }: ReturnType<typeof workspace>): Row {
   );
 }
 
-/** Runs the commands that take long only once. */
-export async function manyTasksRows(folder: string): Promise<Row[]> {
-  const desk = workspace(folder, tasks());
-  const { wn, shell } = desk;
+/** Makes the first commit and a clone, with `wn` and with Git. */
+function commitAndClone({ wn, shell }: ReturnType<typeof workspace>) {
   const commit = wn('commit', '-m', 'import');
   const clone = wn('clone', '.', '../ours');
   const rows = [
@@ -94,9 +92,20 @@ export async function manyTasksRows(folder: string): Promise<Row[]> {
       shell(`git add . && ${GIT} commit -qm import`),
     ),
     costRow('clone of these', clone, 'Git', shell('git clone -q --no-local . ../theirs')),
-    listRow(desk),
-    aloneRow('`wn fsck` of these, CPU', cost(wn('fsck'))),
   ];
+  return { commit, clone, rows };
+}
+
+export function firstCommitRows(folder: string): Row[] {
+  return commitAndClone(workspace(folder, tasks())).rows;
+}
+
+/** Runs the commands that take long only once. */
+export async function manyTasksRows(folder: string): Promise<Row[]> {
+  const desk = workspace(folder, tasks());
+  const { wn, shell } = desk;
+  const { commit, clone, rows } = commitAndClone(desk);
+  rows.push(listRow(desk), aloneRow('`wn fsck` of these, CPU', cost(wn('fsck'))));
   const reindex = wn('reindex');
   const waits = [await msToEnd(desk, reindex.wallMs / 3, 'reindex')];
   for (const share of INTERRUPTED_AT)

@@ -1,4 +1,4 @@
-/** Writes `docs/reference/figures.md`. Each script replaces its section once all its rows have run. */
+/** Reports a benchmark's rows with version and machine: in `docs/reference/figures.md`, or printed. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, tmpdir, totalmem } from 'node:os';
@@ -12,7 +12,7 @@ type Measurement = (folder: string) => Row[] | Promise<Row[]>;
 
 /**
  * Runs the measurements that the script's arguments name, and prints their table. Without arguments,
- * runs all, and writes the table to the script's section unless one fails.
+ * runs all, and passes the table to `writeSection` unless one fails.
  */
 export async function measureSection(
   script: string,
@@ -37,28 +37,31 @@ export async function measureSection(
       rmSync(folder, { recursive: true, force: true });
     }
   }
-  console.log(`\n${table(rows)}`);
   if (chosen.length === 0 && process.exitCode === undefined) writeSection(script, preface, rows);
+  else console.log(`\n${table(rows)}`);
 }
 
 /**
- * Replaces this script's section, and leaves the others unchanged. If the page has no heading for
- * the script, prints the section instead. `rows` may also be a finished table.
+ * Prints this script's section. If the page has a heading for the script, also replaces that
+ * section, and leaves the others unchanged. `rows` may also be a finished table.
  */
 export function writeSection(script: string, preface: string, rows: readonly Row[] | string): void {
   const body = typeof rows === 'string' ? rows : table(rows);
   const heading = `## npm run ${script}`;
-  const section = `${heading}\n\n${today()}, ${machine()}. ${preface}\n\n${body}`;
+  const section = `${heading}\n\nVersion ${version()}, ${today()}, ${machine()}. ${preface}\n\n${body}`;
   const [head = '', ...others] = readFileSync(FILE, 'utf8')
     .split(/\n(?=## )/)
     .map((part) => part.trimEnd());
   const at = others.findIndex((other) => other.split('\n', 1)[0] === heading);
-  if (at === -1) {
-    console.log(`\n${section}`);
-    return;
-  }
+  console.log(`\n${section}`);
+  if (at === -1) return;
   others[at] = section;
   writeFileSync(FILE, [head, ...others].map((part) => `${part.trimEnd()}\n`).join('\n'));
+}
+
+function version(): string {
+  const text = readFileSync(join(import.meta.dirname, '../package.json'), 'utf8');
+  return (JSON.parse(text) as { version: string }).version;
 }
 
 function today(): string {

@@ -1,7 +1,6 @@
 /**
  * The cost of syncing through a storage, beside `git` and `rclone` with the same work. Real servers on
  * this machine answer, and a proxy counts requests and bytes, so the machine's load doesn't matter.
- * Writes its section of `docs/reference/figures.md`.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';

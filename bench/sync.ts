@@ -1,7 +1,7 @@
 /**
  * Benchmarks exchanges with a remote against Git over the same OpenSSH server, alternating in one
- * run, with medians of at least five. Writes its section of `docs/reference/figures.md` after all rows have
- * run. Arguments select rows: `npm run bench:sync -- small clone blobs`.
+ * run, with medians of at least five.
+ * Arguments select rows: `npm run bench:sync -- small clone blobs`.
  */
 import { randomFillSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

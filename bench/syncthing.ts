@@ -15,11 +15,12 @@ export interface SyncthingDevice {
 }
 
 export interface SyncthingBuild {
-  readonly program: string;
+  readonly version: string;
   /** The shortest time for which it can wait for more changes. The default is 10. */
   readonly delayS: number;
 }
 
+const PROGRAM = 'syncthing';
 const PORT = 22_000;
 const OPTIONS = {
   listenAddress: `tcp://0.0.0.0:${PORT}`,
@@ -36,22 +37,24 @@ const OPTIONS = {
   reconnectionIntervalS: 5,
 };
 
-export function syncthingVersion({ program }: SyncthingBuild, host: LabHost): string {
-  return /v([\d.]+)/.exec(runOn(host, program, '--version'))![1]!;
+/** The Syncthing on the `PATH`. */
+export function syncthingBuild(host: LabHost): SyncthingBuild {
+  const version = /v([\d.]+)/.exec(runOn(host, PROGRAM, '--version'))![1]!;
+  return { version, delayS: version.startsWith('1.') ? 1 : 0.01 };
 }
 
 export function startSyncthing(
-  { program, delayS }: SyncthingBuild,
+  { delayS }: SyncthingBuild,
   devices: readonly SyncthingDevice[],
 ): readonly ChildProcess[] {
   // `generate` keeps a key that exists, and prints the device's id.
   const ids = devices.map(
     ({ host, home }) =>
-      /(\w{7}-){7}\w{7}/.exec(runOn(host, program, 'generate', '--home', home))![0],
+      /(\w{7}-){7}\w{7}/.exec(runOn(host, PROGRAM, 'generate', '--home', home))![0],
   );
   return devices.map(({ host, home, folders }) => {
     writeFileSync(join(home, 'config.xml'), configuration(devices, ids, folders, delayS));
-    const [command, ...args] = [...host.launcher, program, 'serve', '--home', home];
+    const [command, ...args] = [...host.launcher, PROGRAM, 'serve', '--home', home];
     // STMONITORED keeps it from starting a second process that only restarts the first.
     const env = { PATH: process.env['PATH'], HOME: home, STMONITORED: 'yes', STNOUPGRADE: '1' };
     return spawn(command, args, { env, stdio: 'ignore' });

@@ -1,7 +1,7 @@
 /**
  * `npm run bench:workers` measures what `docs/guide/workers.md` rests on: the CPU time of a job with
  * one and eight workers, the throughput of fleets, the limit of a shared engine, and sleeping jobs.
- * Writes its section of `docs/reference/figures.md`, unless arguments name some of its parts.
+ * Arguments select its parts.
  */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -27,8 +27,13 @@ export function isInHistory(commit: string): boolean {
  */
 export function buildRelease(commit: string, folder: string): readonly string[] {
   if (!existsSync(join(folder, 'dist/wn.cjs'))) build(commit, folder);
+  return launcherOf(join(folder, 'bin/wn.js'));
+}
+
+/** A `launcher` that starts `program`, a `bin/wn.js`, in place of today's. */
+export function launcherOf(program: string): readonly string[] {
   // The launcher gets Node's path and today's program as its first two arguments.
-  return ['sh', '-c', 'node=$1; shift 2; exec "$node" "$0" "$@"', join(folder, 'bin/wn.js')];
+  return ['sh', '-c', 'node=$1; shift 2; exec "$node" "$0" "$@"', program];
 }
 
 function build(commit: string, folder: string): void {

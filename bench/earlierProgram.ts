@@ -1,0 +1,15 @@
+/** The earlier `wn` that a benchmark runs beside today's. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buildRelease, PROMISED_RELEASES } from '../test/support/release.js';
+
+/** The `bin/wn.js` that `EARLIER_WN` names. Without that variable, builds the last release. */
+export function earlierProgram(): string {
+  const given = process.env['EARLIER_WN'];
+  if (given !== undefined) return given;
+  const folder = mkdtempSync(join(tmpdir(), 'wn-release-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  buildRelease(PROMISED_RELEASES[0], folder);
+  return join(folder, 'bin/wn.js');
+}
