@@ -11,7 +11,8 @@ import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GitHost } from './gitHost.js';
 
-const BIN = join(import.meta.dirname, '../../bin/wn.js');
+/** `.ci/install` names the program that it has installed. */
+const BIN = process.env['INSTALLED_WN'] ?? join(import.meta.dirname, '../../bin/wn.js');
 const COLUMNS = 100;
 /** Erases a line or the screen, or goes to a column. */
 const CURSOR_CODE = new RegExp(`${'\x1b'}\\[\\d*[KJG]`, 'g');
