@@ -81,6 +81,8 @@ export class WarmUpWorkspace {
     for (const command of ['serve', 'sync']) {
       this.edit();
       await this.run('commit -m edit');
+      appendFileSync(join(this.folder, 'copy/tasks/1/1.md'), 'More.\n');
+      await this.execute('commit -m edit -C ../copy');
       await this.sync();
       this.keepCacheOf(command);
     }

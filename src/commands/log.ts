@@ -287,7 +287,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       if (entry === null) continue;
       const { commit } = entry;
       items.push({
-        ...logItemOf(replica, entry, style),
+        ...logItemOf(replica, entry, style, !this.context.json),
         ...(graph && !('at' in commit) && { deps: depsOf(replica, commit).map(showId) }),
         ...(list !== null && { stat: countChangedLines(log.changesOf(entry)) }),
         ...(patch && {
@@ -312,7 +312,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     let isEmpty = true;
     for (const entry of log.entries()) {
       if (entry !== null) {
-        const item = logItemOf(replica, entry, out.style);
+        const item = logItemOf(replica, entry, out.style, true);
         if (isLong && !isEmpty && this.#printer === null) out.line();
         isEmpty = false;
         this.renderHeading(item, isLong, out);

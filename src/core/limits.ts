@@ -225,7 +225,8 @@ export const STDIN_BYTES_MAX = 8 * MIB;
 export const TASK_EXPORT_BYTES_MAX = 128 * MIB;
 
 // The record of the working directory
-export const TREE_JOURNAL_BYTES_MAX = 32 * KIB;
+/** Each command applies the journal, which takes about half a millisecond for each KiB. */
+export const TREE_JOURNAL_BYTES_MAX = 8 * KIB;
 export const TREE_RECORD_BYTES_MAX = 512 * MIB;
 export const REPLACED_VERSIONS_MAX = 8;
 

@@ -11,13 +11,12 @@
  */
 import { utf8 } from '../core/bytes.js';
 import type { CommitId, LogId } from '../core/model/ids.js';
-import { TREE_JOURNAL_BYTES_MAX } from '../core/limits.js';
 import type { Frontier } from './history/frontier.js';
 import type { History } from './history/history.js';
 import type { ReplicaState } from './replicaState.js';
 
 const PATH = 'arrivals';
-export const ARRIVALS_FILE_BYTES_MAX = 8 * TREE_JOURNAL_BYTES_MAX;
+export const ARRIVALS_FILE_BYTES_MAX = 256 * 1024;
 
 interface Arrival {
   readonly ms: number;

@@ -19,16 +19,12 @@ export function addToHistoryTables(
 ): void {
   const { log, header } = commit;
   notePlacesOfMoves(tables, groups);
-  if (isLive && hasAutosaveMessage(groups))
+  if (isLive && groups.some((group) => group?.msg === AUTOSAVE_MESSAGE))
     putAutosave(tables, history.log(log)!.number, autosaveOf(commit, groups));
   const index = strongIndexDeclaredIn(groups);
   const ref = { log, seq: header.seq };
   if (index > 0 && header.kind !== 'part' && history.record(ref)?.ops === 1)
     strong.history.noteMessage(index, header.dev, ref);
-}
-
-export function hasAutosaveMessage(groups: Groups): boolean {
-  return groups.some((group) => group?.msg === AUTOSAVE_MESSAGE);
 }
 
 export function autosaveOf(commit: Commit, groups: Groups): Autosave {

@@ -7,6 +7,7 @@ import {
   encodeCanonical,
   type Canonical,
 } from '../../src/core/encoding/canonical.js';
+import { readFirstItems } from '../../src/core/encoding/cbor.js';
 import { WnError } from '../../src/core/errors.js';
 import { CBOR_DEPTH_MAX } from '../../src/core/limits.js';
 
@@ -115,6 +116,15 @@ describe('canonical CBOR, reading', () => {
       Uint8Array.of(...new Array<number>(depth).fill(0x81), 0);
     assert.notEqual(read(nested(CBOR_DEPTH_MAX)), undefined);
     assert.equal(read(nested(CBOR_DEPTH_MAX + 1)), undefined);
+  });
+
+  it('reads the first items of a list, whatever follows them', () => {
+    const items = ['a', null, [1, 2], ...new Array<number>(30).fill(7)];
+    const bytes = encodeCanonical(items);
+    assert.deepEqual(readFirstItems(bytes, 3), items.slice(0, 3));
+    assert.deepEqual(readFirstItems(bytes.subarray(0, 8), 3), items.slice(0, 3));
+    for (const other of [bytes.subarray(0, 7), encodeCanonical([1, 2]), encodeCanonical('abcd')])
+      assert.throws(() => readFirstItems(other, 3), { code: 'invalid' });
   });
 });
 

@@ -104,6 +104,13 @@ describe('tree/entries', () => {
     );
   });
 
+  it('takes no entry for a worknode’s only because its base has that id', () => {
+    const [first, second] = [entryAt('a'), entryAt('b')];
+    const mention = { ...first, base: Buffer.from(second.node, 'hex') };
+    assert.equal(read([mention, second]).pathOfNode(second.node), 'b');
+    assert.equal(read([mention]).pathOfNode(second.node), null);
+  });
+
   it('finds each path, alone or by the name in its folder, and no other', () => {
     fc.assert(
       fc.property(PATHS, PATHS, (paths, others) => {

@@ -39,6 +39,13 @@ export function commitSummary(replica: Replica, ref: CommitRef): CommitSummary {
   return { ...common(replica, ref), ops: (history.record(ref)?.ops ?? 0) - unlisted };
 }
 
+/** For a text that doesn't show `ops`, which here includes the unlisted ones, so that none is decoded. */
+export function quickCommitSummary(replica: Replica, ref: CommitRef): CommitSummary {
+  const record = replica.history.record(ref);
+  if (record?.state !== 'live') return commitSummary(replica, ref);
+  return { ...common(replica, ref), ops: record.ops };
+}
+
 export function commitDetails(replica: Replica, ref: CommitRef): CommitDetails {
   const commit = replica.history.commit(ref);
   return {
@@ -84,6 +91,5 @@ export function depsOf({ history }: Replica, ref: CommitRef): readonly CommitId[
 
 /** Null if the commit has no message or this device can't read it. */
 export function messageOf({ history, fold }: Replica, ref: CommitRef): string | null {
-  const groups = fold.groups.of(history.commit(ref));
-  return groups.find((group) => typeof group?.msg === 'string')?.msg ?? null;
+  return fold.groups.messagesOf(history.commit(ref))[0] ?? null;
 }

@@ -2,7 +2,12 @@
 import { authorText } from '../../app/results/authorship.js';
 import { autosavesText } from '../../app/results/autosaves.js';
 import { touchedText, type ChangedLineCounts } from '../../app/history/changes.js';
-import { commitSummary, voidMark, type CommitSummary } from '../../app/results/commit.js';
+import {
+  commitSummary,
+  quickCommitSummary,
+  voidMark,
+  type CommitSummary,
+} from '../../app/results/commit.js';
 import type { CommitLogEntry } from '../../app/history/commitLog.js';
 import type { FileDiffResult } from '../../app/results/fileDiff.js';
 import { opText, type OpResult } from '../../app/results/operations.js';
@@ -31,10 +36,11 @@ export function logItemOf(
   replica: Replica,
   { commit, matches }: CommitLogEntry,
   style: Style,
+  isForText: boolean,
 ): LogItem {
   const found = matches && { matches: matches.map(({ path, change }) => ({ path, change })) };
   if ('at' in commit) return { ...strongCommitSummary(replica, commit), ...found };
-  const item = { ...commitSummary(replica, commit), ...found };
+  const item = { ...(isForText ? quickCommitSummary : commitSummary)(replica, commit), ...found };
   const { autosaves } = commit;
   if (autosaves !== undefined)
     return {

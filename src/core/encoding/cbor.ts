@@ -26,6 +26,11 @@ export function readCanonical(bytes: Uint8Array, views = false): Canonical {
   return value;
 }
 
+/** The first `count` items of a list, without reading or checking the others. Throws `invalid`. */
+export function readFirstItems(bytes: Uint8Array, count: number): readonly Canonical[] {
+  return new Reader(bytes, true).firstItems(count);
+}
+
 function notCanonical(why: string, cause?: unknown): WnError {
   return new WnError('invalid', `not canonical CBOR: ${why}`, { cause });
 }
@@ -63,6 +68,12 @@ class Reader {
       default:
         throw notCanonical('a tag');
     }
+  }
+
+  firstItems(count: number): readonly Canonical[] {
+    const first = this.bytes[0] ?? 0;
+    if (first >> 5 !== 4 || this.argument(first & 31) < count) throw notCanonical('no such list');
+    return this.list(count, 0);
   }
 
   /**

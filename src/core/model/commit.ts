@@ -10,6 +10,7 @@ import {
   fromUint64,
   type Canonical,
 } from '../encoding/canonical.js';
+import { readFirstItems } from '../encoding/cbor.js';
 import { fromHex, cachedFromHex, utf8 } from '../bytes.js';
 import {
   bytes,
@@ -159,6 +160,11 @@ export function encodeGroup(group: OpGroup): Uint8Array {
 /** Throws `invalid` for malformed bytes. */
 export function decodeGroup(encoded: Uint8Array): OpGroup {
   return GROUP.decode(decodeCanonical(encoded, OP_GROUP_BYTES_MAX));
+}
+
+/** A group's message. Doesn't read its ops, of which an import has thousands. */
+export function decodeGroupMessage(encoded: Uint8Array): string | null {
+  return GROUP.decode([...readFirstItems(encoded, 3), []]).msg;
 }
 
 export function decodeHlc(value: Canonical | undefined): Hlc {

@@ -47,10 +47,12 @@ export function matchesPackedStat(view: DataView, at: number, now: FileStat): bo
 /** The end of the packed entry at `at`, or null if the bytes hold no entry. */
 export function packedEntryEnd(bytes: Buffer, at: number): number | null {
   if (at + PACKED_HEADER_BYTES > bytes.length) return null;
-  const baseLength =
-    uint16At(bytes, at + BASE_LENGTH_OFFSET) +
-    uint16At(bytes, at + BASE_LENGTH_OFFSET + 2) * 0x1_0000;
-  const end = packedPathEnd(bytes, at) + baseLength;
+  // Makes no call, because each command runs this for all entries before V8 has optimised it.
+  const path = at + PATH_LENGTH_OFFSET;
+  const base = at + BASE_LENGTH_OFFSET;
+  const low = bytes[base]! | (bytes[base + 1]! << 8) | (bytes[base + 2]! << 16);
+  const pathLength = bytes[path]! | (bytes[path + 1]! << 8);
+  const end = at + PACKED_HEADER_BYTES + pathLength + low + bytes[base + 3]! * 0x100_0000;
   return end > bytes.length ? null : end;
 }
 

@@ -2,6 +2,7 @@
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
 import { WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
+import { nodeClock } from '../clock.js';
 import { spawn, spawnSync } from '../system/childProcess.js';
 import { SYSTEM } from '../system/current.js';
 import { userAccount } from '../userAccount.js';
@@ -65,7 +66,7 @@ export function isUserRefusedBySsh({ words, cwd, env }: SshSpawnOptions): boolea
 /** An `ssh` process that is started in advance, so that its login overlaps other work. */
 export class PrestartedSsh {
   private process: SshProcess | null;
-  private readonly sinceMs = performance.now();
+  private readonly sinceMs = nodeClock.monotonicMs();
 
   /** `forMs`: how long the process stays usable, since the remote side drops a silent caller. */
   constructor(
@@ -83,7 +84,7 @@ export class PrestartedSsh {
   take({ words }: SshSpawnOptions): SshProcess | null {
     const { process } = this;
     const isSame = JSON.stringify(words) === JSON.stringify(this.start.words);
-    const isFresh = performance.now() - this.sinceMs < this.forMs;
+    const isFresh = nodeClock.monotonicMs() - this.sinceMs < this.forMs;
     if (process === null || !isSame || !isFresh || hasEnded(process.child)) {
       this.letGo();
       return null;

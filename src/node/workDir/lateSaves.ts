@@ -9,6 +9,7 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
+import { unlessMissing } from '../disk/faults.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { swapFiles } from '../disk/nativeCalls.js';
 import { isOpenDatabase } from './filesInUse.js';
@@ -43,7 +44,7 @@ export function undoSwapIfSaved({ target, aside, old, ours }: SwappedFiles): boo
 /** Deletes the replaced file. Returns false if it holds a save, and so has its name again. */
 export function finishSwap(swapped: SwappedFiles): boolean {
   if (undoSwapIfSaved(swapped)) return false;
-  fs.rmSync(swapped.aside, { force: true });
+  unlessMissing(() => fs.unlinkSync(swapped.aside));
   return true;
 }
 

@@ -1,6 +1,7 @@
 /** Cache of decoded groups, because the folds of several worknodes read the same commit. */
 import {
   decodeGroup,
+  decodeGroupMessage,
   stampedOps,
   type Commit,
   type OpGroup,
@@ -40,6 +41,15 @@ export class OpGroupCache {
     });
     this.cached.set(commit.id, groups);
     return groups;
+  }
+
+  /** The messages of the readable groups. Decodes the ops only if a purge may have erased something. */
+  messagesOf(commit: Commit): readonly string[] {
+    if (this.purges?.isEmpty === false) return this.of(commit).flatMap((group) => group?.msg ?? []);
+    return commit.groups.flatMap((bytes, index) => {
+      const isReadable = bytes !== null && commit.header.groups[index]?.form !== 'sealed';
+      return (isReadable ? decodeGroupMessage(bytes) : null) ?? [];
+    });
   }
 
   /** The readable ops of a commit that change or create a worknode. */

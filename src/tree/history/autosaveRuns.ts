@@ -4,9 +4,9 @@
  */
 import type { LogId } from '../../core/model/ids.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
-import { autosaveOf, hasAutosaveMessage } from '../../repo/historyTables.js';
+import { autosaveOf } from '../../repo/historyTables.js';
 import type { Autosave } from '../../repo/indexQueries.js';
-import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
+import { AUTOSAVE_MESSAGE, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 
 const RUN_PAUSE_MS = 5 * 60_000;
 
@@ -27,7 +27,7 @@ export function isAutosave({ history, fold }: Source, ref: CommitRef): boolean {
   // Only the last part has the message, and the others may be a whole import.
   const last = record.part ? (commitsOfChange(history, ref).at(-1) ?? ref) : ref;
   if (history.record(last) === null) return false;
-  return hasAutosaveMessage(fold.groups.of(history.commit(last)));
+  return fold.groups.messagesOf(history.commit(last)).includes(AUTOSAVE_MESSAGE);
 }
 
 /**

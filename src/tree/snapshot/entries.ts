@@ -159,10 +159,8 @@ export class TreeEntries {
   withHashes(hashes: ReadonlySet<string>): readonly TreeEntry[] {
     const starts = new Set([...hashes].map((hash) => parseInt(hash.slice(0, 8), 16) | 0));
     const found = this.later.flatMap((entry) => entry ?? []);
-    for (let number = 0; number < this.snapshot.count; number++) {
-      if (this.replaced[number] === 0 && starts.has(this.snapshot.hashStart(number)))
-        found.push(this.at(number));
-    }
+    for (const number of this.snapshot.withHashStarts(starts))
+      if (this.replaced[number] === 0) found.push(this.at(number));
     return found.filter(({ hash }) => hashes.has(hash));
   }
 

@@ -27,12 +27,16 @@ import {
 } from './entry.js';
 import { joinPath } from '../paths/names.js';
 
+const NODE_OFFSET = 1;
+const HASH_OFFSET = 17;
 const SLASH = 0x2f;
 const ASCII_MAX = 0x7f;
 /** Offsets have 32 bits. */
 const SNAPSHOT_BYTES_MAX = 2 ** 32 - 1;
 /** Maximum number of UTF-8 bytes for one code unit of a JavaScript string. */
 const UTF8_BYTES_PER_UNIT_MAX = 3;
+/** Searching the bytes for this many worknodes is faster than sorting all of them. */
+const NODE_SEARCHES_MAX = 8;
 
 /** Passes over files from the number `from` on. Returns the first number that it leaves, or `end`. */
 export type SkipFiles = (from: number, end: number) => number;
@@ -46,6 +50,7 @@ export class PackedEntries {
   private lastSearch = { path: '', at: ~0 };
   /** For each entry, the start of its worknode's id times `count`, plus its number. Sorted. */
   private byNode: Float64Array | null = null;
+  private nodeSearches = 0;
 
   private constructor(
     private readonly bytes: Buffer,
@@ -67,9 +72,15 @@ export class PackedEntries {
 
   /**
    * Reads the `count` entries that fill `bytes` from one offset to another; null if they don't fill
-   * it.
+   * it. Checking the order takes most of the time, so `isKnownInOrder` skips that.
    */
-  static read(bytes: Buffer, from: number, to: number, count: number): PackedEntries | null {
+  static read(
+    bytes: Buffer,
+    from: number,
+    to: number,
+    count: number,
+    isKnownInOrder = false,
+  ): PackedEntries | null {
     if (bytes.length > SNAPSHOT_BYTES_MAX || count > to - from) return null;
     const offsets = new Uint32Array(new SharedArrayBuffer(4 * count));
     const invalid: string[] = [];
@@ -80,7 +91,8 @@ export class PackedEntries {
       if (end === null || end > to) return null;
       offsets[number] = at;
       if (hasPackedInvalidFlag(bytes, at)) invalid.push(packedPath(bytes, at));
-      if (inOrder && number > 0) inOrder = compare(bytes, offsets[number - 1] ?? 0, bytes, at) < 0;
+      if (!isKnownInOrder && inOrder && number > 0)
+        inOrder = compare(bytes, offsets[number - 1] ?? 0, bytes, at) < 0;
       at = end;
     }
     if (at !== to) return null;
@@ -193,6 +205,7 @@ export class PackedEntries {
 
   /** The path of a worknode's entry. Null if it has none. */
   pathOfNode(node: NodeId): string | null {
+    if (++this.nodeSearches <= NODE_SEARCHES_MAX) return this.searchBytesFor(node);
     const { bytes, offsets, count } = this;
     const sorted = (this.byNode ??= this.sortedByNode());
     const least = parseInt(node.slice(0, 6), 16) * count;
@@ -200,6 +213,16 @@ export class PackedEntries {
     for (let at = first; at < count && sorted[at]! < least + count; at++) {
       const offset = offsets[sorted[at]! - least]!;
       if (packedEntryNodeId(bytes, offset) === node) return packedPath(bytes, offset);
+    }
+    return null;
+  }
+
+  private searchBytesFor(node: NodeId): string | null {
+    const { bytes, offsets } = this;
+    const id = Buffer.from(node, 'hex');
+    for (let at = bytes.indexOf(id); at >= 0; at = bytes.indexOf(id, at + 1)) {
+      // A path or a base may have the same bytes.
+      if (offsets.includes(at - NODE_OFFSET)) return packedPath(bytes, at - NODE_OFFSET);
     }
     return null;
   }
@@ -217,9 +240,13 @@ export class PackedEntries {
     return packedType(this.bytes, this.offset(number));
   }
 
-  /** The first four bytes of an entry's hash. */
-  hashStart(number: number): number {
-    return this.view.getInt32(this.offset(number) + 17);
+  /** Numbers of the entries whose hash begins with one of these values of four bytes. */
+  withHashStarts(starts: ReadonlySet<number>): readonly number[] {
+    const { view, offsets } = this;
+    const numbers: number[] = [];
+    for (let number = 0; number < offsets.length; number++)
+      if (starts.has(view.getInt32(offsets[number]! + HASH_OFFSET))) numbers.push(number);
+    return numbers;
   }
 
   hash(number: number): string {

@@ -33,7 +33,7 @@ import type { Storage } from '../../core/ports.js';
 import type { FileAppend } from '../../repo/log/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { TreeEntries } from './entries.js';
-import { packEntry, unpackEntry, type TreeEntry } from './entry.js';
+import { hasPackedInvalidFlag, packEntry, unpackEntry, type TreeEntry } from './entry.js';
 import { PackedEntries } from './packedEntries.js';
 import { NodePaths } from './nodePaths.js';
 import {
@@ -138,10 +138,12 @@ export class TreeState {
     const label = await readLabel(storage);
     if (label?.length !== (await storage.size(SNAPSHOT)))
       return (await TreeState.load(storage, holds)).entries.invalidPaths();
+    const journal = (await storage.read(JOURNAL)) ?? NOTHING;
+    if (label.invalidPaths.length === 0 && !putsInvalidEntry(journal)) return [];
     const state = new TreeState(storage);
     state.entries.adopt(PackedEntries.none(label.invalidPaths));
     state.snapshotNumber = null;
-    state.readJournal((await storage.read(JOURNAL)) ?? NOTHING, holds);
+    state.readJournal(journal, holds);
     return state.entries.invalidPaths();
   }
 
@@ -338,7 +340,9 @@ export class TreeState {
     const [length, checksum] = summaryOf(this.storage, snapshot, 0);
     const asLong = label?.snapshots.filter((each) => each[0] === length) ?? [];
     const summary = asLong.find((each) => each[1] === checksum);
-    if ((asLong.length > 0 && summary === undefined) || !this.adopt(snapshot)) {
+    // Every version that writes labels with checksums also writes in tree order.
+    const isInOrder = summary !== undefined && summary === label?.snapshots[0];
+    if ((asLong.length > 0 && summary === undefined) || !this.adopt(snapshot, isInOrder)) {
       this.damagedFile = SNAPSHOT;
       return;
     }
@@ -393,17 +397,17 @@ export class TreeState {
   }
 
   /** Every command reads the whole snapshot, so it is packed for speed. False if it is damaged. */
-  private adopt(snapshot: Buffer): boolean {
-    const packed = this.adoptEntries(snapshot);
+  private adopt(snapshot: Buffer, isInOrder = false): boolean {
+    const packed = this.adoptEntries(snapshot, isInOrder);
     if (packed === null) return false;
     this.snapshot = snapshot;
     this.isOfEarlierVersion = !packed.inOrder;
     return true;
   }
 
-  private adoptEntries(snapshot: Buffer): PackedEntries | null {
+  private adoptEntries(snapshot: Buffer, isInOrder = false): PackedEntries | null {
     const end = endOf(snapshot);
-    const packed = end && PackedEntries.read(snapshot, MAGIC.length, end.at, end.count);
+    const packed = end && PackedEntries.read(snapshot, MAGIC.length, end.at, end.count, isInOrder);
     if (packed === null) return null;
     this.entries.adopt(packed);
     this.whereabouts = new NodePaths(packed);
@@ -429,6 +433,18 @@ function endOf(snapshot: Buffer): { readonly count: number; readonly at: number 
     if (Number.isSafeInteger(count) && trailer === `${count} ${at}`) return { count, at };
   }
   return null;
+}
+
+/** Much cheaper than applying the journal, which looks up each commit and unpacks each entry. */
+function putsInvalidEntry(journal: Uint8Array): boolean {
+  let read = readRecord(journal, 0, TREE_RECORD_BYTES_MAX);
+  for (; read.ok; read = readRecord(journal, read.next, TREE_RECORD_BYTES_MAX)) {
+    const record = decodeCanonicalNoCopy(read.payload, TREE_RECORD_BYTES_MAX);
+    const [kind, , , put] = asArray(record, 'tree record');
+    const entries = kind === 0 ? (put as readonly Uint8Array[]) : [];
+    if (entries.some((entry) => hasPackedInvalidFlag(bufferOf(entry), 0))) return true;
+  }
+  return false;
 }
 
 /** Whether a whole record follows a bad one. No crash leaves that, so the file is damaged. */

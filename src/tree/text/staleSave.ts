@@ -13,11 +13,7 @@ import {
 } from '../../core/encoding/canonical.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
-import {
-  REPLACED_VERSIONS_MAX,
-  TREE_JOURNAL_BYTES_MAX,
-  TREE_RECORD_BYTES_MAX,
-} from '../../core/limits.js';
+import { REPLACED_VERSIONS_MAX, TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import type { FileAppend } from '../../repo/log/api.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -39,7 +35,7 @@ const REPLACED_UNREAD_MS = 5_000;
 const WHOLE_RECORDS_MAX = 500;
 
 const REPLACED = 'tree/replaced';
-const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * TREE_JOURNAL_BYTES_MAX;
+const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * 32 * 1024;
 /** Each commit reads the whole file, so it is compacted whenever it has grown by this much. */
 const COMPACT_EVERY_BYTES = 8 * 1024;
 
