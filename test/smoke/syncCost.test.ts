@@ -15,7 +15,10 @@ const SIZES = [10, 1_000];
 /** Lengths of numbers and paths differ between the two workspaces. */
 const SLACK_BYTES = 1_024;
 
-/** Leaves out the index and the tree state, which have a row for each file. */
+/**
+ * Leaves out the index and the tree state, which have a row for each file. The edited file counts as
+ * no file, because `wn` reads it only if it has recorded the file within milliseconds of writing it.
+ */
 async function countsOf(folder: string, command: 'sync' | 'serve') {
   const file = join(folder, 'counts', command);
   // `wn sync` doesn't wait for the server to exit.
@@ -25,7 +28,8 @@ async function countsOf(folder: string, command: 'sync' | 'serve') {
   const read = Object.entries<number>(readBytes).filter(
     ([path]) => path.startsWith(folder) && !/\.wn\/(index|tree)\//.test(path),
   );
-  return { ...counts, files: read.length, bytes: read.reduce((sum, [, each]) => sum + each, 0) };
+  const files = read.filter(([path]) => !path.endsWith('/edited.md')).length;
+  return { ...counts, files, bytes: read.reduce((sum, [, each]) => sum + each, 0) };
 }
 
 async function costsWith(folder: string, notes: number) {

@@ -5,15 +5,17 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually } from '../../support/anchor.js';
+import { eventually, textOf } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { environment, ROOT } from '../../support/program.js';
 import { serveGroup, type ServedGroup } from './servedgroup.js';
 
 /** Says that it runs, and ends once the file `go` exists. */
 const WORK = `sh -c 'echo $PPID > started; until [ -f go ]; do sleep 0.05; done; touch done'`;
-/** Long enough for `wn` to look at its callers several times. */
-const CHECKS_MS = 1_500;
+/** Longer than the time between two looks of `wn` at its callers. */
+const CHECK_MS = 250;
+/** Gives `wn` the time to stop by mistake. No test needs it to act within this time. */
+const STOP_MS = 1_500;
 
 describe('a CI job with a claim', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -38,6 +40,20 @@ describe('a CI job with a claim', function () {
   const appears = (name: string) => eventually(name, () => Promise.resolve(has(name)));
   const exitOf = async (script: string): Promise<unknown> => (await once(step(script), 'exit'))[0];
 
+  /** Waits until `wn` has looked at its callers several times. A busy machine may not run it for long. */
+  async function looksAtCallers(): Promise<void> {
+    const pid = await eventually(
+      'wn runs the work',
+      () => textOf(join(dir, 'started')).trim() || null,
+    );
+    const reads = (): string => /syscr: \d+/.exec(fs.readFileSync(`/proc/${pid}/io`, 'utf8'))![0];
+    for (let look = 0; look < 5; look++) {
+      await sleep(CHECK_MS);
+      const before = reads();
+      await eventually('wn looks at its callers', () => reads() !== before);
+    }
+  }
+
   async function isFreed(path: string): Promise<void> {
     await group.desk.json(['claim', path, '--wait', '60s']);
     await group.desk.json(['release', path]);
@@ -52,8 +68,7 @@ describe('a CI job with a claim', function () {
   })) {
     it(`stops if the shell that runs it ${how} is killed`, async () => {
       const shell = step(script);
-      await appears('started');
-      await sleep(CHECKS_MS);
+      await looksAtCallers();
       shell.kill('SIGKILL');
       await isFreed('a.md');
       assert.ok(!has('done'));
@@ -65,7 +80,7 @@ describe('a CI job with a claim', function () {
       it(`goes on after ${shell} has run ${start}wn claim & and has ended`, async () => {
         const script = `${start}${CLAIM} & until [ -f started ]; do sleep 1; done; sleep 1`;
         await once(step(script, shell), 'exit');
-        await sleep(CHECKS_MS);
+        await sleep(STOP_MS);
         fs.writeFileSync(join(dir, 'go'), '');
         await appears('done');
         await isFreed('a.md');
@@ -76,9 +91,9 @@ describe('a CI job with a claim', function () {
   it('goes on under nohup, if it gets SIGHUP and its shell is killed', async () => {
     const shell = step(`nohup ${CLAIM}; echo next`);
     await appears('started');
-    await sleep(CHECKS_MS);
+    await sleep(STOP_MS);
     process.kill(-shell.pid!, 'SIGHUP');
-    await sleep(CHECKS_MS);
+    await sleep(STOP_MS);
     fs.writeFileSync(join(dir, 'go'), '');
     await appears('done');
     await isFreed('a.md');

@@ -81,7 +81,9 @@ export class CiJob {
 
   /** Lets a script end with this exit code, now or when the job gets there. */
   pass(stage: Stage, exit = 0): void {
-    fs.writeFileSync(join(this.checkout, `${stage}.exit`), `${exit}`);
+    const file = join(this.checkout, `${stage}.exit`);
+    // A second write would empty the file for a moment, in which the script may read it.
+    if (!fs.existsSync(file)) fs.writeFileSync(file, `${exit}`);
   }
 
   /** GitHub signals only the step's shell, and GitLab all processes of the job. */
