@@ -94,6 +94,10 @@ export const DATA_FILES: readonly DataFileRow[] = [
     },
   ),
   ...rows(
+    { holds: 'content', purge: 'rewrite', damage: 'harmless' },
+    { 'tree/purging': 'a copy of the entries of files that a purge has yet to remove' },
+  ),
+  ...rows(
     { holds: 'content', purge: 'rewrite', damage: 'lost' },
     {
       'strong/pending/': 'requests whose outcome is unknown',

@@ -147,7 +147,7 @@ export class Replica extends ReplicaState {
   }
 
   /** Runs under the lock, before an order hides the names and contents of its files. */
-  beforeOrder?: () => Promise<unknown>;
+  beforeOrder?: (nodes: ReadonlySet<NodeId>) => Promise<void>;
 
   /** Erases the traces of purged files outside the repository. Runs under the lock. */
   onErasing?: (names: PurgedNames) => Promise<void>;

@@ -1,6 +1,6 @@
 /** The parts of a replica that purges work on, and the port to its ledger. */
 import type { Commit } from '../../core/model/commit.js';
-import type { WorkspaceId } from '../../core/model/ids.js';
+import type { NodeId, WorkspaceId } from '../../core/model/ids.js';
 import type { PurgeScope, StandInListing } from '../../core/model/purge.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import type { Storage } from '../../core/ports.js';
@@ -32,7 +32,7 @@ export interface PurgeState {
 
 export interface PurgeStateWithLedger extends PurgeState {
   purgeLedger(): Promise<PurgeLedgerPort>;
-  readonly beforeOrder?: () => Promise<unknown>;
+  readonly beforeOrder?: (nodes: ReadonlySet<NodeId>) => Promise<void>;
 }
 
 /** The part of a purge that needs the consensus code. */

@@ -83,7 +83,7 @@ export class OrderIntake {
       throw new WnError('invalid', 'a purge that changes more than the files that it names');
     // Commits get their stand-ins as they arrive, so a new copy has nothing to erase later.
     const isNew = replica.history.allLogs().length === 0;
-    if (!isNew) await replica.beforeOrder?.();
+    if (!isNew) await replica.beforeOrder?.(scope.nodes);
     await purges.add(order, { receipt, standIns });
     if (isNew) await purges.noteDone('logs');
     replica.fold.groups.forget();

@@ -10,6 +10,7 @@ import { compareWithDisk, statOf } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { unsyncedAfterWriting } from '../write/withheld.js';
 import { removeStaleSaveNotes } from '../text/staleSaveNotes.js';
+import { forgetPurgedEntries } from './purgedEntries.js';
 
 /** What the user of this copy must know about a purge. */
 export interface PurgedFiles {
@@ -71,6 +72,7 @@ export async function releasePurgedFiles(
   }
   const removed = [...files, ...folders].map(({ path }) => path);
   if (removed.length > 0) await state.store(replica, [], removed);
+  await forgetPurgedEntries(ports.storage);
   await forgetReplacedVersions(ports.storage, purges.scope.nodes);
   await removeStaleSaveNotes(ports.storage, ({ node }) => purges.scope.nodes.has(node));
   await forgetStrongSentFiles(ports.storage, purges.scope.nodes);

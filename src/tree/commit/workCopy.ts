@@ -59,6 +59,7 @@ import type { DetectedMoves } from '../scan/moves.js';
 import { forbiddenChanges, withoutForbiddenChanges } from './forbidden.js';
 import { withBasesAfterCommit } from '../text/editedBase.js';
 import { commitFormMerges } from './mergeForms.js';
+import { restorePurgedEntries, savePurgedEntries } from './purgedEntries.js';
 import { finishPurgedFiles, releasePurgedFiles } from './purgedFiles.js';
 import type { PurgeStep } from './purgeStep.js';
 import { addScanToDraft, type ScanToDraftResult } from './record.js';
@@ -136,7 +137,10 @@ export class WorkCopy {
   ) {
     this.followed = new FollowedTag(replica);
     // A repair of the tree state needs what the order hides. But only the order lets commits heal.
-    replica.beforeOrder = () => this.treeState().catch(nullOn('damage'));
+    replica.beforeOrder = async (nodes) => {
+      const state = await this.treeState().catch(nullOn('damage'));
+      if (state !== null) await savePurgedEntries(replica, state, nodes);
+    };
     replica.onErasing = (names) => this.onPurge({ step: 'erasing', names });
   }
 
@@ -214,10 +218,10 @@ export class WorkCopy {
     const { replica } = this;
     if (replica.purges.isEmpty && replica.strong.unreadOrders.length === 0) return false;
     await finishPurges(replica);
-    const isDue = replica.purges.isDue('files');
+    const [isDue, input] = [replica.purges.isDue('files'), this.materialiseInput(state)];
+    if (isDue) await restorePurgedEntries(input);
     this.awaitedKeptFiles = isDue ? awaitedKeptFiles(replica, state, this.followed.name) : null;
     if (!isDue || this.awaitedKeptFiles !== null) return false;
-    const input = this.materialiseInput(state);
     await keepingPrivate(input, () =>
       releasePurgedFiles(input, (files) => this.onPurge({ step: 'releasing', files })),
     );

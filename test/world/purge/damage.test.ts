@@ -249,6 +249,58 @@ describe('a purge that meets a damaged tree state', () => {
       }));
   }
 
+  /** Kills a pull once it has finished this step of the purge, and before it has removed the file. */
+  async function killPullAfter(machine: SimMachine, step: string): Promise<void> {
+    const pull = machine.start('pull');
+    await machine.world.until(() => fs.existsSync(join(machine.folder, '.wn/purges', step)));
+    await pull.kill();
+    assert.match(machine.read('keys.md'), new RegExp(SECRET));
+  }
+
+  for (const step of ['orders', 'logs']) {
+    for (const [what, damage] of Object.entries({
+      'is lost': loseTreeState,
+      'has a flipped bit': (machine: SimMachine) => flip(machine, 'keys.md', /tree\/(state|journal)/),
+      'is lost with the index': (machine: SimMachine) => {
+        loseTreeState(machine);
+        fs.rmSync(join(machine.folder, '.wn/index'), { recursive: true });
+      },
+    })) {
+      it(`removes the file if the state ${what} once the purge has written its ${step}`, () =>
+        inWorld(async (world) => {
+          const { ann, ben } = await setUp(world, 'anchor');
+          await ann.ok('purge', 'keys.md', '--yes');
+          await killPullAfter(ben, step);
+          damage(ben);
+          await ben.ok('sync', '-m', 'after');
+          await ann.ok('sync');
+          for (const machine of [ann, ben]) await assertWholeAndErased(machine);
+          assert.deepEqual(filesWith(ben.folder, 'keys.md'), []);
+        }));
+    }
+  }
+
+  it('sets an edit aside that was made after the order, and writes the kept file', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'anchor');
+      const text = (line: string): string => `# Keys\n\nOf the shed.\n${line}\nOf the car.\n`;
+      ann.write('keys.md', text(SECRET));
+      await ann.ok('sync', '-m', 'more');
+      await ben.ok('sync');
+      ann.write('keys.md', text('ask Ann'));
+      await ann.ok('purge', 'keys.md', '--keep', '--yes');
+      await killPullAfter(ben, 'logs');
+      loseTreeState(ben);
+      ben.write('keys.md', `${text(SECRET)}mine\n`);
+      await ben.run('sync', '-m', 'after');
+      await ann.ok('sync');
+      await assertWholeAndErased(ann);
+      assert.equal(ben.read('keys.md'), text('ask Ann'));
+      const [aside, ...others] = filesWith(ben.folder, SECRET);
+      assert.match(aside!, /purges\/edits\//);
+      assert.deepEqual(others, []);
+    }));
+
   for (const route of ['folder', 'anchor'] as const) {
     it(`removes the file if a commit is damaged, too, through a ${route}`, () =>
       inWorld(async (world) => {
