@@ -16,7 +16,7 @@ import type { PurgeSelection } from '../strong/purgeOrders.js';
 export interface SelectedFiles extends PurgeSelection {
   /** The present or last path of each worknode. */
   readonly paths: readonly string[];
-  /** The commits that have changed them. */
+  /** The commits that have changed them, ordinary and strong. */
   readonly commits: number;
 }
 
@@ -77,11 +77,14 @@ export function selectNodes(
     });
   }
   const refs = nodes.flatMap((node) => index.opRefs(node));
+  const strongRefs = nodes.flatMap((node) => [...replica.strong.history.commits({ node })]);
   return {
     ...{ nodes, keeps, messages: [] },
     names: nodes.flatMap((node) => placementsOf(replica, node, view.record(node))),
     paths: [...new Set(nodes.map((node) => lastKnownPath(view, node)))].sort(),
-    commits: new Set(refs.map(({ log, seq }) => `${log}/${seq}`)).size,
+    commits:
+      new Set(refs.map(({ log, seq }) => `${log}/${seq}`)).size +
+      new Set(strongRefs.map((ref) => ref.index)).size,
   };
 }
 

@@ -20,6 +20,18 @@ const wordsIn = (places: readonly string[]): string[] =>
   [...new Set(places.map((place) => place.split(': SECRET-')[1]!))].sort();
 
 describe('wn purge', function () {
+  it('counts strong commits, and each of them once', () =>
+    inWorld(async (world) => {
+      const ann = await startWorkspace(world);
+      for (const path of ['keys/a.md', 'keys/b.md']) ann.write(path, 'Key.\n');
+      await ann.ok('commit', '--strong', '-m', 'keys');
+      await ann.ok('claim', 'keys/a.md');
+      await ann.ok('release', 'keys/a.md');
+      assert.equal((await ann.ok('purge', 'keys', '--yes')).commits, 1);
+      await ann.ok('set', 'other.md', 'owner=ann', '--strong');
+      assert.equal((await ann.ok('purge', 'other.md', '--yes')).commits, 2);
+    }));
+
   for (const decider of ['three anchors', 'a bucket']) {
     it(`leaves no secret anywhere, if ${decider} decide`, () =>
       inWorld(async (world) => {
