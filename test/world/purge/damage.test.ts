@@ -260,7 +260,8 @@ describe('a purge that meets a damaged tree state', () => {
   for (const step of ['orders', 'logs']) {
     for (const [what, damage] of Object.entries({
       'is lost': loseTreeState,
-      'has a flipped bit': (machine: SimMachine) => flip(machine, 'keys.md', /tree\/(state|journal)/),
+      'has a flipped bit': (machine: SimMachine) =>
+        flip(machine, 'keys.md', /tree\/(state|journal)/),
       'is lost with the index': (machine: SimMachine) => {
         loseTreeState(machine);
         fs.rmSync(join(machine.folder, '.wn/index'), { recursive: true });
