@@ -45,19 +45,31 @@ export function* chunkBoundaries(
   }
 }
 
+/** V8 optimises a function that is called often far better than one long loop. */
+const STRETCH_BYTES = 4096;
+/** The hash at the end of the last stretch. In a plain variable, V8 may box it. */
+const CARRIED = new Int32Array(1);
+
 function cut(bytes: Uint8Array, start: number): number {
   const last = Math.min(start + CHUNK_BYTES_MAX, bytes.byteLength);
   const average = Math.min(start + CHUNK_BYTES_AVG, last);
-  const [gear, before, after] = [GEAR, MASK_BEFORE, MASK_AFTER];
-  let hash = 0;
-  let at = Math.min(start + CHUNK_BYTES_MIN, last);
-  for (; at < average; at++) {
-    hash = ((hash << 1) + gear[bytes[at]!]!) | 0;
-    if ((hash & before) === 0) return at + 1;
-  }
-  for (; at < last; at++) {
-    hash = ((hash << 1) + gear[bytes[at]!]!) | 0;
-    if ((hash & after) === 0) return at + 1;
+  CARRIED[0] = 0;
+  for (let at = start + CHUNK_BYTES_MIN; at < last;) {
+    const end = Math.min(at + STRETCH_BYTES, at < average ? average : last);
+    const found = cutInStretch(bytes, at, end, at < average ? MASK_BEFORE : MASK_AFTER);
+    if (found > 0) return found;
+    at = end;
   }
   return last;
+}
+
+/** 0 if the stretch has no cut. */
+function cutInStretch(bytes: Uint8Array, from: number, to: number, mask: number): number {
+  let hash = CARRIED[0]!;
+  for (let at = from; at < to; at++) {
+    hash = ((hash << 1) + GEAR[bytes[at]!]!) | 0;
+    if ((hash & mask) === 0) return at + 1;
+  }
+  CARRIED[0] = hash;
+  return 0;
 }
