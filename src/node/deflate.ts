@@ -1,19 +1,15 @@
-/** Raw deflate with zlib. Compresses large data on the thread pool, and limits the size of inflated data. */
+/** Raw deflate with zlib. Compresses on the thread pool, and limits the size of inflated data. */
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
 import { plainBytes } from '../core/bytes.js';
-import { SEALED_BLOCK_BYTES } from '../core/limits.js';
 import type { Deflate } from '../core/ports.js';
 
 export const nodeDeflate: Deflate = {
   async deflateRaw(bytes, effort) {
-    const usual = effort === 'fast' ? { level: 1 } : {};
-    // A block of a log takes a millisecond, and the way to a thread would add half as much.
-    if (effort === 'fast' && bytes.byteLength <= SEALED_BLOCK_BYTES) {
-      await new Promise(setImmediate); // lets connections and signals be served between blocks
-      return plainBytes(zlib.deflateRawSync(bytes, usual));
-    }
-    const options = looksRandom(bytes) ? { level: 0, chunkSize: outputRoomFor(bytes) } : usual;
+    // With room for its whole output, a block of a log needs fewer trips to the thread pool.
+    const chunkSize = outputRoomFor(bytes);
+    const usual = effort === 'fast' ? { level: 1, chunkSize } : {};
+    const options = looksRandom(bytes) ? { level: 0, chunkSize } : usual;
     // Looked up here, because that loads zlib, which most commands don't need.
     return plainBytes(await promisify(zlib.deflateRaw)(bytes, options));
   },

@@ -16,6 +16,7 @@ import { assert, WnError, orNull } from '../../core/errors.js';
 import { crc32c } from '../../core/encoding/crc32c.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { SEALED_BLOCK_BYTES, SEALED_HEAD_BYTES_MAX } from '../../core/limits.js';
+import { mapConcurrent } from '../../core/pool.js';
 import type { Deflate } from '../../core/ports.js';
 import { SEGMENT_STREAM_BYTES_MAX } from './segment.js';
 import { list, record, uint } from '../../core/encoding/codec.js';
@@ -24,6 +25,9 @@ const SEALED_MAGIC = utf8('wnsegz1\n');
 
 /** Deflate makes incompressible bytes slightly longer, but never by this much. */
 const DEFLATED_BYTES_MAX = SEALED_BLOCK_BYTES + 1024;
+
+/** Keeps the threads that compress busy. Each block takes about 400 KB meanwhile. */
+const BLOCKS_AT_ONCE = 8;
 
 const HEAD = record('head', {
   streamBytes: uint('length of the stream'),
@@ -58,10 +62,12 @@ export async function encodeSealed(
     () =>
       `a segment to seal must have 1 to ${SEGMENT_STREAM_BYTES_MAX} bytes, got ${stream.byteLength}`,
   );
-  const blocks: Uint8Array[] = [];
-  for (let at = 0; at < stream.byteLength; at += SEALED_BLOCK_BYTES) {
-    blocks.push(await deflate.deflateRaw(stream.subarray(at, at + SEALED_BLOCK_BYTES), 'fast'));
-  }
+  const plain = Array.from({ length: Math.ceil(stream.byteLength / SEALED_BLOCK_BYTES) }, (_, at) =>
+    stream.subarray(at * SEALED_BLOCK_BYTES, (at + 1) * SEALED_BLOCK_BYTES),
+  );
+  const blocks = await mapConcurrent(BLOCKS_AT_ONCE, plain, (each) =>
+    deflate.deflateRaw(each, 'fast'),
+  );
   const table = blocks.map((block) => ({ bytes: block.byteLength, crc: crc32c(block) }));
   const fields = HEAD.encode({ streamBytes: stream.byteLength, commits, table });
   const head = encodeRecord(encodeCanonical(fields));
