@@ -43,18 +43,19 @@ describe('repo/blobs', () => {
   async function withNewPictures(failingWrite = -1) {
     const { files, work, replica } = (await World.begin(1, 1)).first;
     const pictures = Array.from({ length: 40 }, (_, at) =>
-      noise(at % 8 ? 20_000 : 400_000, at + 1),
+      noise(at % 4 ? 20_000 : 900_000, at + 1),
     );
     pictures.forEach((picture, at) => {
       for (const copy of 'ab') files.overwrite(`${at}${copy}.png`, picture);
     });
     const { storage } = replica.ports;
     const replace = storage.replace.bind(storage);
-    const writes = { begun: 0, running: 0, runningMax: 0 };
+    const writes = { begun: 0, running: 0, bytes: 0 };
     storage.replace = async (path, ...rest) => {
       if (!path.startsWith('blobs/')) return replace(path, ...rest);
       const isFailing = writes.begun++ === failingWrite;
-      writes.runningMax = Math.max(writes.runningMax, ++writes.running);
+      writes.running += 1;
+      for (const piece of [rest[0]].flat()) writes.bytes += piece.byteLength;
       await new Promise(setImmediate);
       if (!isFailing) await replace(path, ...rest);
       writes.running -= 1;
@@ -63,17 +64,18 @@ describe('repo/blobs', () => {
     return { replica, pictures, writes, commit: () => work.commit({ message: null, force: true }) };
   }
 
-  it('of new files are written at the same time, and each once', async () => {
+  it('of new files share packs, and each is written once', async () => {
     const { replica, pictures, writes, commit } = await withNewPictures();
     await commit();
-    assert.deepEqual(writes, { begun: 40, running: 0, runningMax: 16 });
+    assert.deepEqual([writes.begun, writes.running], [3, 0]);
+    assert.equal(Math.round(writes.bytes / 20_000), (30 * 20_000 + 10 * 900_000) / 20_000);
     pictures.forEach((picture, at) => {
       const ref = replica.view.blobOf(replica.view.entry(`${at}b.png`)!.node)!;
       assert(picture.equals(replica.blobs.load(ref)!));
     });
   });
 
-  for (const failingWrite of [0, 39]) {
+  for (const failingWrite of [0, 1, 2]) {
     it(`of new files are not committed if write ${failingWrite} fails`, async () => {
       const { replica, writes, commit } = await withNewPictures(failingWrite);
       await assert.rejects(commit(), /the disk has failed/);

@@ -38,14 +38,11 @@ import {
   encodeChunkList,
   type ChunkList,
 } from './chunkLists.js';
-import { OverlappingWrites } from './overlappingWrites.js';
+import { PackWriter } from './packWriter.js';
 import { ChunkPins } from './pins.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
 import { checkRoom, hasRoomFor, takeRoom, type RoomPort } from '../../core/model/room.js';
-
-/** Size of one pack when committing a file. Chunks from a peer are stored in smaller packs. */
-const PACK_BYTES_TARGET = 4 * 1024 * 1024;
 
 export interface BlobRef {
   readonly size: number;
@@ -73,7 +70,9 @@ const WINDOW_BYTES = 8 * CHUNK_BYTES_MAX;
 /** A smaller content is hashed in a moment. */
 const FINGERPRINTED_BYTES_MIN = 8 * 1024 * 1024;
 /** `storeSoon` makes no list of chunks, so this must stay below `INLINE_CHUNKS_MAX` smallest chunks. */
-const OVERLAPPING_BYTES_MAX = 1024 * 1024;
+const SHARING_BYTES_MAX = 1024 * 1024;
+/** While a pack goes to disk, the event loop turns after so many chunks. */
+const CHUNKS_PER_TURN = 4;
 const INLINE_CHUNKS_MAX = 64;
 /** Parts may repeat, so a few bytes of lists could name more chunks than fit into memory. */
 const LISTED_IN_PARTS_MAX = WORKDIR_FILE_BYTES_MAX / CHUNK_BYTES_MIN + 1;
@@ -103,12 +102,12 @@ export interface StoredChunks {
   readonly single?: string;
 }
 
-type BlobWrites = OverlappingWrites<Omit<StoredChunks, 'hashes'>>;
+type BlobPacks = PackWriter<Omit<StoredChunks, 'hashes'>>;
 
 export class Blobs {
   /** Chunks that this process couldn't read. They count as missing until they are examined. */
   private readonly damaged = new Set<string>();
-  private overlapping: BlobWrites | null = null;
+  private sharedPacks: BlobPacks | null = null;
   readonly pins: ChunkPins;
 
   constructor(
@@ -231,33 +230,35 @@ export class Blobs {
     return this.pinned({ ...stored, hash: whole.hex() });
   }
 
-  /** Runs `work`. What it gives to `storeSoon` is durable and readable once this resolves. */
-  async withOverlappingWrites(work: () => Promise<void>): Promise<void> {
-    const writes: BlobWrites = new OverlappingWrites(
-      (chunks) => this.keep(chunks),
-      (stored) => this.note(stored),
-    );
-    this.overlapping = writes;
-    try {
-      await work();
-    } finally {
-      this.overlapping = null;
-      await writes.finish();
-    }
+  /**
+   * Runs `work`. The contents that it gives to `storeSoon` share packs, because a disk sync for each
+   * would take longer than reading and hashing them. They are durable and readable once this resolves.
+   */
+  async withSharedPacks(work: () => Promise<void>): Promise<void> {
+    this.sharedPacks = this.packWriter();
+    await this.sharedPacks.run(work).finally(() => (this.sharedPacks = null));
   }
 
-  /** Like `store`, but doesn't wait for the disk during `withOverlappingWrites`. Keeps `bytes`. */
+  private packWriter(bytesMax?: number): BlobPacks {
+    return new PackWriter(
+      (chunks) => this.keep(chunks),
+      (stored) => this.note(stored),
+      bytesMax,
+    );
+  }
+
+  /** Like `store`, but doesn't wait for the disk during `withSharedPacks`. */
   async storeSoon(bytes: Uint8Array): Promise<BlobRef> {
-    const { overlapping } = this;
+    const packs = this.sharedPacks;
     const size = bytes.byteLength;
-    if (overlapping === null || size > OVERLAPPING_BYTES_MAX) return this.store([bytes], size);
-    const { hash, chunks } = this.outline([bytes], size, null);
-    const missing = new Map<string, Chunk>();
-    for (const { hash, start, length } of chunks)
-      if (!this.holds(hash))
-        missing.set(hash, { hash, bytes: bytes.subarray(start, start + length) });
-    await overlapping.add([...missing.values()]);
-    return this.pinned({ size, hash, chunks: chunks.map((chunk) => chunk.hash) });
+    if (packs === null || size > SHARING_BYTES_MAX) return this.store([bytes], size);
+    const chunks: string[] = [];
+    for (const [start, end] of this.boundaries(bytes)) {
+      const chunk = chunkOf(bytes.subarray(start, end));
+      chunks.push(chunk.hash);
+      if (!packs.has(chunk.hash) && !this.holds(chunk.hash)) await packs.add(chunk);
+    }
+    return this.pinned({ size, hash: hashHex('wn/file/1', bytes), chunks });
   }
 
   /** Hashes and cuts a content like `store`, but stores nothing. */
@@ -309,40 +310,26 @@ export class Blobs {
   ): Promise<Omit<BlobRef, 'hash'>> {
     const chunks: string[] = [];
     const fingerprints = new Map<string, Uint8Array>();
+    const packs = this.packWriter(size);
     let stored = 0;
-    const buffer = (): Uint8Array =>
-      Buffer.allocUnsafe(Math.min(size, PACK_BYTES_TARGET + CHUNK_BYTES_MAX));
-    // One pack goes to disk while the next one is cut and hashed.
-    let filling = { chunks: new Map<string, Chunk>(), bytes: 0, buffer: buffer() };
-    let writing: typeof filling | null = null;
-    let keeping = this.keep([]);
-    try {
+    let list: string | undefined;
+    await packs.run(async () => {
       for (const span of spans) {
         const { hash, length, fingerprint } = span;
         if (fingerprint !== undefined) fingerprints.set(hash, fingerprint);
         stored += length;
-        if (chunks.push(hash) % ITEMS_PER_STEP === 0) await progress.step('storing', stored, size);
-        if (filling.chunks.has(hash) || writing?.chunks.has(hash) || this.holds(hash)) continue;
-        const copy = filling.buffer.subarray(filling.bytes, (filling.bytes += length));
-        copy.set(read(span));
-        filling.chunks.set(hash, { hash, bytes: copy });
-        if (filling.bytes < PACK_BYTES_TARGET) continue;
-        this.note(await keeping);
-        keeping = this.keep([...filling.chunks.values()]);
-        const free: Uint8Array = writing?.buffer ?? buffer();
-        writing = filling;
-        filling = { chunks: new Map(), bytes: 0, buffer: free };
+        if (chunks.push(hash) % (packs.isWriting ? CHUNKS_PER_TURN : ITEMS_PER_STEP) === 0)
+          await progress.step('storing', stored, size);
+        if (!packs.has(hash) && !this.holds(hash)) await packs.add({ hash, bytes: read(span) });
       }
-    } finally {
-      this.note(await keeping);
-    }
-    const listed = chunks.length > INLINE_CHUNKS_MAX ? encodeChunkList(chunks) : null;
-    const lists = listed === null ? [] : [...listed.parts, listed.list];
-    const newLists = lists.filter(({ hash }) => !this.holds(hash));
-    this.note(await this.keep([...filling.chunks.values(), ...newLists]));
+      if (chunks.length <= INLINE_CHUNKS_MAX) return [];
+      const listed = encodeChunkList(chunks);
+      list = listed.list.hash;
+      return [...listed.parts, listed.list].filter(({ hash }) => !this.holds(hash));
+    });
     for (const [hash, fingerprint] of fingerprints)
       indexFingerprint(this.tables, hash, fingerprint);
-    return { size: stored, chunks: listed ? { list: listed.list.hash } : chunks };
+    return { size: stored, chunks: list === undefined ? chunks : { list } };
   }
 
   /**

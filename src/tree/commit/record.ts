@@ -148,7 +148,7 @@ export async function addScanToDraft(
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
   const { progress, blobs } = input.replica;
   draft.expectFiles?.(found.added.length - moves.moved.size);
-  await blobs.withOverlappingWrites(() =>
+  await blobs.withSharedPacks(() =>
     forEachInSteps(progress, 'reading', found.added.toSorted(byPath), (item) => {
       const from = moves.moved.get(item.path);
       return from === undefined ? recordNew(recording, item) : recordMove(recording, item, from);
