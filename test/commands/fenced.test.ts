@@ -102,6 +102,7 @@ describe('the token of a claim', function () {
     const { failure } = await desk.run('claim', 'b.md');
     const earlier = ['--token', String(failure?.details['index'])];
     await desk.ok('set', 'b.md', 'k=2', ...earlier);
+    assert.match(desk.read('b.md'), /^k: 2$/m);
     await desk.ok('release', ...earlier);
   });
 });

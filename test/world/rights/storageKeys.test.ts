@@ -54,5 +54,6 @@ describe('the key of a storage', () => {
       second.write('result.md', 'Done.\n');
       await second.ok('sync', '-m', 'result');
       await first.ok('sync');
+      assert.equal(first.read('result.md'), 'Done.\n');
     }));
 });

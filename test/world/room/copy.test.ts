@@ -28,11 +28,13 @@ describe('a copy with too little room', () => {
 
   it('commits a second name for a large file, which takes no room', () =>
     inWorld(async (world) => {
-      const { ann } = await smallLaptop(world);
-      for (const path of ['a.mp4', 'b.mp4']) {
-        ann.write(path, noise('a.mp4', 6 * MB));
-        await ann.ok('commit', '-m', path);
-      }
+      const { ann, disk } = await smallLaptop(world);
+      ann.write('a.mp4', noise('a.mp4', 6 * MB));
+      await ann.ok('commit', '-m', 'first');
+      ann.write('b.mp4', noise('a.mp4', 6 * MB));
+      const before = disk.freeBytes;
+      await ann.ok('commit', '-m', 'second');
+      assert.ok(before - disk.freeBytes < 100_000);
     }));
 
   it('neither fetches nor takes a file that doesn’t fit, and both sides say so', () =>

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { firstSeeds } from '../../support/seed.js';
 import { sourceWithFault } from '../load.js';
 import { RETENTION_FAULTS } from './retention/plantedFaults.js';
@@ -11,6 +12,7 @@ describe('damage, purges, wn gc and full disks together', () => {
   }
 
   it('have faults that can be planted', () => {
-    for (const fault of Object.values(RETENTION_FAULTS)) sourceWithFault(fault);
+    for (const fault of Object.values(RETENTION_FAULTS))
+      assert.doesNotThrow(() => sourceWithFault(fault));
   });
 });
