@@ -179,12 +179,15 @@ function wordsOf(command: string, cwd: string): string[] {
   return sh(`printf '%s\\0' ${command}`, cwd).split('\0').slice(0, -1);
 }
 
+/** Git would read the real clock, and then write other commits in each run of a scenario. */
+const GIT_DATES = { GIT_AUTHOR_DATE: '@1700000000 +0000', GIT_COMMITTER_DATE: '@1700000000 +0000' };
+
 /** Returns the output of a line, which must succeed. */
 function sh(line: string, cwd: string, input = ''): string {
   const output = runUtilities(line, cwd, input);
   if (output !== null) return output;
   if (!has('a POSIX shell')) throw new NoShellError(`needs a POSIX shell for: ${line}`);
-  const options = { cwd, input, env: { PATH: process.env['PATH'], LC_ALL: 'C' } };
+  const options = { cwd, input, env: { PATH: process.env['PATH'], LC_ALL: 'C', ...GIT_DATES } };
   const { status, stdout, stderr } = spawnSync('sh', ['-ec', line], options);
   assert.ok(status === 0, `${line} must succeed:\n${String(stderr)}`);
   return String(stdout);
