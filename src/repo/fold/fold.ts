@@ -5,7 +5,7 @@
  * on which of them are live.
  */
 import { RecentCache } from '../../core/collections.js';
-import { stampedOps, type Commit } from '../../core/model/commit.js';
+import { lastOpTime, stampedOps, type Commit } from '../../core/model/commit.js';
 import { hlcToHex, stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { contentTimesIn } from '../../core/model/modifiedTimes.js';
@@ -140,7 +140,9 @@ export class Fold {
   /** Folds a commit whose whole past is folded. Callers don't pass held commits. */
   apply(commit: Commit, live: boolean): void {
     const at = { log: commit.log, seq: commit.header.seq };
-    const number = this.history.log(commit.log)?.number ?? 0;
+    const { number = 0, firstSeq } = this.history.log(commit.log) ?? {};
+    const { hlc } = commit.header;
+    this.touches.beginCommit(number, at.seq === firstSeq, hlc, lastOpTime(commit.header));
     const groups = this.groups.of(commit);
     const contentMsOf = contentTimesIn(commit, groups);
     const ops = stampedOps(commit, groups);
@@ -572,6 +574,7 @@ export class Fold {
     this.documents.refresh();
     this.summaries.refresh();
     this.folders.refresh();
+    this.touches.refresh();
   }
 }
 

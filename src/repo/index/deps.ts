@@ -5,7 +5,7 @@
  *
  *   early deps = (position in the log, other log, its seq)*     u32 each, in this machine's byte order
  */
-import { getOrInsert } from '../../core/collections.js';
+import { getOrInsert, RecentCache } from '../../core/collections.js';
 import type { CommitRefByLogNumber } from './ids.js';
 import { bytesOf, wordsOf } from './pasts.js';
 import { decodeSeq, encodeSeq, type LogNumber, type LogRecord } from './records.js';
@@ -14,22 +14,30 @@ import { key, type Tables } from './tables.js';
 /** Enough to name 8,192 logs. */
 export const EARLY_COMMITS = 128;
 const WORDS_PER_DEP = 3;
+const PAIRS_CACHED_MIN = 4_096;
 
 export class DepIndex {
   private readonly early = new Map<LogNumber, Uint32Array>();
+  /** The newest row of some pairs of logs. The next commit's text ops ask for just these. */
+  private readonly newest = new RecentCache<string, { at: number; named: number }>(
+    PAIRS_CACHED_MIN,
+  );
 
   constructor(private readonly tables: Tables) {}
 
   refresh(): void {
     this.early.clear();
+    this.newest.clear();
   }
 
   /** Call this for the commits of a log in their order. */
   add(log: LogRecord, seq: number, deps: readonly CommitRefByLogNumber[]): void {
     if (deps.length === 0) return;
     if (!isEarlyCommit(log, seq)) {
-      for (const dep of deps)
+      for (const dep of deps) {
         this.tables.put(key.knowledge(log.number, dep.log, seq), encodeSeq(dep.seq));
+        this.newest.set(`${log.number}/${dep.log}`, { at: seq, named: dep.seq });
+      }
       return;
     }
     const before = this.earlyOf(log);
@@ -48,6 +56,8 @@ export class DepIndex {
   /** The seq that the commits of `log` up to `seq` have named last of another log; else null. */
   lastNamed(log: LogRecord, seq: number, other: LogNumber): number | null {
     if (!isEarlyCommit(log, seq)) {
+      const newest = this.newest.get(`${log.number}/${other}`);
+      if (newest !== undefined && newest.at <= seq) return newest.named;
       const last = key.knowledge(log.number, other, seq);
       const found = this.tables.floor(key.knowledgeOf(log.number, other), last);
       if (found !== undefined) return decodeSeq(found[1]);

@@ -87,6 +87,25 @@ describe('repo/index/touches', () => {
     assert.deepEqual(opRefsOfNode(tables, NODES[0]), [first, again, second]);
   });
 
+  for (const isRefreshed of [false, true]) {
+    it(`replace none after a step back and one forward${isRefreshed ? ', by another process' : ''}`, () => {
+      const tables = new Tables(new SimKeyValue());
+      const log = new NodeOpIndexWriter(tables);
+      const add = (writer: NodeOpIndexWriter, seq: number, time: bigint) => {
+        writer.beginCommit(1, seq === 0, time, time);
+        writer.add(NODES[0], { time, log: 1, seq, isText: false, contentMs: null });
+        tables.flush();
+      };
+      add(log, 0, START);
+      add(isRefreshed ? new NodeOpIndexWriter(tables) : log, 1, START + 9n);
+      if (isRefreshed) log.refresh();
+      add(log, 2, START + 5n);
+      add(log, 3, START + 9n);
+      const seqs = opRefsOfNode(tables, NODES[0]).map(({ seq }) => seq);
+      assert.deepEqual(seqs, [0, 2, 1, 3]);
+    });
+  }
+
   it('that were discarded are forgotten', () => {
     const tables = new Tables(new SimKeyValue());
     const log = new NodeOpIndexWriter(tables);
