@@ -17,6 +17,15 @@ export function countCodePoints(text: string): number {
   return count;
 }
 
+/** Number of code units before a code point. */
+export function unitsBefore(text: string, points: number): number {
+  const head = text.slice(0, points + 1);
+  if (countCodePoints(head) === head.length) return points;
+  let units = 0;
+  for (let left = points; left > 0; left -= 1) units += text.codePointAt(units)! > 0xffff ? 2 : 1;
+  return units;
+}
+
 /** Undefined for text with a lone surrogate, which UTF-8 can't represent. */
 export function countCodePointsIfWellFormed(text: string): number | undefined {
   return text.isWellFormed() ? countCodePoints(text) : undefined;

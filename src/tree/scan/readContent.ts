@@ -96,7 +96,7 @@ function readUnchanged(reading: Reading, item: ScannedItem): Uint8Array | null {
   }
 }
 
-/** A promise only for a content that doesn't merge, whose blob may have to be stored. */
+/** A promise only for a content whose blob has to be stored. */
 export function contentOf(
   reading: Reading,
   path: string,
@@ -115,6 +115,7 @@ export function contentOf(
     }
   }
   const isEncoded = node !== null && isInOtherEncoding(bytes);
+  if (bytes.byteLength <= WHOLE_INLINE_BYTES_MAX) return { kind: 'whole', value: bytes, isEncoded };
   return wholeContentValue(replica, bytes, node === null).then((value) => ({
     kind: 'whole',
     value,

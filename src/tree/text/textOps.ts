@@ -8,7 +8,7 @@ import {
   type Op,
   type TextRun,
 } from '../../core/model/op.js';
-import { countCodePoints } from '../../crdt/diff/codepoints.js';
+import { unitsBefore } from '../../crdt/diff/codepoints.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
@@ -131,10 +131,10 @@ function cutRun(run: TextRun): readonly TextRun[] {
   if (typeof what === 'number' || what.length * 3 <= TEXT_OP_BYTES_TARGET) return [run];
   const cut: TextRun[] = [];
   const step = Math.floor(TEXT_OP_BYTES_TARGET / 4);
-  const points = countCodePoints(what) === what.length ? what : [...what];
-  for (let at = 0; at < points.length; at += step) {
-    const part = points.slice(at, at + step);
-    cut.push([pos + at, typeof part === 'string' ? part : part.join('')]);
+  for (let rest = what; rest !== '';) {
+    const end = unitsBefore(rest, step);
+    cut.push([pos + cut.length * step, rest.slice(0, end)]);
+    rest = rest.slice(end);
   }
   return cut;
 }
