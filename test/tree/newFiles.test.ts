@@ -15,7 +15,7 @@ import { parseSchema } from '../../src/tree/fields/parseSchema.js';
 import { newTextOps } from '../../src/tree/text/newText.js';
 import { parseSavedFile } from '../../src/tree/text/parseFile.js';
 import { renderDocumentAtPath } from '../../src/tree/text/renderFile.js';
-import { textOps } from '../../src/tree/text/textOps.js';
+import { firstTextOps, textOps } from '../../src/tree/text/textOps.js';
 import { lastChangeMs } from '../../src/tree/write/lastChange.js';
 import { isUpToDate } from '../../src/tree/write/upToDate.js';
 import type { Seeded } from '../sim/random.js';
@@ -203,5 +203,16 @@ describe('tree, with new files', () => {
     });
     assert.ok(shortRecords(replica) > 20);
     await checkAgainstGeneralFold(first);
+  });
+});
+
+describe('a long new text', () => {
+  it('is cut between code points, which its positions count', () => {
+    const points = [...`${'a'.repeat(65_535)}${'b😀'.repeat(40_000)}`];
+    const runs = firstTextOps('0a'.repeat(16), points.join('')).flatMap((op) =>
+      op.op === 'text' ? op.runs : [],
+    );
+    const expected = [0, 65_536, 131_072].map((at) => [at, points.slice(at, at + 65_536).join('')]);
+    assert.deepEqual(runs, expected);
   });
 });
