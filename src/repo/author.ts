@@ -205,7 +205,12 @@ export class CommitAuthor {
   /** Like `draft`, for callers that have called `ownLog` since they took the lock. */
   draftInLog(message: string | null): Draft {
     const { authority, device, ports } = this.replica;
-    return new Draft(device, ports.rng, message, new DraftRights(this.held, authority));
+    return new Draft(
+      device,
+      ports.rng,
+      message,
+      new DraftRights(this.held, authority, this.replica),
+    );
   }
 
   /**

@@ -12,14 +12,16 @@ const PATHS_MAX = 10;
 
 /** The hint offers no commit, which would let a killed run's half-written files replace the holder's. */
 export function hiddenWorkError(
-  { replica, work }: Repository,
+  repository: Repository,
   hiding: readonly string[],
   outcome?: string,
 ): WnError {
+  const { replica, work } = repository;
   const paths = hiding.slice(0, PATHS_MAX);
   const restorable = paths.filter((path) => replica.view.entry(path) !== null);
   const deleted = paths.filter((path) => !restorable.includes(path));
-  const words = (some: readonly string[]): string => some.map(pathAsShellArgument).join(' ');
+  const words = (some: readonly string[]): string =>
+    some.map((path) => pathAsShellArgument(repository.pathFromCurrentFolder(path))).join(' ');
   // Without the flag, the restore of a missing file may commit.
   const flag = restorable.some((path) => statOf(work.dir, path) === null) ? ' --discard' : '';
   const steps = [

@@ -53,8 +53,9 @@ async function findFault(
   if (edited.length > 0) return hiddenWorkError(group.repository, edited, 'the command wasn’t run');
   const conflict = conflicts.find((each) => holders.isSideOf(each));
   if (conflict !== undefined) {
+    const argument = pathAsShellArgument(group.repository.pathFromCurrentFolder(conflict.path));
     return new WnError('conflict', `a conflict in ${conflict.path} may hide ${HOLDERS_WORK}`, {
-      hint: `the command wasn’t run; resolve the conflict first: wn conflicts ${pathAsShellArgument(conflict.path)}`,
+      hint: `the command wasn’t run; resolve the conflict first: wn conflicts ${argument}`,
     });
   }
   const behind = unwritten.find(isOthersWork);

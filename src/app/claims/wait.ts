@@ -66,9 +66,8 @@ export function claimTask(
       : claimNext(group, task.query, terms));
     // Claiming fetched the group's latest decisions, which may show that the task is already done.
     if ('path' in task && isTaskDone(group.repository, claimed.path)) {
-      await warn(
-        `${claimed.path} is done already; to give it up: wn release ${pathAsShellArgument(claimed.path)}`,
-      );
+      const argument = pathAsShellArgument(group.repository.pathFromCurrentFolder(claimed.path));
+      await warn(`${claimed.path} is done already; to give it up: wn release ${argument}`);
     }
     return { claimed, sinceMs };
   });

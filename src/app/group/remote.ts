@@ -31,6 +31,7 @@ import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
 import { missingCommits } from '../../repo/history/api.js';
+import { withMemberHint } from '../../repo/rights/api.js';
 import { isFoundersFolder } from '../../repo/strong/api.js';
 import { endpointOrNull, storageRemotesOf } from '../remotes/endpoint.js';
 import { formerAnchorRemotes } from '../remotes/learnedRemotes.js';
@@ -344,7 +345,8 @@ export class RemoteDecider implements Decider {
       if (!(error instanceof WnError)) throw error;
       if (error.code === 'no_quorum' && hops > 0 && (await this.learnFromFormerAnchors(timeoutMs)))
         return this.ask(options, call);
-      throw await this.explainSilence(error, [...undecided]);
+      const explained = await this.explainSilence(error, [...undecided]);
+      throw withMemberHint(explained, this.copy.repository.replica);
     }
   }
 

@@ -8,6 +8,7 @@ import {
   type CapTerms,
 } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
+import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
@@ -77,6 +78,12 @@ export function planDelegation(replica: Replica, options: DelegationOptions): De
       hint:
         howMemberGetsRight(replica) ??
         'ask another member for a ticket (wn invite) and use it here: wn join TICKET',
+    });
+  }
+  const asMember = hasRights(own.cap.act, RIGHT_BITS.delegate) ? null : howMemberGetsRight(replica);
+  if (asMember !== null) {
+    throw new WnError('denied', `no capability was issued: ${DENY_MESSAGES.no_delegate}`, {
+      hint: `nothing was changed; that needs the right delegate; ${asMember}`,
     });
   }
   const scope = options.path === null ? own.cap.scope : asked;

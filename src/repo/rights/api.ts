@@ -1,6 +1,6 @@
 /** What other layers may use of who has which right. */
 export { isWithinValidityPeriod } from './authority.js';
-export { checkSignerOwnsCopy, denied, howMemberGetsRight } from './denied.js';
+export { checkSignerOwnsCopy, denied, howMemberGetsRight, withMemberHint } from './denied.js';
 export {
   guestTicketOf,
   isGuestTicket,

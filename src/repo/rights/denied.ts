@@ -1,6 +1,6 @@
 /** Errors for missing rights. */
 import type { Signer } from '../../core/model/crypto.js';
-import { WnError } from '../../core/errors.js';
+import { withHint, WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Authority } from './authority.js';
 
@@ -15,7 +15,7 @@ export function checkSignerOwnsCopy(
   });
 }
 
-interface DeviceInWorkspace {
+export interface DeviceInWorkspace {
   readonly authority: Pick<Authority, 'roster'>;
   readonly device: DeviceId;
 }
@@ -26,6 +26,13 @@ export function denied(why: string, here?: DeviceInWorkspace): WnError {
     (here && howMemberGetsRight(here)) ??
     'ask a member for a ticket (wn invite --act …) and use it here (wn join TICKET), or send that member the line that wn request prints';
   return new WnError('denied', why, { hint: `nothing was written; ${next}` });
+}
+
+/** For a refusal of this device by code that knows no members, and so advises a ticket. */
+export function withMemberHint(error: WnError, here: DeviceInWorkspace): WnError {
+  const advisesTicket = error.code === 'denied' && error.hint?.includes('wn invite') === true;
+  const next = advisesTicket ? howMemberGetsRight(here) : null;
+  return next === null ? error : withHint(error, `nothing was changed; ${next}`);
 }
 
 /** Null if the device has never belonged to a member. A ticket would give it a right beside its role. */

@@ -7,7 +7,7 @@ import { allowsOps, whyOpDenied, type AuthorizationLookup } from '../../caps/ver
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { CapId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import { denied } from './denied.js';
+import { denied, type DeviceInWorkspace } from './denied.js';
 
 export class DraftRights {
   /** The parent of each worknode that the draft creates. */
@@ -18,6 +18,7 @@ export class DraftRights {
   constructor(
     private readonly caps: readonly SignedCap[],
     private readonly authority: AuthorizationLookup,
+    private readonly here: DeviceInWorkspace,
   ) {
     this.able = caps;
   }
@@ -31,7 +32,7 @@ export class DraftRights {
     const lookup = this.lookup();
     const reasons = this.caps.map(({ cap }) => whyOpDenied(cap, op, lookup));
     const allowing = this.caps.filter((_, at) => reasons[at] === null);
-    if (allowing.length === 0) throw denied(reasons[0] ?? 'no capability');
+    if (allowing.length === 0) throw denied(reasons[0] ?? 'no capability', this.here);
     const both = this.able.filter((cap) => allowing.includes(cap));
     this.able = both.length > 0 ? both : allowing;
     return both.length > 0;

@@ -168,7 +168,7 @@ function whyNotAdoptable(
   for (const { node, op } of nodeOpsInCommits(replica, commitsInRange(change))) {
     const path = lastKnownPath(view, node);
     const why = whyDeviceMayNotApply(replica, op.op === 'create' ? { op: 'revive', node } : op);
-    if (why !== null) return denied(`${name} changes ${path}: ${why}`);
+    if (why !== null) return denied(`${name} changes ${path}: ${why}`, replica);
     // If a void commit made the worknode and nobody has touched it since, there is nothing to
     // change. An adoption that was undone doesn't count as touching it.
     const { created } = view.record(node);

@@ -16,6 +16,7 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { OpSink } from '../../repo/draft.js';
 import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
+import { howMemberGetsRight } from '../../repo/rights/api.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { keepingPrivate } from '../private/review.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -344,8 +345,8 @@ async function commitRestored(
     const restored = { paths, deleted: revivableEntries(replica, written) };
     return await by.commit({ ...options, restored, allowed: paths });
   } catch (error) {
-    const next = error instanceof WnError ? NEXT.get(error.code) : undefined;
-    if (!(error instanceof WnError) || next === undefined) throw error;
+    if (!(error instanceof WnError) || !NEXT.has(error.code)) throw error;
+    const next = (error.code === 'denied' && howMemberGetsRight(replica)) || NEXT.get(error.code)!;
     throw withHint(error, `the files are as they were then, but that isn’t committed; ${next}`);
   }
 }

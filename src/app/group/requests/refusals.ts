@@ -5,6 +5,7 @@ import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RejectionReason, Winner } from '../../../consensus/strong/types.js';
 import { isPlaceholderWrite } from '../../../core/model/strong.js';
 import type { Replica } from '../../../repo/replica.js';
+import { withMemberHint } from '../../../repo/rights/api.js';
 import { deviceNameOrShortKey, deviceIdAndName } from '../../results/authorship.js';
 import { tokenOfEntry } from './claimsHere.js';
 
@@ -19,7 +20,7 @@ export function effectsOrThrow(
   if (outcome.outcome === 'accepted')
     return outcome.effects.filter((one) => !isPlaceholderWrite(one));
   if (outcome.outcome === 'repeat') return [];
-  throw refusal(replica, outcome.reason, outcome.winner, what);
+  throw withMemberHint(refusal(replica, outcome.reason, outcome.winner, what), replica);
 }
 
 interface Explanation {
@@ -111,10 +112,11 @@ const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   ahead: CLOCK_SKEW_REFUSAL,
 };
 
-/** The error for a request that is refused before it gets an entry. */
-export function refusalFor(reason: RejectionReason): WnError {
+/** The error for a request that is refused before it gets an entry. `here` is its author's copy. */
+export function refusalFor(reason: RejectionReason, here?: Replica): WnError {
   const { code, text, hint } = explanationOf(reason);
-  return new WnError(code, text, { hint, details: { reason } });
+  const error = new WnError(code, text, { hint, details: { reason } });
+  return here === undefined ? error : withMemberHint(error, here);
 }
 
 function explanationOf(reason: RejectionReason): Explanation {

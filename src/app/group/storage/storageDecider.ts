@@ -293,7 +293,7 @@ export class StorageDecider extends DeciderWrapper {
     if (requests.length > 0 && requests.every((signed) => hasAction(signed, 'roster')))
       return this.runForRoster(ledger, requests, await now());
     const entitled = entitledSigner(replica, await this.copy.repository.signer(), 'strong');
-    if (entitled === null && requests.length > 0) throw refusalFor('right');
+    if (entitled === null && requests.length > 0) throw refusalFor('right', replica);
     const hasClaims = [...state.nodes.claims()].length > 0;
     if (entitled === null || (requests.length === 0 && !hasClaims)) return null;
     const time = await now();
@@ -304,12 +304,12 @@ export class StorageDecider extends DeciderWrapper {
     // Readers would refuse the whole slot if the right has ended by the storage's time.
     if (!provesRight(state.group, { ...entitled, device: replica.device }, 'strong', time.timeMs)) {
       if (requests.length === 0) return null;
-      throw refusalFor('capability');
+      throw refusalFor('capability', replica);
     }
     for (const signed of requests) {
       // A request that the group would never accept must take no slot.
       const reason = whyInadmissible(state, 'normal', time.timeMs, signed);
-      if (reason !== null) throw refusalFor(reason);
+      if (reason !== null) throw refusalFor(reason, replica);
     }
     checkRequestsNotRevoked(replica, ledger, requests);
     const expired = await expiredClaims(replica, ledger, time);
@@ -336,7 +336,7 @@ export class StorageDecider extends DeciderWrapper {
     const right = { signer: await signer(), cap: replica.ws, caps: [], control: null };
     const run = runForStorage(ledger.state, { ...right, ...time }, requests);
     for (const { outcome } of run.evaluated.map(({ evaluation }) => evaluation))
-      if (outcome.outcome === 'rejected') throw refusalFor(outcome.reason);
+      if (outcome.outcome === 'rejected') throw refusalFor(outcome.reason, replica);
     return run;
   }
 
