@@ -80,10 +80,10 @@ export interface Storage {
   /** Opens a spool on the storage's disk. */
   openSpool?(): Spool;
   /**
-   * Removes the chosen temporary files, which a kill has left. A `replace` or `create` that is still
-   * writing one begins again.
+   * The half-written files that `list` leaves out, such as those of a kill. They may be removed at any
+   * time: a `replace` or `create` that is still writing one begins again.
    */
-  sweep?(isChosen: (path: Path) => boolean): Promise<number>;
+  temporaryFiles?(): Promise<readonly Path[]>;
   /** Durable once resolved. Does nothing if there is no such file. */
   remove(path: Path): Promise<void>;
   /** Removes a folder with all that is in it. No `Storage` may have written there. */

@@ -107,7 +107,7 @@ async function openBoxes(context: Context, root: string | undefined): Promise<Ma
       hint: 'give each its own: wn relay --root DIR',
     });
   }
-  await storage.sweep();
+  for (const file of await storage.temporaryFiles()) await storage.remove(file);
   const boxes = new MailboxStore(storage, context.rng);
   await boxes.open();
   return boxes;

@@ -1,13 +1,7 @@
 /** Statistics of a repository. Reads the index and the ledger, but no commits. */
 import type { Storage } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  DATA_PARTS,
-  partOfDataFile,
-  sizeOfFiles,
-  temporaryFiles,
-  type DataPart,
-} from '../../repo/upkeep/api.js';
+import { DATA_PARTS, partOfDataFile, sizeOfFiles, type DataPart } from '../../repo/upkeep/api.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { countLevels, type Levels } from './levels.js';
 
@@ -81,6 +75,6 @@ async function bytesByPart(storage: Storage): Promise<Stats['bytes']> {
   const bytes = Object.fromEntries(DATA_PARTS.map((part) => [part, 0])) as Record<DataPart, number>;
   for (const path of await storage.list(''))
     bytes[partOfDataFile(path)] += (await storage.size(path)) ?? 0;
-  bytes.other += await sizeOfFiles(storage, await temporaryFiles(storage));
+  bytes.other += await sizeOfFiles(storage, (await storage.temporaryFiles?.()) ?? []);
   return bytes;
 }

@@ -196,6 +196,7 @@ async function replaceLog(replica: Replica, ledger: Ledger): Promise<void> {
   if ((await storage.size('strong/raft')) !== null) await WriteAheadLog.compact(storage, ledger);
   ledgerStoreOf(replica).forget();
   await removeLedgerCaches(storage);
-  await storage.sweep?.((path) => /^strong\/[^/]+$/.test(path));
+  for (const file of (await storage.temporaryFiles?.()) ?? [])
+    if (/^strong\/[^/]+$/.test(file)) await storage.remove(file);
   await keepSeatWhileReplacingLedger(ports, () => storage.replace(LEDGER_LOG_PATH, log));
 }

@@ -21,8 +21,7 @@ import { checkOwner, checkPrivateFolder, isWritableAsOwner } from './trustedRoot
 import { SYSTEM } from '../system/current.js';
 
 export interface NodeStorage extends Storage {
-  /** Removes files that a crash left half-written, and returns their number. */
-  sweep(isChosen?: (path: Path) => boolean): Promise<number>;
+  temporaryFiles(): Promise<readonly Path[]>;
   /** Closes the files kept open for appending; nothing is lost without it. */
   close(): void;
 }
@@ -192,10 +191,8 @@ class DiskStorage implements NodeStorage {
     return new FileSpool(this.#root);
   }
 
-  async sweep(isChosen: (path: Path) => boolean = () => true): Promise<number> {
-    const leftovers = this.#folders.filesBelow('').filter((path) => isTemp(path) && isChosen(path));
-    for (const path of leftovers) await this.remove(path);
-    return leftovers.length;
+  async temporaryFiles(): Promise<readonly Path[]> {
+    return this.#folders.filesBelow('').filter(isTemp);
   }
 
   close(): void {

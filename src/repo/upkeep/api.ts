@@ -39,5 +39,5 @@ export {
   type ScrubParts,
 } from './scrub.js';
 export { editsOfPurgedFiles, eraseTraces, noteEditsOfPurgedFiles } from './purgeTraces.js';
-export { sizeOfFiles, sweepFiles, temporaryFiles } from './sweep.js';
+export { sizeOfFiles, sweepFiles } from './sweep.js';
 export { DATA_PARTS, partOfDataFile, rowOfDataFile, type DataPart } from '../dataFiles.js';

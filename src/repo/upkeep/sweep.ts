@@ -55,16 +55,10 @@ export async function sweepFiles(storage: Storage): Promise<number> {
       }
     }
   }
-  // A process that is still writing a temporary file notices its loss, and writes it again.
-  freed += await sizeOfFiles(storage, await temporaryFiles(storage));
-  await storage.sweep?.(() => true);
+  const temporary = (await storage.temporaryFiles?.()) ?? [];
+  freed += await sizeOfFiles(storage, temporary);
+  for (const file of temporary) await storage.remove(file);
   return freed;
-}
-
-export async function temporaryFiles(storage: Storage): Promise<readonly Path[]> {
-  const found: Path[] = [];
-  await storage.sweep?.((path) => (found.push(path), false));
-  return found;
 }
 
 export async function sizeOfFiles(storage: Storage, files: readonly Path[]): Promise<number> {

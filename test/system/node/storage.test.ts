@@ -132,9 +132,11 @@ describe('storage on a real disk', () => {
     fs.writeFileSync(`${root}/.wn-tmp-0011`, 'half');
     fs.writeFileSync(`${root}/d/.wn-tmp-2233`, 'half');
     assert.deepEqual(await storage.list(''), ['d/f']);
-    assert.equal(await storage.sweep(), 2);
+    const temporary = await storage.temporaryFiles();
+    assert.deepEqual(temporary.toSorted(), ['.wn-tmp-0011', 'd/.wn-tmp-2233']);
+    for (const file of temporary) await storage.remove(file);
     assert.deepEqual(fs.readdirSync(root).concat(fs.readdirSync(`${root}/d`)), ['d', 'f']);
-    assert.equal(await storage.sweep(), 0);
+    assert.deepEqual(await storage.temporaryFiles(), []);
   });
 
   /** Ignores other descriptors of this process, which come and go. */
@@ -186,7 +188,7 @@ describe('storage on a real disk', () => {
       const keys = await storage.list('keys');
       assert(keys.length > acknowledged, `kill ${kill}: ${keys.length} keys`);
       for (const key of keys) assert(whole(text(await storage.read(key))), `kill ${kill}: ${key}`);
-      await storage.sweep();
+      for (const file of await storage.temporaryFiles()) await storage.remove(file);
       for (const path of await storage.list('')) await storage.remove(path);
       storage.close();
     }
