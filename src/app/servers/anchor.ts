@@ -201,7 +201,6 @@ function troubleOf({ disk, stalls, damage, voters }: AnchorHost): AnchorState | 
   if (disk.check()) return 'the disk is full';
   const { fault } = disk;
   if (fault !== null) return fault;
-  if (voters.diskFailures.size > 0) return 'the disk has failed';
   if (voters.hasSeenFork) return 'decisions have forked';
   return damage.isDamaged ? 'data is damaged' : null;
 }

@@ -117,10 +117,19 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     );
     this.damage = new AnchorDamageWatch(context, this.workspaces, this.log, this.onError);
     this.signer = signerFromSeed(key.seed);
-    const { workspaces, log, signer, onError } = this;
+    const { workspaces, log, signer, disk, onError } = this;
     const isRefused = (device: DeviceId): boolean => this.config.refuse.has(device);
     const peers = (this.peers = new AnchorPeers({ context, workspaces, log, isRefused, onError }));
-    this.voters = new AnchorVoters({ context, workspaces, log, metrics, signer, peers, onError });
+    this.voters = new AnchorVoters({
+      context,
+      workspaces,
+      log,
+      metrics,
+      signer,
+      peers,
+      disk,
+      onError,
+    });
     this.server = new SessionServer(context, this);
   }
 
@@ -218,7 +227,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   ): Promise<Decider> {
     const voter = await this.voters.of(shared.replica.ws);
     if (voter === null)
-      return this.voters.diskFailures.has(shared.replica.ws) ? DISK_FAILED : NOT_A_VOTER;
+      return this.voters.isStoppedByDisk(shared.replica.ws) ? DISK_FAILED : NOT_A_VOTER;
     // The caller asks another voter at once. A worker stays, since it keeps its decider for long.
     if (voter.isDiskFull && hello.mode !== 'jobs') return NOT_A_VOTER;
     const { authority, ports } = shared.replica;

@@ -42,7 +42,7 @@ export class DiskWatch {
     this.check();
   }
 
-  /** Call this for errors of the anchor's own writes. */
+  /** Call this for errors of the anchor's own writes, and for those that stop a voter. */
   noteWriteError(error: unknown): void {
     this.noteError(error);
     const cause = error instanceof WnError ? error.cause : error;
@@ -56,6 +56,10 @@ export class DiskWatch {
   private note(fault: StoreFault, forMs: number): void {
     const untilMs = this.clock.monotonicMs() + forMs;
     this.faults.set(fault, Math.max(untilMs, this.faults.get(fault) ?? 0));
+  }
+
+  get hasFailed(): boolean {
+    return this.clock.monotonicMs() < (this.faults.get('the disk has failed') ?? -Infinity);
   }
 
   /** Why the anchor can't store although it may have room. Null if nothing says so. */

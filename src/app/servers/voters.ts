@@ -29,6 +29,7 @@ import { checkMayDecide, hasRightToVote, membersWithoutVoteRight } from '../grou
 import { Voter, type VoterOptions } from '../group/voter.js';
 import { VoterCommits } from '../group/voterCommits.js';
 import type { AnchorPeers, AnchorPeersOptions } from './anchorPeers.js';
+import type { DiskWatch } from './diskWatch.js';
 import type { HostedWorkspace } from './anchorWorkspaces.js';
 import type { VotingWorkspace } from './jobService.js';
 
@@ -44,6 +45,7 @@ const DISK_RETRY_MS = 10_000;
 export interface AnchorVotersOptions extends Omit<AnchorPeersOptions, 'isRefused'> {
   readonly signer: Signer;
   readonly peers: AnchorPeers;
+  readonly disk: Pick<DiskWatch, 'noteWriteError' | 'hasFailed'>;
   readonly metrics: Pick<AnchorMetrics, 'decided' | 'synced'>;
 }
 
@@ -54,8 +56,6 @@ interface WaitingVoter {
 }
 
 export class AnchorVoters {
-  /** Workspaces whose voter has stopped after an error of the disk. */
-  readonly diskFailures = new Set<WorkspaceId>();
   /** Voters that run or are starting. */
   private readonly voters = new Map<WorkspaceId, Promise<Voter | null>>();
   private readonly running = new Map<WorkspaceId, VotingWorkspace & HostedWorkspace>();
@@ -98,6 +98,11 @@ export class AnchorVoters {
   /** The workspaces in which this anchor votes, by their labels in the metrics. */
   byLabel(): readonly (readonly [string, VotingWorkspace])[] {
     return [...this.running].map(([workspace, voting]) => [labelOf(workspace), voting]);
+  }
+
+  /** True if the workspace's voter has stopped, and the disk is the likely cause. */
+  isStoppedByDisk(workspace: WorkspaceId): boolean {
+    return this.failedForGood.has(workspace) && this.options.disk.hasFailed;
   }
 
   /** Starts a voter for each workspace whose ledger has this anchor as a member. */
@@ -186,7 +191,6 @@ export class AnchorVoters {
       this.running.set(workspace, { ...hosted, voter, onError: this.options.onError });
       peers.look(workspace);
       this.seatless.delete(workspace);
-      this.diskFailures.delete(workspace);
       log.info('votes', { workspace: showId(workspace), member: voter.self.id });
       return voter;
     } finally {
@@ -373,9 +377,9 @@ export class AnchorVoters {
 
   /** A failed write was taken back, so the voter may try again. After a failed fsync, it may not. */
   private noteDiskFailure(workspace: WorkspaceId, error: unknown): void {
-    const { context, onError } = this.options;
+    const { context, disk, onError } = this.options;
     const hasFsyncFailed = error instanceof WnError && error.cause instanceof FsyncError;
-    if (hasFsyncFailed || isBadSector(error)) this.diskFailures.add(workspace);
+    if (hasFsyncFailed || isBadSector(error)) disk.noteWriteError(error);
     else if (!isOutOfDescriptors(error)) return;
     if (hasFsyncFailed) return;
     const restart = async (): Promise<void> => {
@@ -411,8 +415,7 @@ export class AnchorVoters {
       await voting.voter.stop().finally(() => this.forget(workspace, voting));
     }
     this.waiting.get(workspace)?.cancelRestart();
-    for (const known of [this.waiting, this.failedForGood, this.seatless, this.diskFailures])
-      known.delete(workspace);
+    for (const known of [this.waiting, this.failedForGood, this.seatless]) known.delete(workspace);
   }
 
   async stop(): Promise<void> {
