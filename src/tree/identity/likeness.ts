@@ -23,6 +23,11 @@ function haveOneTitle(path: string, before: string, after: string): boolean {
   return !isProse(path) || titleOf(before) === titleOf(after);
 }
 
+/** Whether `after` has at least this share of the lines of `before`. */
+export function hasLinesOf(before: string, after: string, share = MOVE_SIMILARITY_MIN): boolean {
+  return fractionOfLinesKept(before, after) >= share;
+}
+
 /** Whether `after` has the title of `before`, and at least this share of its lines. */
 export function keepsLines(
   path: string,
@@ -30,7 +35,7 @@ export function keepsLines(
   after: string,
   share = MOVE_SIMILARITY_MIN,
 ): boolean {
-  return haveOneTitle(path, before, after) && fractionOfLinesKept(before, after) >= share;
+  return haveOneTitle(path, before, after) && hasLinesOf(before, after, share);
 }
 
 /** Like `keepsLines`, for a change of most lines, such as a new name in each of them. */

@@ -9,12 +9,13 @@
  */
 import { SIMILARITY_CANDIDATES_MAX } from '../../core/limits.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
-import { bytesPerDistinctLine, fractionOfLinesKept } from '../../crdt/diff/diff.js';
+import { bytesPerDistinctLine } from '../../crdt/diff/diff.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
 import { compareWithDisk, statOf, unlessPathFault } from './onDisk.js';
-import { MOVE_SIMILARITY_MIN } from '../identity/likeness.js';
+import { hasLinesOf } from '../identity/likeness.js';
+import { isWrittenInPlace } from '../identity/matching.js';
 import { parentPath } from '../paths/names.js';
 import { isSameNameOnDisk, type WritePlanInput } from './plan.js';
 import { scan, type ScannedItem } from '../scan/scan.js';
@@ -84,7 +85,8 @@ function leftFrom(dir: WorkDir, from: TreeEntry): TreeEntry {
 
 /**
  * Finds a file that was written before the crash and that the user has moved since. Its entry gets
- * that file's inode, so the next scan detects the move.
+ * that file's inode, so the next scan detects the move. `findMoves` can't do this: it pairs a file
+ * with the one version that is recorded, and here the question is which of two versions that is.
  */
 function movedAway(recovery: Recovery, intent: FileWriteIntent): readonly TreeEntry[] {
   const { dir, nowMs } = recovery;
@@ -125,7 +127,8 @@ function isEditOf(
 ): boolean {
   const { state, dir } = input;
   const known = state.entries.get(entry.path) ?? state.entryOf(entry.node);
-  if (known !== undefined && isSameInode(known, stat)) return false;
+  // Inodes are reused, so they prove nothing without a time of birth.
+  if (known !== undefined && stat.birthtimeMs > 0 && isWrittenInPlace(known, stat)) return false;
   // SQLite changes its file in place, so another inode is the one that was written.
   if (known?.path === entry.path && isDatabaseFile(dir, entry.path))
     return stat.birthtimeMs > 0 && known.stamp !== null;
@@ -133,18 +136,13 @@ function isEditOf(
   const decoded = decodeText(bytes);
   const text = textOfEntry(input.replica, entry);
   if (!decoded.ok || text === null) return false;
-  const isLike = fractionOfLinesKept(text, decoded.text) >= MOVE_SIMILARITY_MIN;
+  const isLike = hasLinesOf(text, decoded.text);
   const before = known === undefined ? null : textOfEntry(input.replica, known);
   if (known === undefined || before === null) return isLike;
   const balance = versionScore(before, text, decoded.text);
   // The old file is still in its place, so this one appeared beside it.
   const isBeside = known.path !== entry.path && compareWithDisk(dir, known).is !== 'replaced';
   return isBeside ? isLike && balance >= 0 : balance > 0;
-}
-
-/** Inodes are reused, but not with the same time of birth. */
-function isSameInode({ stamp }: TreeEntry, { ino, birthtimeMs }: FileStat): boolean {
-  return birthtimeMs > 0 && stamp?.ino === ino && stamp.birthtimeMs === birthtimeMs;
 }
 
 /**
