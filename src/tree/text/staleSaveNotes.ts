@@ -138,11 +138,12 @@ export async function noteStaleSaves(
     if (base === null || !(notes.has(node) || isLate.has(path) || replaced?.has(node))) continue;
     const before = state.entryOf(node);
     if (before?.hash === entry.hash) continue;
+    const earlier = isLate.has(path) || before?.path !== path ? [] : (replaced?.get(node) ?? []);
+    const inDoubt = before ? droppedBySave(replica, earlier, before, entry) : [];
+    if (inDoubt.length === 0 && !notes.has(node) && !isLate.has(path)) continue;
     const merged = packBase(currentBase(replica, node));
     const now = textOfVersion(replica, entry, merged);
     const was = (before && textOfEntry(replica, before)) ?? now;
-    const earlier = isLate.has(path) || before?.path !== path ? [] : (replaced?.get(node) ?? []);
-    const inDoubt = before ? droppedBySave(replica, earlier, before, entry) : [];
     const own = afterEdit(node, notes.get(node) ?? [], { was, now, inDoubt });
     const saved = isLate.has(path) ? textOfVersion(replica, entry, base) : now;
     const [added, removed] = [sentencesMissingIn(saved, now), sentencesMissingIn(now, saved)];
