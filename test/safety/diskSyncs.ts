@@ -7,6 +7,9 @@ const [DURABLE, STORAGE, LINK] = ['durable', 'storage', 'publishedLink'].map(
 const [WORK_FILE, WORK_DIR] = ['node/workDir/workFile.ts', 'node/workDir/workDir.ts'];
 
 export const DISK_SYNCS: ChecksByTest = {
+  'repo/log/store': [
+    ['repo/log/append.ts', 'each.firstSeq === earliest.get(each.log.dev)', 'true'],
+  ],
   'node/diskSyncs': [
     [DURABLE, 'fdatasync(fd).catch(failSync)', 'Promise.resolve()'],
     [DURABLE, /fsync\(fd\)(?=\s+.finally)/, 'Promise.resolve()'],

@@ -11,6 +11,7 @@ import {
   type FramePosition,
   type ReadRecordResult,
 } from '../../core/model/frame.js';
+import type { DeviceId } from '../../core/model/ids.js';
 import { FRAME_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { FileAppend, Spool } from '../../core/ports.js';
 import {
@@ -48,6 +49,8 @@ export class AppendBuffer {
   private unspooled = new ArrayBuffer(0);
   /** True if the log has an acknowledged record. */
   private readonly isFolderDurable: boolean;
+  /** The seq of the first record that was added. */
+  private firstSeq = Infinity;
 
   /**
    * `end` is the position of the first record; offset 0 starts a new segment. `room` is a buffer
@@ -62,10 +65,26 @@ export class AppendBuffer {
     this.isFolderDurable = end.offset > 0;
   }
 
+  /**
+   * The buffers that have records which may be written now. A new log can continue another log of its
+   * device, so it waits for that device's earlier records. If a crash kept only the new log, it would
+   * begin in the middle, which counts as damage.
+   */
+  static ready(buffers: readonly AppendBuffer[]): readonly AppendBuffer[] {
+    const waiting = buffers.filter((each) => !each.isEmpty);
+    const earliest = new Map<DeviceId, number>();
+    for (const { log, firstSeq } of waiting)
+      earliest.set(log.dev, Math.min(firstSeq, earliest.get(log.dev) ?? Infinity));
+    return waiting.filter(
+      (each) => each.isFolderDurable || each.firstSeq === earliest.get(each.log.dev),
+    );
+  }
+
   /** Appends a record. `place` goes into the header if the record starts a new segment. */
   add(payload: Uint8Array, place: FramePosition): RecordPosition {
     const inBounds = payload.byteLength > 0 && payload.byteLength <= FRAME_BYTES_MAX;
     assert(inBounds, () => `a commit of ${payload.byteLength} bytes doesn’t fit a record`);
+    this.firstSeq = Math.min(this.firstSeq, place.seq);
     if (this.end.offset >= SEGMENT_BYTES_MAX) this.end = { segment: place.seq, offset: 0 };
     if (this.end.offset === 0) {
       const header = encodeSegmentHeader(place);

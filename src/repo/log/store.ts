@@ -165,7 +165,7 @@ export class LogStore {
     const logs = [...this.appending.values()];
     for (;;) {
       // The limit is on open files, since all stay open until they are synced.
-      const round = logs.filter((log) => !log.isEmpty).slice(0, OPEN_FILES_MAX);
+      const round = AppendBuffer.ready(logs).slice(0, OPEN_FILES_MAX);
       if (round.length === 0) break;
       const besides = this.beside.splice(0);
       await this.storage.appendAll([...round.flatMap((log) => log.next() ?? []), ...besides]);

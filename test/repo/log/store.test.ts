@@ -70,6 +70,25 @@ describe('log store: appending and reading', () => {
     }
   });
 
+  it('begins a log only after the commit that it continues is durable', async () => {
+    const storage = new MemoryStorage();
+    const [earlier, other] = [new Chain(1), new Chain(2)];
+    const batches = [earlier.grow(2), other.grow(2)];
+    earlier.place = { ...earlier.place, epoch: 'ee'.repeat(8) };
+    const later = earlier.grow(1);
+    const calls: string[][] = [];
+    const appendAll = storage.appendAll.bind(storage);
+    storage.appendAll = (writes) => (calls.push(writes.map(({ path }) => path)), appendAll(writes));
+    await append(
+      open(storage),
+      [later, ...batches].map((batch) => ({ ...batch, after: null })),
+    );
+    assert.deepEqual(calls, [
+      [earlier, other].map(({ key }) => segmentPath(key, 0, 'tail')),
+      [segmentPath(later.place, 2, 'tail')],
+    ]);
+  });
+
   it('reads on from where a reader stopped', async () => {
     const store = open(new MemoryStorage());
     const chain = new Chain(1);
