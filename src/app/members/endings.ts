@@ -13,7 +13,7 @@ import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RosterPreview } from '../group/roster/plan.js';
 import { deviceLabel } from '../results/authorship.js';
-import { quarantineCountIfGrown } from '../results/quarantined.js';
+import { quarantineCountIfGrown, watchRepairs } from '../results/quarantined.js';
 import { prepareCutoff } from '../rights/cutoff.js';
 import { adviceIfMajorityLost, removeVoters, votersLosingRight } from '../rights/effectsOnGroup.js';
 import { fetchBeforeEnding, sendEnding } from '../rights/endingExchange.js';
@@ -115,6 +115,7 @@ export async function endInRoster(
   };
   const { voided } = replica.history;
   const voidedEarlier = watchVoidedEarlier(replica, since);
+  const repairs = watchRepairs(repository.voided);
   const endOlderRights = async (): Promise<void> => {
     const older = planOlder();
     if (older.isEmpty) return;
@@ -146,6 +147,7 @@ export async function endInRoster(
     ...(voters.length > 0 && { voters }),
     ...(quarantined > 0 && { quarantined }),
     ...voidedEarlier(),
+    ...repairs(),
     ...nonEmpty({ sentTo, cutOff, unsent: gone.has(replica.device) ? [] : unsent }),
   };
   return { plan, result };

@@ -1,4 +1,5 @@
 /** Reports changes in quarantine: a revocation made them void, and nobody has adopted them. */
+import { nonEmpty } from '../../core/collections.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { Replica } from '../../repo/replica.js';
 import { showDevice } from '../../core/model/ids.js';
@@ -12,6 +13,7 @@ import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun, firstFew } from './counted.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
+import type { VoidedWork } from '../../tree/history/voidedWork.js';
 import { lastValidSeq } from '../../caps/revocation.js';
 
 /**
@@ -50,6 +52,21 @@ export function quarantineText(count: number): string {
   return `${countWithNoun(count, 'change')} in quarantine, made with a revoked right; if this was honest work, see: wn quarantine list`;
 }
 
+export interface RepairedTexts {
+  /** Files that were edited on top of void work, and whose text this device has corrected. */
+  readonly repaired?: readonly string[];
+  /** Such files that may still have void work, because an edit had changed the same place. */
+  readonly toCheck?: readonly string[];
+}
+
+/** Call this before a revocation, and the returned function after it. */
+export function watchRepairs({ repairs }: VoidedWork): () => RepairedTexts {
+  const earlier = repairs.length;
+  const pathsWith = (flag: 'isRepaired' | 'needsCheck'): readonly string[] =>
+    [...new Set(repairs.slice(earlier).flatMap((one) => (one[flag] ? one.path : [])))].sort();
+  return () => nonEmpty({ repaired: pathsWith('isRepaired'), toCheck: pathsWith('needsCheck') });
+}
+
 /** Files from which a revocation has taken work. */
 export interface TakenOutResult {
   readonly paths: readonly string[];
@@ -79,7 +96,8 @@ export async function withUntoldTakenOut(
 
 export function takenOutText({ paths, by }: TakenOutResult): string {
   return (
-    `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(paths, 3)}; ` +
-    'it is kept in wn quarantine list, and wn quarantine adopt brings it back'
+    `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(paths, 3)}, ` +
+    'and a file that was edited on top of it may mix both versions; read each file, and commit any correction with wn commit; ' +
+    'the work is kept in wn quarantine list, and wn quarantine adopt brings it back'
   );
 }

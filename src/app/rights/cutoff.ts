@@ -1,6 +1,6 @@
 /** Turns the value of `--since` into the commits that a revocation leaves valid. */
 import type { SignedCap } from '../../caps/cap.js';
-import { nullOn, WnError } from '../../core/errors.js';
+import { nullOn, withHint, WnError } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
 import { frontierArrivedBy } from '../../repo/arrivals.js';
@@ -11,7 +11,7 @@ import { resolveRevision, type Revision } from '../results/revision.js';
 import type { Context } from '../workspace/context.js';
 import { explainRemoteRevision } from '../workspace/remoteNotice.js';
 import { CapHolderLookup } from './holders.js';
-import type { RevocationCutoff } from './revoke.js';
+import { WITHOUT_SINCE_HINT, type RevocationCutoff } from './revoke.js';
 
 /**
  * Call this before the fetch, and the returned function after it. So `@` and a tag mean what the
@@ -23,18 +23,25 @@ export async function prepareCutoff(
   rev: string,
 ): Promise<(rights: readonly SignedCap[]) => Promise<RevocationCutoff>> {
   const nowMs = context.clock.wallMs();
-  const known = await resolveRevision(replica, rev, nowMs).catch(nullOn('not_found'));
+  const resolve = (): Promise<Revision> => resolveRevision(replica, rev, nowMs).catch(refuseCutoff);
+  const known = await resolve().catch(nullOn('not_found'));
   if (known !== null) await explainRemoteRevision(context, known);
   const arrivedMs = Math.min(nowMs, hlcMs(known?.time ?? 0n));
   const arrived = await frontierArrivedBy(replica, arrivedMs);
   return async (rights) => {
-    const revision = known ?? (await resolveRevision(replica, rev, nowMs));
+    const revision = known ?? (await resolve());
     const { frontier, time } = revision;
     if (!isTime(revision)) return { frontier, time };
     // The only time that needs the fetch is that of a strong commit.
     const here = known === null ? await frontierArrivedBy(replica, hlcMs(time)) : arrived;
     return { frontier: seenBy(replica, time, here, rights), time };
   };
+}
+
+/** A stolen device must not stay in while its owner looks for the right revision. */
+function refuseCutoff(error: unknown): never {
+  if (!(error instanceof WnError)) throw error;
+  throw withHint(error, `${WITHOUT_SINCE_HINT}; for --since, ${error.hint ?? 'see wn log'}`);
 }
 
 function isTime({ commit, tag }: Revision): boolean {
@@ -76,7 +83,10 @@ function seenBy(
     }
   }
   if (seen.size > 0) return seen;
+  // Before the workspace began, there was no work to keep.
+  const genesis = history.find(replica.ws);
+  if (genesis !== null && time < history.lastTimeOf(genesis)) return history.frontierOf(genesis);
   throw new WnError('not_found', 'this copy doesn’t know which commits it had at that time', {
-    hint: 'nothing was changed; name a commit instead (wn log)',
+    hint: `${WITHOUT_SINCE_HINT}; for --since, name a commit instead (wn log)`,
   });
 }

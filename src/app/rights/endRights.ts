@@ -7,7 +7,11 @@ import { lacksAuthorisedMajority } from '../anchors/groupStatus.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { countWithNoun } from '../results/counted.js';
-import { quarantineCountIfGrown } from '../results/quarantined.js';
+import {
+  quarantineCountIfGrown,
+  watchRepairs,
+  type RepairedTexts,
+} from '../results/quarantined.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import {
@@ -42,7 +46,7 @@ export interface EndingOptions {
   readonly host?: LiveWorkspace;
 }
 
-export interface RevokeResult extends EndingPreview, VoidedEarlier {
+export interface RevokeResult extends EndingPreview, VoidedEarlier, RepairedTexts {
   /**
    * The last commit of the revocation. There are several if it needs several of this device's
    * capabilities. Absent in a dry run.
@@ -88,8 +92,9 @@ export async function endRights(
     const preview = await previewEnding(repository, plan, ending, fetch.before);
     if (!dryRun) {
       const voidedEarlier = watchVoidedEarlier(replica, ending.since);
+      const repairs = watchRepairs(repository.voided);
       const done = await carryOut(context, repository, plan, ending, preview);
-      return { ...done, ...voidedEarlier() };
+      return { ...done, ...voidedEarlier(), ...repairs() };
     }
     const staying = devicesWithRight(replica, (signed) => !plan.ends(signed));
     const voters = await votersLosingRight(replica, devicesWithRight(replica), staying);

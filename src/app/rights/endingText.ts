@@ -11,7 +11,7 @@ import { holderText, type CapHolder } from './holders.js';
 
 const ENDED_LINES_MAX = 6;
 const LINES_MAX = 3;
-const UNKNOWN_NAMES_MAX = 20;
+const NAMES_MAX = 20;
 
 export interface EndingWords {
   /** True if this device gives up its own rights. */
@@ -92,7 +92,7 @@ function unknownLines({ unknown = [] }: RevokeResult): readonly string[] {
     names.length === 0
       ? []
       : [
-          `${what}: ${firstFew(names, UNKNOWN_NAMES_MAX)}; ${names.length > UNKNOWN_NAMES_MAX ? 'to see all: wn member list; ' : ''}to end one: ${command}`,
+          `${what}: ${firstFew(names, NAMES_MAX)}; ${names.length > NAMES_MAX ? 'to see all: wn member list; ' : ''}to end one: ${command}`,
         ];
   return [
     ...line(
@@ -118,7 +118,7 @@ function workLines(
   if (voids !== undefined && dryRun)
     lines.push(`${countWithNoun(voids, 'commit')} after that point would become void`);
   if (quarantined !== undefined) lines.push(quarantineText(quarantined));
-  lines.push(...voidedEarlierLines(result));
+  lines.push(...voidedEarlierLines(result), ...repairLines(result));
   const [first] = unreached;
   if (first !== undefined) {
     const names = firstFew(unreached.map(({ name }) => name));
@@ -131,6 +131,15 @@ function workLines(
     );
   }
   return lines;
+}
+
+function repairLines({ repaired = [], toCheck = [] }: RevokeResult): readonly string[] {
+  const line = (what: string, paths: readonly string[]): readonly string[] =>
+    paths.length === 0 ? [] : [`${what}: ${firstFew(paths, NAMES_MAX)}`];
+  return [
+    ...line('repaired, because they were edited on top of void work', repaired),
+    ...line('read these, because a later edit may have kept some of the void work', toCheck),
+  ];
 }
 
 function voidedEarlierLines({ voidedEarlier = [] }: RevokeResult): readonly string[] {
@@ -168,7 +177,7 @@ function groupLines(result: RevokeResult, isOwn: boolean): readonly string[] {
 }
 
 const LOGIN_ADVICE: Readonly<Record<RemoteLogin['kind'], string>> = {
-  ssh: 'remove its SSH key at',
+  ssh: 'remove its SSH key, if it has one, at',
   bucket: 'replace the access keys that it had for',
   git: 'remove its login at the Git host of',
   folder: 'end its access to the folder',

@@ -21,6 +21,9 @@ import { adviceIfMajorityLost, type LostMajorityAdvice } from './effectsOnGroup.
 import { RevocationPlan } from './revocationPlan.js';
 import { CapHolderLookup, holderText } from './holders.js';
 
+export const WITHOUT_SINCE_HINT =
+  'nothing was changed; to end the rights at once, run this without --since, which can follow later';
+
 /** The rights that a command ends, and how. */
 export interface Ending {
   readonly caps: readonly SignedCap[];
@@ -133,8 +136,11 @@ function notAllowed(
     ways.push('anybody with the recovery key (wn recover --key FILE)');
   }
   const who = ways.join(', ') || 'only that device itself, with wn device retire';
+  const first = new RevocationPlan(replica, [signed], null).mayEnd(signed)
+    ? `${WITHOUT_SINCE_HINT}; who may use --since`
+    : 'nothing was changed; who may';
   return new WnError('denied', `this device may not end the rights of ${what} in this way`, {
-    hint: `nothing was changed; who may: ${who}`,
+    hint: `${first}: ${who}`,
   });
 }
 

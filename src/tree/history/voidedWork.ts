@@ -1,7 +1,7 @@
 /**
  * What a copy does when a revocation makes work void that is in its files. It commits its own work
- * again if another right allows that, as after a demotion. It records what leaves the files
- * nevertheless, so that the user hears of it.
+ * again if another right allows that, as after a demotion. It repairs texts that were edited on
+ * top of void work. It records what leaves the files, so that the user hears of it.
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { WnError } from '../../core/errors.js';
@@ -15,6 +15,7 @@ import { mayComeBack, type RevokedChange } from '../../repo/upkeep/api.js';
 import type { TreeState } from '../snapshot/state.js';
 import { planAdoption } from './adopt.js';
 import { quarantineOf } from './adoptions.js';
+import type { TextRepair } from './mixedTexts.js';
 import { addTakenOut } from './takenOut.js';
 
 const PATH = 'tree/revocations';
@@ -32,6 +33,8 @@ interface Handled {
 export class VoidedWork {
   /** Counts the commits that this has made, which a sync has to send. */
   recommits = 0;
+  /** The texts that this has repaired, or tried to. */
+  readonly repairs: TextRepair[] = [];
   onTakenOut = (): void => undefined;
   /** The revocations at the last complete run, so that most updates read nothing. */
   private checked = '';
@@ -57,6 +60,8 @@ export class VoidedWork {
     const own = replica.author.log ?? '';
     const isDone = own in due && (await this.commitAgain(own, due[own]!));
     if (isDone) delete due[own];
+    const repairs = await this.repairTexts(fresh, voided);
+    const unsure = new Set(repairs.flatMap(({ node, needsCheck }) => (needsCheck ? node : [])));
     const versionOf = (node: string): string => {
       const entry = state.entryOf(node);
       return entry === undefined || entry.type === 'folder' ? '' : `${entry.path} ${entry.hash}`;
@@ -70,7 +75,7 @@ export class VoidedWork {
     );
     const result = await writeFiles();
     const changed = touched
-      .filter(({ node, version }) => versionOf(node) !== version)
+      .filter(({ node, version }) => versionOf(node) !== version || unsure.has(node))
       .map(({ change, node, path }) => ({ id: change.id, path: path ?? state.pathOf(node) ?? '' }));
     try {
       if (await addTakenOut(replica, changed)) this.onTakenOut();
@@ -81,6 +86,23 @@ export class VoidedWork {
       if (!(error instanceof WnError)) throw error;
     }
     return result;
+  }
+
+  private async repairTexts(
+    fresh: Revocations['all'],
+    changes: readonly RevokedChange[],
+  ): Promise<readonly TextRepair[]> {
+    if (changes.length === 0) return [];
+    const { replica, signer } = this;
+    // Leaves out the changes that this device has just committed again.
+    const waiting = new Set(quarantineOf(replica).waiting.map(({ id }) => id));
+    const voided = changes.filter(({ id }) => waiting.has(id)).flatMap(commitsInRange);
+    const { repairMixedTexts } = await import('./mixedTexts.js');
+    const revocations = fresh.map(({ at }) => at);
+    const repairs = await repairMixedTexts(replica, signer, { revocations, voided });
+    if (repairs.some(({ isRepaired }) => isRepaired)) this.recommits += 1;
+    for (const repair of repairs) this.repairs.push(repair);
+    return repairs;
   }
 
   /**
