@@ -11,6 +11,7 @@ import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/su
 import type { Configuration, Member } from '../../consensus/strong/types.js';
 import type { Remote } from '../../repo/config/api.js';
 import { probeRemote } from '../remotes/probe.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
@@ -178,6 +179,20 @@ async function hasNewerConfiguration(
   return !sameConfiguration(before, (await group.ledger()).state.configuration);
 }
 
+/** Says what has happened to a `rightless` member, and what to type. `argument` names it in a command. */
+export function rightlessAdvice(
+  { ssh, address, device }: MemberStatusResult,
+  needsRecovery: boolean,
+  argument = ssh === true ? shellQuoteIfNeeded(address) : device,
+): { readonly what: string; readonly goal: string; readonly command: string } {
+  if (ssh === true) {
+    const what = 'still decides, though its right to vote has ended';
+    return { what, goal: 'to give it back', command: `wn anchors add ${argument}` };
+  }
+  const command = `wn anchors ${needsRecovery ? 'recover' : `remove ${argument}`}`;
+  return { what: 'is still a voter, though its right has ended', goal: 'to remove it', command };
+}
+
 export function whyVoteless({ diskFull }: MemberStatusResult): string {
   return diskFull ? 'its disk is full' : 'its data was restored, copied or damaged';
 }
@@ -203,11 +218,21 @@ async function fetchSshCopyStatus(
   const { replica } = repository;
   const { configuration, group, term, index } = (await openLedger(replica)).state;
   const remote = decidingSshRemoteOf(repository, configuration);
-  if (remote === null || isForked(replica) || (await lacksAuthorisedMajority(replica))) return null;
-  const status = await client.status(timeoutMs).catch(rethrowIfBug);
+  if (remote === null || isForked(replica)) return null;
   const { device } = configuration.voters[0]!;
+  const rightless = await lacksAuthorisedMajority(replica);
+  // A copy that has lost only its right to vote is still admitted, and can get that right back.
+  if (rightless && replica.authority.actingCap(device, replica.ports.clock.wallMs()) === null)
+    return null;
+  const status = await client.status(timeoutMs).catch(rethrowIfBug);
   const shown = deviceAndName(replica, device);
-  const member = { ...shown, address: remote.url, role: 'voter', ssh: true } as const;
+  const member = {
+    ...shown,
+    address: remote.url,
+    role: 'voter',
+    ssh: true,
+    ...(rightless && { rightless }),
+  } as const;
   const known = {
     group: showId(group.id),
     term,

@@ -61,6 +61,7 @@ export async function letSshCopyDecide(
   const voter = loneRepositoryOf((await group.ledger()).state.configuration);
   if (voter?.device === device && voter.seat === seat) {
     await noteDecidingSshRemote(repository, remote);
+    await renewRightToVote(group, device, remote, timeoutMs);
     return { device, remote, notes: [] };
   }
   if (device === repository.replica.device) throw sameDeviceError(remote);
@@ -86,6 +87,20 @@ export async function letSshCopyDecide(
     remote,
     notes: [...outdated, ...notes, ...(await tellFormerPlaces(group, former))],
   };
+}
+
+/** For a copy that decides already. Its right may have ended, or end before that of this device. */
+async function renewRightToVote(
+  group: ConsensusClient,
+  device: DeviceId,
+  remote: Remote,
+  timeoutMs: number,
+): Promise<void> {
+  const { context, repository } = group;
+  const right = await rightToVote(repository, device);
+  if (!right.isNew) return;
+  await grantRightToVote(group, right, { device, address: remote.url }, timeoutMs);
+  await exchangeOrThrow(context, repository, remote);
 }
 
 /** A hint from another device may name a remote of this one by another address. */

@@ -7,6 +7,7 @@ import { isOverloaded, sleep } from '../../core/retry.js';
 import { isFoundersFolder } from '../../repo/strong/api.js';
 import {
   fetchGroupStatus,
+  rightlessAdvice,
   whyVoteless,
   type GroupStatusResult,
   type MemberStatusResult,
@@ -167,8 +168,10 @@ function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonl
   const { device, address, state, hint, rightless, lacks } = member;
   const name = nameOf(member);
   const remove = `wn anchors remove ${device}`;
-  if (rightless)
-    return [problem(`${name} is still a voter, though its right has ended`, remove, device)];
+  if (rightless) {
+    const { what, command } = rightlessAdvice(member, false);
+    return [problem(`${name} ${what}`, command, device)];
+  }
   if (hint !== undefined)
     return [problem(`${name} answers, but can’t vote: ${whyVoteless(member)}`, hint)];
   if (lacks !== undefined) {

@@ -106,7 +106,8 @@ export function historyFindings(
 
   for (const subject of group?.rightless ?? []) {
     const message = `${subject} is still a voter on strong commits, though its right has ended`;
-    const repair = `wn anchors remove ${subject}`;
+    // The only voter can't be removed, and its repair depends on what it is.
+    const repair = group?.voters === 1 ? 'wn anchors status' : `wn anchors remove ${subject}`;
     found.push(
       finding('rightless_voter', { subject, message, repair, line: `${message}: ${repair}` }),
     );

@@ -1,8 +1,9 @@
 /** A summary of the group from local data. Asks no other member and writes nothing. */
 import { PENDING_REQUESTS_FOLDER } from '../../consensus/limits.js';
-import { showDevice } from '../../core/model/ids.js';
+import { membersOf } from '../../consensus/strong/configuration.js';
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { membersWithoutVoteRight } from './membership.js';
+import { hasRightToVote, membersWithoutVoteRight } from './membership.js';
 import { openLedger } from '../workspace/ledger.js';
 
 export interface GroupSummary {
@@ -20,6 +21,14 @@ export interface GroupSummary {
 /** The number of requests that may still be accepted. */
 export async function countPendingRequests({ ports }: Replica): Promise<number> {
   return (await ports.storage.list(PENDING_REQUESTS_FOLDER)).length;
+}
+
+/** The devices in the group that have the right to vote. Empty without a strong log. */
+export async function votingDevices(replica: Replica): Promise<readonly DeviceId[]> {
+  if (replica.strong.index === 0) return [];
+  return membersOf((await openLedger(replica)).state.configuration)
+    .map(({ device }) => device)
+    .filter((device) => hasRightToVote(replica, device));
 }
 
 /** Null until the workspace's history has arrived. */

@@ -1,5 +1,6 @@
 /** Changes a member's role, name, folder or end, and ends the old secrets of a CI system. */
 import { isDeepStrictEqual } from 'node:util';
+import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { outranks } from '../../caps/enrolment.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
@@ -10,6 +11,7 @@ import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { unattendedKind } from '../group/roster/moreRights.js';
+import { votingDevices } from '../group/summary.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { capResult, type CapResult } from '../rights/chains.js';
 import { endRights, type RevokeResult } from '../rights/endRights.js';
@@ -52,7 +54,8 @@ export async function changeMember(
   await refreshRoster(context, repository, options);
   const member = find();
   const before = memberResult(replica, member);
-  const select = (): MemberEnding => endingFor(replica, find(), options);
+  const voters = await votingDevices(replica);
+  const select = (): MemberEnding => endingFor(replica, find(), voters, options);
   if (select().changesFor(null).length === 0) {
     const ended = await endRightsBeyondRole(context, repository, select, options);
     return { ...ended, before, member: before, changed: ended.revoked.length > 0 };
@@ -125,10 +128,13 @@ class NothingToEnd extends Error {}
 function endingFor(
   replica: Replica,
   member: RosterMember,
+  voters: readonly DeviceId[],
   options: MemberChangeOptions,
 ): MemberEnding {
   const { name } = member;
-  const terms = changedTerms(replica, member.terms, options);
+  const asked = changedTerms(replica, member.terms, options);
+  const votes = replica.authority.roster.keysOf(member).some(({ key }) => voters.includes(key));
+  const terms = votes && namesTerms(options) ? withVote(name, asked) : asked;
   const to = options.name === undefined ? name : checkedMemberName(options.name);
   const unattended = namesTerms(options) ? keysUnfitFor(replica, member, terms) : [];
   const keys = options.endOldSecrets ? oldSecretsOf(replica, member) : unattended;
@@ -142,6 +148,18 @@ function endingFor(
     changes.push(...removalOfRevokedDevices(replica, member), { change: 'set', name, terms });
   if (to !== name) changes.push({ change: 'rename', name, to });
   return { about: `change ${name}`, keys, rights, changesFor: () => changes };
+}
+
+/** Only `wn anchors` changes who votes. A voter that lost its right would still count for the majority. */
+function withVote(name: string, terms: MemberTerms): MemberTerms {
+  if (terms.scope.length === 1) return { ...terms, act: terms.act | RIGHT_BITS.vote };
+  throw new WnError(
+    'invalid',
+    `${name} votes on strong commits, and so can’t be limited to a folder`,
+    {
+      hint: 'nothing was changed; first let others decide: wn anchors add ADDRESS, or wn anchors remove NAME',
+    },
+  );
 }
 
 export function namesTerms({ role, act, path, expiresMs }: TermsOptions): boolean {

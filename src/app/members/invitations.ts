@@ -161,7 +161,7 @@ async function admitKey(
     member: memberResult(replica, after.memberNamed(name)!, after),
     ...{ invitation: null, file: null, expires: null, device: showDevice(device) },
     next: hasCopy ? 'wn sync' : `wn clone ${shellQuoteIfNeeded(address)}`,
-    warnings: isSshKey && !hasCopy ? [IMPORT_KEY_HINT] : beyondRoleWarning(replica, device),
+    warnings: isSshKey && !hasCopy ? [IMPORT_KEY_HINT] : await beyondRoleWarning(replica, device),
     ...voteOf(replica, outcome),
   };
 }

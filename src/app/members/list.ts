@@ -21,7 +21,7 @@ import {
 } from '../results/paging.js';
 import { capsInForce, holdersOf, type CapResult } from '../rights/chains.js';
 import { CapHolderLookup } from '../rights/holders.js';
-import { otherRights, type OtherRight } from '../rights/otherRights.js';
+import { rightsBesideRoles, type OtherRight } from '../rights/otherRights.js';
 import { startedRoster } from './names.js';
 import { isKeyRevoked } from './revokedDevices.js';
 
@@ -69,7 +69,7 @@ export interface MemberFilter extends PageOptions {
 }
 
 /** People by falling role, then CI systems and anchors. */
-export function listMembers(replica: Replica, filter: MemberFilter): MemberList {
+export async function listMembers(replica: Replica, filter: MemberFilter): Promise<MemberList> {
   const roster = startedRoster(replica);
   const text = filter.text?.normalize('NFC').toLowerCase() ?? '';
   const has = (name: string | null): boolean => name?.toLowerCase().includes(text) ?? text === '';
@@ -89,7 +89,7 @@ export function listMembers(replica: Replica, filter: MemberFilter): MemberList 
     ...page,
     votes: roster.proposals(replica.ports.clock.wallMs()).map((one) => voteResult(replica, one)),
     otherDevices: countOtherDevices(replica),
-    otherRights: otherRights(replica).filter(({ member, deviceName }) =>
+    otherRights: (await rightsBesideRoles(replica)).filter(({ member, deviceName }) =>
       matched.has(member) ? shown.has(member!) : page.next === null && has(deviceName),
     ),
     recoveryKey: recovery && { madeBy: roster.member(recovery.madeBy)?.name ?? null },

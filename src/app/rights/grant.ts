@@ -68,7 +68,7 @@ export async function grantRequestedRights(
     next: isNew ? `wn clone ${shellQuoteIfNeeded(addresses[0] ?? '')}` : 'wn sync',
     warnings: [
       ...(isNew ? warnings : otherTermsWarning(granted, former)),
-      ...beyondRoleWarning(replica, request.device),
+      ...(await beyondRoleWarning(replica, request.device)),
     ],
   };
 }

@@ -2,14 +2,16 @@
  * The rights in force that the members' roles don't show: those from tickets and grants. Each
  * belongs to the member with whose right it ends.
  */
+import { formatRights } from '../../caps/acts.js';
 import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
-import { exceedsTerms } from '../../caps/roster/terms.js';
+import { ANCHOR_RIGHTS, exceedsTerms } from '../../caps/roster/terms.js';
 import { groupBy } from '../../core/collections.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket, memberOfChain } from '../../repo/rights/api.js';
+import { votingDevices } from '../group/summary.js';
 import { memberBehind } from '../results/memberNames.js';
 import { compareKeys, type SortKey } from '../results/paging.js';
 import { capResult, capsInForce, type CapResult } from './chains.js';
@@ -56,10 +58,24 @@ export function otherRights(
   return withoutRepeats(found).sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
 }
 
+/** `otherRights` without the right to vote of a member's voter, which belongs to its seat in the group. */
+export async function rightsBesideRoles(replica: Replica): Promise<readonly OtherRight[]> {
+  const rights = otherRights(replica);
+  const isVote = ({ heldBy, act }: OtherRight): boolean =>
+    heldBy === 'member' && act.join() === formatRights(ANCHOR_RIGHTS);
+  if (!rights.some(isVote)) return rights;
+  const voters = (await votingDevices(replica)).map(showDevice);
+  return rights.filter((right) => !(isVote(right) && voters.includes(right.device)));
+}
+
 /** For a command that has given a device a right or a role. Empty unless it has more than its role allows. */
-export function beyondRoleWarning(replica: Replica, device: DeviceId): readonly string[] {
+export async function beyondRoleWarning(
+  replica: Replica,
+  device: DeviceId,
+): Promise<readonly string[]> {
   const id = showDevice(device);
-  const right = otherRights(replica).find((one) => one.device === id && one.heldBy === 'member');
+  const rights = await rightsBesideRoles(replica);
+  const right = rights.find((one) => one.device === id && one.heldBy === 'member');
   if (right === undefined) return [];
   const name = shellQuoteIfNeeded(right.member ?? '');
   return [

@@ -1,5 +1,6 @@
 /** Shows `wn anchors status` on a plain screen. */
 import {
+  rightlessAdvice,
   whyVoteless,
   type GroupStatusResult,
   type MemberStatusResult,
@@ -49,8 +50,8 @@ export function renderAnchorsScreen(
     if (hint !== undefined && !forked)
       out.prose`${mark} ${name} can’t vote: ${whyVoteless(member)}; to let it vote again: ${hint.replace(device, () => argument)}`;
     if (rightless === true) {
-      const next = needsRecovery ? 'recover' : `remove ${argument}`;
-      out.prose`${mark} ${name} is still a voter, though its right has ended; to remove it: wn anchors ${next}`;
+      const { what, goal, command } = rightlessAdvice(member, needsRecovery, argument);
+      out.prose`${mark} ${name} ${what}; ${goal}: ${command}`;
     }
   }
   if (forked) out.prose`${mark} ${FORKED_TEXT}; ${FORKED_REPAIR}`;

@@ -61,9 +61,14 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   static override readonly result =
     '{device, address, remote, voters, founderLeft, expires?, endsEarly?: {asked, why}, storage?, ssh?, here?, notes?}';
 
+  /** `founderLeft` is also true if a server or a storage has decided until now. */
+  #hasVotedHere = false;
+
   protected async execute(): Promise<Outcome<AddAnchorResult>> {
     const group = await this.group();
     const { timeout, also, force, 'keep-founder': keepFounder } = this.flags;
+    const { voters } = (await group.ledger()).state.configuration;
+    this.#hasVotedHere = voters.some(({ device }) => device === group.repository.replica.device);
     const result = await addAnchor(group, {
       // In the line that an anchor prints, a comma follows its address.
       url: this.args.url.replace(/^(wn:\/\/.*),$/, '$1'),
@@ -104,6 +109,6 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
       out.line`while it is away, nobody can claim or make strong commits: add two more anchors`;
     if (voters === 2)
       out.line`while one of them is away, nobody can claim or make strong commits: add one more anchor`;
-    if (founderLeft && voters === 1) out.line`this repository no longer votes`;
+    if (founderLeft && this.#hasVotedHere) out.line`this repository no longer votes`;
   }
 }

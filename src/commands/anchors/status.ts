@@ -3,6 +3,7 @@ import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import {
   fetchGroupStatus,
+  rightlessAdvice,
   whyVoteless,
   type GroupStatusResult,
 } from '../../app/anchors/groupStatus.js';
@@ -53,9 +54,9 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
       if (hint === undefined || forked) continue;
       out.line`${device} answers, but can’t vote: ${whyVoteless(member)}; to let it vote again: ${hint}`;
     }
-    for (const { device } of members.filter(({ rightless }) => rightless === true)) {
-      const next = needsRecovery ? 'recover' : `remove ${device}`;
-      out.line`${device} is still a voter, though its right has ended; to remove it: wn anchors ${next}`;
+    for (const member of members.filter(({ rightless }) => rightless === true)) {
+      const { what, goal, command } = rightlessAdvice(member, needsRecovery);
+      out.line`${member.device} ${what}; ${goal}: ${command}`;
     }
     if (forked) out.line`${FORKED_TEXT}; ${FORKED_REPAIR}`;
     out.line`${leader === null ? 'no leader; ' : ''}decided up to entry ${commit}`;
