@@ -31,7 +31,13 @@ import { renderShortStatus, type ShortStatusOptions } from '../cli/render/shortS
 import { shortStatusFlags, shortStatusOptions } from '../cli/options/shortStatusFlags.js';
 import { showId } from '../core/model/ids.js';
 import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
-import { baseName, joinPath, parentPath, matchesPathFilter } from '../tree/paths/names.js';
+import {
+  baseName,
+  joinPath,
+  parentPath,
+  isBelowAnyFolder,
+  matchesPathFilter,
+} from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 import { firstFew } from '../app/results/counted.js';
 
@@ -174,9 +180,11 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
 }
 
 function renderIgnored({ ignored = [], unsynced }: StatusResult, out: TextOutput): void {
-  for (const { path, why } of ignored) out.prose`${out.style.path(path)}: ${why}`;
+  const explained = new Set(ignored.map(({ path }) => path));
+  for (const { path, why } of ignored)
+    if (!isBelowAnyFolder(path, explained)) out.prose`${out.style.path(path)}: ${why}`;
   renderUnsyncedPaths(
-    unsynced?.filter((path) => !ignored.some((each) => each.path === path)),
+    unsynced?.filter((path) => !explained.has(path)),
     out,
   );
 }

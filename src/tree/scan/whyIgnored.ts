@@ -51,7 +51,9 @@ function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): stri
     const isFolder = at !== path || dir.stat(at)?.kind === 'folder';
     const rule = rules.ruleFor(at, isFolder);
     if (rule !== null) {
-      const next = isTracked ? byName : includeHint(at);
+      // A commit of a folder by name would still leave out its new files.
+      const isCommittedFile = isTracked && entries.get(path)?.type !== 'folder';
+      const next = isCommittedFile ? byName : includeHint(at);
       return `ignored by the rule ${rule.pattern} in ${sourceOf(dir, rule)}; ${next}`;
     }
     if (entries.has(at)) continue;
