@@ -73,6 +73,14 @@ describe('the guide to backup and restore', function () {
     await follow('## Make a backup');
   });
 
+  it('checks a backup', async () => {
+    const said = [];
+    for (const { host, line } of blockAfter('## Check a backup')) said.push(await type(host, line));
+    assert.match(said[0]!, /can only read/);
+    assert.match(said[1]!, /^whole: /m);
+    assert.equal(said[2]!.trim(), '');
+  });
+
   after(() => {
     network?.close();
     if (top) discard(top);

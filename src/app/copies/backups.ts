@@ -148,12 +148,12 @@ async function fill(
   file: string,
 ): Promise<Pick<RestoreBackupResult, 'commits' | 'unwritten' | 'refusedCommits'>> {
   const { bundle } = await openBackup(createReadStream(file));
-  const { added, pending, rejected } = await importBackupBundle(bundle, new ReplicaStore(replica));
+  const { rejected } = await importBackupBundle(bundle, new ReplicaStore(replica));
   const refused = refusedHere(replica, basename(file), rejected);
   checkSomethingArrived(replica, refused);
   const { unwritten } = await work.updateFiles();
   return {
-    commits: added + pending,
+    commits: replica.history.commitCount(),
     ...withRefusedCommits(refused),
     ...(unwritten.length > 0 && { unwritten }),
   };
