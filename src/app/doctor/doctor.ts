@@ -9,6 +9,7 @@ import { SharedReplica } from '../../sync/shared.js';
 import { repairOf, type CopyFinding } from '../findings/finding.js';
 import { listFindings } from '../findings/listFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { leastDistanceText } from '../remotes/lag.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
@@ -42,7 +43,7 @@ export async function runChecks(
 ): Promise<DoctorResult> {
   await checkBeforeSync(context, here, { isForced: true });
   await watchLedger(new SharedReplica(here.replica, context.clock)).catch(rethrowIfBug);
-  const listed = await listFindings(here).catch(rethrowIfBug);
+  const listed = await listFindings(here, { showDistance: leastDistanceText }).catch(rethrowIfBug);
   const probes = await probeRemotes(context, here, timeoutMs);
   const checks: Record<string, () => readonly Finding[] | Promise<readonly Finding[]>> = {
     remotes: () => checkRemotes(here, probes),

@@ -36,13 +36,18 @@ export interface FindingOptions {
   readonly maxLagMs?: number | undefined;
   /** Formats the times that people read. */
   readonly showTimeAs?: (iso: string) => string;
+  /** Says how many commits a remote and this copy lack of each other. */
+  readonly showDistance?: (remote: RemoteStatus) => string;
   /** The problems of the caller's own live workspace. */
   readonly problems?: readonly LiveProblem[];
 }
 
-export async function listFindings(repository: Repository): Promise<readonly CopyFinding[]> {
+export async function listFindings(
+  repository: Repository,
+  options?: FindingOptions,
+): Promise<readonly CopyFinding[]> {
   const files = await readFilesStatus(repository);
-  return findingsIn(repository, files, await readStoredStatus(repository));
+  return findingsIn(repository, files, await readStoredStatus(repository), options);
 }
 
 /** For a process that keeps the workspace open. Its own problems stand in for a scan. */
@@ -70,7 +75,7 @@ export function findingsIn(
   repository: Repository,
   files: FilesStatus | null,
   stored: StoredStatus,
-  { maxLagMs, showTimeAs, problems = [] }: FindingOptions = {},
+  { maxLagMs, showTimeAs, showDistance, problems = [] }: FindingOptions = {},
 ): readonly CopyFinding[] {
   const { replica } = repository;
   const { conflicts, remotes } = stored;
@@ -93,7 +98,7 @@ export function findingsIn(
     ...privacyChanges(replica).map(privacyChangeFinding),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
-      remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), maxLagMs),
+      remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), maxLagMs, showDistance),
       recorded,
     ),
     ...backgroundFindings(stored, remotes.length > 0),

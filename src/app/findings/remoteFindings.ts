@@ -1,4 +1,5 @@
 /** What the last sync with each remote has left undone. Calls no remote. */
+import { messageAndHint } from '../../core/errors.js';
 import type { Config } from '../../repo/config/api.js';
 import { coveringRemote } from '../remotes/failover.js';
 import {
@@ -12,6 +13,7 @@ import {
   MISSING_KEY_HINT,
   msSinceLastExchange,
 } from '../remotes/lag.js';
+import { splitNoRoom } from '../remotes/noRoomText.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { timeAgoText } from '../results/counted.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
@@ -25,8 +27,12 @@ export function remoteFindings(
   remotes: readonly RemoteStatus[],
   nowMs: number,
   maxLagMs?: number,
+  showDistance = distanceText,
 ): readonly CopyFinding[] {
-  const all = remotes.map((remote) => ({ remote, found: findingsOf(remote, nowMs, maxLagMs) }));
+  const all = remotes.map((remote) => ({
+    remote,
+    found: findingsOf(remote, nowMs, maxLagMs, showDistance),
+  }));
   const working = all
     .filter(({ found }) => !found.some(({ holdsWork }) => holdsWork))
     .map(({ remote }) => remote.name);
@@ -58,6 +64,7 @@ function findingsOf(
   remote: RemoteStatus,
   nowMs: number,
   maxLagMs: number | undefined,
+  showDistance: typeof distanceText,
 ): readonly CopyFinding[] {
   const { name: subject, refusedAt, lockedAt, failure } = remote;
   const sync = `wn sync ${subject}`;
@@ -75,26 +82,35 @@ function findingsOf(
     });
   }
   if (failure !== undefined) {
-    const message = `the last sync with ${subject} failed: ${failure.message}`;
+    // Another sync alone doesn't make room.
+    const noRoom = splitNoRoom(messageAndHint(failure));
+    const message = `the last sync with ${subject} failed: ${noRoom?.message ?? failure.message}`;
     const when = timeAgoText(nowMs - Date.parse(failure.at));
     const line = `${subject}: the last sync failed ${when}: ${failure.message}; for the repair: wn doctor`;
     found.push({
-      ...finding('sync_failed', { subject, message, repair: sync, line }),
+      ...finding('sync_failed', { subject, message, repair: noRoom?.repair ?? sync, line }),
       holdsWork: maxLagMs === undefined,
     });
   }
   if (remote.lacks !== undefined)
     found.push(findingFromText('incomplete_remote', remote.lacks, sync, subject));
-  const lag = found.some(({ holdsWork }) => holdsWork) ? null : lagText(remote, nowMs, maxLagMs);
+  const lag = found.some(({ holdsWork }) => holdsWork)
+    ? null
+    : lagText(remote, nowMs, maxLagMs, showDistance);
   if (lag !== null)
     found.push(finding('unsynced', { subject, message: lag, repair: sync, line: null }));
   return found;
 }
 
-function lagText(remote: RemoteStatus, nowMs: number, maxLagMs: number | undefined): string | null {
+function lagText(
+  remote: RemoteStatus,
+  nowMs: number,
+  maxLagMs: number | undefined,
+  showDistance: typeof distanceText,
+): string | null {
   const { name, ahead, behind, lastOkAt } = remote;
   if (lastOkAt === null) return `${name} was never reached`;
-  if (maxLagMs === undefined) return ahead + behind > 0 ? distanceText(remote) : null;
+  if (maxLagMs === undefined) return ahead + behind > 0 ? showDistance(remote) : null;
   const sinceMs = msSinceLastExchange(remote, nowMs);
   return sinceMs > maxLagMs ? `${name} was last synced ${timeAgoText(sinceMs)}` : null;
 }

@@ -153,6 +153,7 @@ export async function exchangeWithRemotes(
     await fetchTaggedBlobs(context, here, shared);
   const files = await updater.flush();
   excuseLaggingRemotes(state, ends);
+  const marked = markIncomplete(state, ends);
   if (withFailover) excuseSlowClocks(state, ends);
   if (withFailover) excuseFullRemotes(state, ends);
   const allSucceeded = ends.every(
@@ -169,7 +170,7 @@ export async function exchangeWithRemotes(
   const refused = ends.flatMap((end) => refusedInExchange(here.replica, end.name, end));
   const notes = notesAfterExchange(state, files, pending, lost);
   return {
-    ends,
+    ends: marked,
     ...files,
     conflicts,
     notes,
@@ -189,6 +190,14 @@ export async function exchangeOrThrow(
   const result = await exchangeWithRemotes(context, here, [remote], mode);
   if (result.ends[0]?.error) throw result.ends[0].error;
   return result;
+}
+
+/** Call this before gaps become mere warnings. */
+function markIncomplete(
+  { gaps }: ExchangeContext,
+  ends: readonly RemoteOutcome[],
+): readonly RemoteOutcome[] {
+  return ends.map((end) => (gaps.get(end.name)?.length ? { ...end, isIncomplete: true } : end));
 }
 
 /** A remote that only lacks a decision leaves no gap if one that has the decision took the commits. */
@@ -376,11 +385,15 @@ async function forwardToOthers(
   // Copies take the entries of a deciding storage only from there.
   const hasEntries = strong.index > strongBefore && strong.storage === null;
   const hasCommits = ends.some(({ received }) => received > 0);
-  if (remotes.length < 2 || !(hasCommits || hasEntries)) return ends;
+  // Another exchange shows whether the remote still has no room for chunks that have come since.
+  const lacksChunks = (end?: RemoteOutcome): boolean =>
+    end?.declined?.some((hash) => replica.blobs.holds(hash)) === true;
+  if (remotes.length < 2 || !(hasCommits || hasEntries || ends.some(lacksChunks))) return ends;
   const ours = advertisedLogHeads(replica.history);
   const lacking = remotes.filter(({ url }, i) => {
     const { error, holds, mailbox, strongIndex = 0 } = ends[i] ?? NOTHING_EXCHANGED;
     if (mailbox || error !== null || holds === null) return mailbox;
+    if (lacksChunks(ends[i])) return true;
     // Anchors get their entries from each other.
     const lacksEntries = strongIndex < strong.index && config.knownAnchors?.includes(url) !== true;
     return (

@@ -173,6 +173,10 @@ export interface RemoteOutcome {
   readonly mailbox: boolean;
   /** What the remote couldn't write. */
   readonly files?: FileTrouble | undefined;
+  /** Chunks that the remote has no room for, and that this copy lacked at the time. */
+  readonly declined?: readonly string[] | undefined;
+  /** Set if the remote hasn't taken everything, even if other remotes make up for that. */
+  readonly isIncomplete?: true;
   /** Commits that this copy refused, and those that the remote refused. */
   readonly rejected: readonly RejectedRun[];
   readonly rejectedByPeer: readonly RejectedRun[];

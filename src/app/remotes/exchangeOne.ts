@@ -44,7 +44,8 @@ import {
 import { updateSeedingState } from './seedingState.js';
 import { exchangeAndRepairForks } from './forkRounds.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
-import { noRoomError, saysNoRoom, withUnsentTexts } from './noRoom.js';
+import { noRoomError, withUnsentTexts } from './noRoom.js';
+import { saysNoRoom } from './noRoomText.js';
 import { withPeerErasure } from './peerErasure.js';
 import { isNoRoomThere } from '../../sync/session/refusal.js';
 
@@ -177,7 +178,8 @@ async function trySession(
     const warning = forkOrRollbackWarning(report);
     if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
     const [strongIndex, files] = [report.peerStrongIndex ?? 0, report.peerFiles];
-    const counts = { sent, received, bytes, ms: Math.round(ms), strongIndex, files };
+    const { peerDeclined: declined } = report;
+    const counts = { sent, received, bytes, ms: Math.round(ms), strongIndex, files, declined };
     const outcome = { name, ...counts, error, holds, mailbox: false, rejected, rejectedByPeer };
     await noteRoomThere(exchange, name, report);
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;

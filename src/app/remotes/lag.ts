@@ -41,3 +41,8 @@ export function remoteStatusText(remote: RemoteStatus, nowMs: number, time = sho
 export function distanceText({ name, ahead, behind }: RemoteStatus): string {
   return `${name}: ${ahead} to send, ${behind} to receive`;
 }
+
+/** For `wn doctor`, whose reader takes the numbers for new. Only a sync finds all that a remote has got since. */
+export function leastDistanceText({ name, ahead, behind }: RemoteStatus): string {
+  return `${name}: ${ahead} to send${behind > 0 ? `, at least ${behind} to receive` : ''}`;
+}

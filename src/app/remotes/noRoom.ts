@@ -13,6 +13,7 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { parentPath } from '../../tree/paths/names.js';
 import { firstFew } from '../results/counted.js';
 import type { Repository } from '../workspace/repository.js';
+import { NO_ROOM, ROOM_CURES } from './noRoomText.js';
 
 /** The most paths in a command to copy. The next sync names the others. */
 const PATHS_IN_COMMAND_MAX = 20;
@@ -25,12 +26,6 @@ interface DeclinedFile {
   readonly bytes: number;
   /** True if the remote has room for the file as it is now. */
   readonly isOnlyOld: boolean;
-}
-
-const NO_ROOM = 'has no room for';
-
-export function saysNoRoom(failure: { readonly message: string } | null): boolean {
-  return failure?.message.includes(NO_ROOM) === true;
 }
 
 /** Adds the files to the error of a session in which the remote had no room for commits. */
@@ -53,7 +48,7 @@ export function withUnsentTexts(
     .map(([node, bytes]) => ({ node, bytes, path: lastKnownPath(view, node), isOnlyOld: false }))
     .sort(largestFirst);
   if (files.length === 0) return error;
-  const ways = ['make room there and sync again', ...purgeHints(repository, files)];
+  const ways = [ROOM_CURES.unknown, ...purgeHints(repository, files)];
   return new WnError(error.code, `${error.message}; it ${NO_ROOM} ${namesOf(files)}`, {
     hint: `your work is safe in this copy; ${ways.join('; or ')}`,
     details: error.details,
@@ -70,10 +65,10 @@ export async function noRoomError(
   const files = await filesWithChunks(repository.replica, new Set(hashes));
   const [cause, cure] =
     quotaBytes === null
-      ? ['its disk is full', 'free space there']
-      : [`the workspace’s quota there is ${sizeText(quotaBytes)}`, 'have the quota raised'];
+      ? ['its disk is full', ROOM_CURES.disk]
+      : [`the workspace’s quota there is ${sizeText(quotaBytes)}`, ROOM_CURES.quota];
   const message = `${remote} ${NO_ROOM} ${namesOf(files) || 'some files'}, because ${cause}`;
-  const ways = [`${cure} and sync again`, ...purgeHints(repository, files)];
+  const ways = [cure, ...purgeHints(repository, files)];
   return new WnError('partly', message, { hint: ways.join('; or ') });
 }
 

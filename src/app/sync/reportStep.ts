@@ -112,6 +112,7 @@ function summaryOf(
     otherDecisions: received.decisions - received.strong.length,
     sent: hasSent ? ownPathsAfter(replica, committed.sentSeq) : [],
     anchors: remotes.filter(({ url }) => knownAnchors.includes(url)).map(({ name }) => name),
+    incomplete: ends.filter(({ isIncomplete }) => isIncomplete).map(({ name }) => name),
   };
 }
 

@@ -81,6 +81,8 @@ export interface SyncSummary {
   readonly sent: readonly string[];
   /** The names of the remotes that wn keeps for anchors. */
   readonly anchors: readonly string[];
+  /** The remotes that haven't taken everything, even if others make up for them. */
+  readonly incomplete: readonly string[];
 }
 
 export interface SyncResult

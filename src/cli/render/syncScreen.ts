@@ -69,21 +69,29 @@ function renderOtherRemotes(remotes: readonly RemoteResult[], out: TextOutput): 
   }
 }
 
-function renderState(result: SyncResult, { mode, anchors }: SyncSummary, out: TextOutput): void {
+function renderState(result: SyncResult, summary: SyncSummary, out: TextOutput): void {
+  const { mode, anchors, incomplete } = summary;
   const names = result.remotes.filter(({ ok, mailbox }) => ok && !mailbox).map(({ name }) => name);
-  if (names.length === 0) return;
-  const [voters, others] = [true, false].map((is) =>
-    names.filter((name) => anchors.includes(name) === is),
-  ) as [string[], string[]];
-  const who = namesInProse([
+  const { gaps = [], refusedCommits = [], waiting, unwritten } = result;
+  const behind = mode === 'push' ? 0 : waiting.length + unwritten.length;
+  const isCopyWhole = gaps.length + refusedCommits.length + behind === 0;
+  const whole = names.filter((name) => isCopyWhole && !incomplete.includes(name));
+  const partly = names.filter((name) => !whole.includes(name));
+  const done =
+    mode === 'push'
+      ? 'All your commits are at'
+      : `${mode === 'pull' ? 'Up to date' : 'In sync'} with`;
+  if (whole.length > 0) out.prose`${done} ${remotesText(whole, anchors)}.`;
+  if (partly.length > 0) out.prose`Partly synced with ${remotesText(partly, anchors)}.`;
+}
+
+function remotesText(names: readonly string[], anchors: readonly string[]): string {
+  const voters = names.filter((name) => anchors.includes(name));
+  const others = names.filter((name) => !anchors.includes(name));
+  return namesInProse([
     ...(others.length > NAMED_MAX ? [countWithNoun(others.length, 'remote')] : others),
     ...(voters.length > 1 ? [countWithNoun(voters.length, 'anchor')] : voters),
   ]);
-  const { gaps = [], refusedCommits = [], waiting, unwritten } = result;
-  const behind = mode === 'push' ? 0 : waiting.length + unwritten.length;
-  if (gaps.length + refusedCommits.length + behind > 0) out.prose`Partly synced with ${who}.`;
-  else if (mode === 'push') out.prose`All your commits are at ${who}.`;
-  else out.prose`${mode === 'pull' ? 'Up to date' : 'In sync'} with ${who}.`;
 }
 
 function renderNextSteps(

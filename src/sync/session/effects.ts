@@ -160,6 +160,8 @@ export interface SyncOutcome {
   readonly hasDeclinedChunks?: true;
   /** Set if the peer has no room for files that this side holds. */
   readonly peerRoom?: PeerRoom;
+  /** Chunks that the peer has no room for, and that this side lacked when it heard of that. */
+  readonly peerDeclined?: readonly string[];
   /** The peer's commits as far as known; null if it hasn't sent its vector. */
   readonly peerHave: readonly AdvertisedLogHead[] | null;
   /** The last entry of the peer's strong log, if it has said. */

@@ -80,6 +80,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     ...(files.ofPeer !== null && { peerFiles: files.ofPeer }),
     ...(facts.room.isDeclining && { hasDeclinedChunks: true }),
     ...(facts.room.ofPeer !== null && { peerRoom: facts.room.ofPeer }),
+    ...(facts.room.lackedByBoth.length > 0 && { peerDeclined: facts.room.lackedByBoth }),
     peerHave: compared === null ? null : peerHave(facts, compared, error),
     peerStrongIndex: facts.strong.peerIndex,
   };

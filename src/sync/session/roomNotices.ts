@@ -21,6 +21,8 @@ const NOTICES_MAX = 256;
 
 export class RoomNotices {
   ofPeer: PeerRoom | null = null;
+  /** The chunks of the peer's notice that this side lacked, too. Another session may bring them. */
+  lackedByBoth: readonly string[] = [];
   /** True if this side has left out chunks when it last chose some. */
   isDeclining = false;
   private declinedByPeer: ReadonlySet<string> = new Set();
@@ -67,6 +69,7 @@ export class RoomNotices {
   take({ hashes, quotaBytes }: MessageOf<'noRoom'>): void {
     this.declinedByPeer = new Set(hashes);
     const held = hashes.filter((hash) => this.store.holdsBlob(hash));
+    this.lackedByBoth = hashes.filter((hash) => !this.store.holdsBlob(hash));
     this.ofPeer = held.length === 0 ? null : { hashes: held, quotaBytes };
   }
 

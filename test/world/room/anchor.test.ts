@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Json } from '../../commands/machine.js';
 import { inWorld, loadWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
 import { followPurgeHint, found, hasNoise, invite, MB, noise, outputOf } from './support.js';
@@ -200,6 +201,45 @@ describe('an anchor with too little room', () => {
         assert.ok(workspaces[0].bytes > 2 * MB, name);
       }
     }));
+
+  for (const hasCommit of [false, true]) {
+    it(`isn’t called in sync while only a server has a file${hasCommit ? ', and the anchors its commit' : ''}`, () =>
+      inWorld(async (world) => {
+        const [ann, server] = [await found(world.machine('ann')), world.machine('server')];
+        world.network.sshHosts.set('server', server);
+        await ann.ok('clone', '.', 'server:notes');
+        for (const name of ['a1', 'a2', 'a3']) {
+          const host = world.machine(name);
+          await (await host.serveAnchor()).stop();
+          host.write('root/anchor.json', JSON.stringify({ quota: '1MB' }));
+          await ann.ok('anchors', 'add', (await host.serveAnchor()).address);
+        }
+        await ann.ok('sync');
+        const ben = await invite(world, ann, 'ben');
+        await ben.ok('remote', 'add', 'server', 'server:notes');
+        for (const each of [ben, ann, ben]) await each.ok('sync');
+        ann.write('film.mp4', noise('film.mp4', 2 * MB));
+        await ann.ok('commit', '-m', 'film');
+        await ann.run('push', ...(hasCommit ? [] : ['origin']));
+        await world.advance(3_000);
+
+        const atTerminal = { cwd: ben.folder, env: {}, terminal: { hasStdout: true, answers: [] } };
+        for (const round of ['first', 'second']) {
+          const sync = ben.startWith(atTerminal, ['sync']);
+          await sync.wait();
+          const said = sync.output.replace(/\s+/g, ' ');
+          assert.match(said, /no room for film\.mp4/, round);
+          assert.match(said, /In sync with [^.]*\. Partly synced with 3 anchors\./, round);
+        }
+        const { findings } = (await ben.run('doctor')).result;
+        const { message, repair } = findings.find(({ kind }: Json) => kind === 'sync_failed');
+        assert.match(message, /no room for film\.mp4 .* is 1\.0 MB$/);
+        assert.match(repair, /^have the quota raised and sync again; or /);
+        await followPurgeHint(ann, repair);
+        for (const each of [ann, ben, ann, ben]) await each.ok('sync', '-m', 'after');
+        assert.doesNotMatch(await ben.text('status'), /room/);
+      }));
+  }
 
   it('restarts, decides and purges after another program has filled the disk', () =>
     inWorld(async (world) => {
