@@ -75,6 +75,11 @@ export class Machine {
     return (await this.answer(argv, this.context({ stdout: memorySink({ isTty: true }) }))).text;
   }
 
+  /** The result as a script gets it. That of `ok` lacks the work that only `--json` needs. */
+  async forScript(...argv: readonly string[]): Promise<Json> {
+    return (await this.answer(argv, this.context({ json: true }))).result;
+  }
+
   /** Like `run`, with a Ctrl-C at the first step of long work that has this label. */
   interruptedAt(label: string, ...argv: readonly string[]): Promise<Answer> {
     const step = async (at: string): Promise<void> => {

@@ -117,7 +117,7 @@ describe('modification times', function () {
     save(desk, 'same.md', 'same\n', MAY_2019);
     save(lap, 'same.md', 'same\n', MAY_2019 + DAY_MS);
     const { commit, ops } = await desk.ok('commit');
-    const [logged] = (await desk.ok('log')).items;
+    const [logged] = (await desk.forScript('log')).items;
     assert.deepEqual([ops, logged.ops, (await desk.ok('show', commit)).ops.length], [2, 2, 2]);
     assert.equal((await lap.ok('sync', '-m', 'same')).conflicts, 0);
   });
