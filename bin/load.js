@@ -20,18 +20,22 @@ const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
 const OFFSET_DIGITS = 7;
 
 /**
- * In a large commit, clone or join, V8 would collect a small heap again and again, while the command
- * waits. Flags differ between versions, and this one is measured for Node.js 20. The optimiser keeps
- * its defaults, because it works on another core.
+ * V8's flags for a large commit, clone or join, each with its default. V8 would collect a small heap
+ * again and again, while the command waits. And its optimiser would fill the second core with functions
+ * that run too rarely to gain, while compression and disk syncs wait for that core. Flags differ
+ * between versions, and these are measured for Node.js 20.
  */
-const LONG_WORK_HEAP_GROWTH_PERCENT = 300;
+const LONG_WORK_FLAGS = [
+  ['--heap-growing-percent=300', '--heap-growing-percent=0'],
+  ['--interrupt-budget=200000', '--interrupt-budget=67584'],
+];
 let isTuned = false;
 
 function setTuned(value) {
   if (value === isTuned || !process.versions.v8.startsWith('11.3.')) return;
   isTuned = value;
-  const percent = value ? LONG_WORK_HEAP_GROWTH_PERCENT : 0;
-  require('node:v8').setFlagsFromString(`--heap-growing-percent=${percent}`);
+  for (const [tuned, usual] of LONG_WORK_FLAGS)
+    require('node:v8').setFlagsFromString(value ? tuned : usual);
 }
 
 /** A code cache fits only the flags under which it was made. */
