@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { finished, onlyDocument, startWn } from '../../support/program.js';
+import { finished, startWn } from '../../support/program.js';
 import { Device, discard } from '../../support/device.js';
 import { Seeded } from '../../sim/random.js';
 import { AnchorProcess } from '../../support/anchor.js';
@@ -42,8 +42,9 @@ export async function runAnchorKills(seed: number): Promise<string> {
       } else {
         child.kill('SIGKILL');
       }
-      const { status, stdout } = await sync;
-      if (status === 0) acknowledged += sentBy(onlyDocument(stdout).result);
+      // A sync that calls again after the kill may send a commit twice, so its `sent` says too much.
+      if ((await sync).status === 0)
+        acknowledged = Number((await founder.json(['fsck'])).result?.['commits']);
       const now = await held(root, workspace, folder);
       assert.ok(now >= acknowledged, `round ${round}: ${now} of ${acknowledged} commits are left`);
       await founder.json(['sync']);
@@ -56,11 +57,6 @@ export async function runAnchorKills(seed: number): Promise<string> {
     await anchor.stop('SIGKILL');
     discard(folder);
   }
-}
-
-function sentBy(result: Readonly<Record<string, unknown>> | undefined): number {
-  const [remote] = (result?.['remotes'] ?? []) as readonly { readonly sent: number }[];
-  return remote?.sent ?? 0;
 }
 
 async function workspaceOf(device: Device): Promise<string> {
