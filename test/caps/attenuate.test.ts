@@ -190,7 +190,9 @@ describe('caps/attenuate', () => {
     const id = capId(encodeCap(cap));
     const x = Buffer.from(identity, 'hex').toString('base64url');
     const key = crypto.createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
-    assert.ok(crypto.verify(null, fromHex(id), key, universal), 'OpenSSL accepts it');
+    // The OpenSSL of Node.js 20 accepts it. Some later ones refuse it by themselves.
+    if (process.versions.openssl.startsWith('3.0.'))
+      assert.ok(crypto.verify(null, fromHex(id), key, universal), 'OpenSSL accepts it');
     assert.ok(!isSignedByIssuer({ id, cap, sig: universal }));
     // Not even if a careless creator granted a capability to that key.
     const holder: SignedCap = {
