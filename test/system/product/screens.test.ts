@@ -13,8 +13,9 @@ const CTRL_C = '\u0003';
 describe('screens of the built program at 80 columns', function () {
   this.timeout(PRODUCT_TEST_MS);
   let terminal: Terminal | undefined;
+  // A terminal sends Ctrl-C's signal before it echoes ^C, so the echo has no fixed place.
   const start = (device: string, line: string): RunningLine =>
-    terminal!.start(device, `stty cols 80; ${line}`);
+    terminal!.start(device, `stty cols 80 -echo noflsh; ${line}`);
 
   async function assertScreen({ ended }: RunningLine, ...expected: string[]): Promise<void> {
     const screen = new Placeholders('[ROOT]')
@@ -22,8 +23,7 @@ describe('screens of the built program at 80 columns', function () {
       .replace(/(?<=127\.0\.0\.1:)\d+\S*/g, '[PORT]')
       .replace(/(?<=wn join )[a-z-]+/, '[WORDS]')
       // This depends on the machine's systemd.
-      .replace(/^it syncs only while you are logged in.*\n.*enable-linger.*\n/m, '')
-      .replace(/\n?\^C.*/s, '');
+      .replace(/^it syncs only while you are logged in.*\n.*enable-linger.*\n/m, '');
     assertPlainScreen('wn', screen);
     assert.deepEqual(screen.split('\n'), expected);
   }
@@ -109,6 +109,7 @@ describe('screens of the built program at 80 columns', function () {
       board,
       'The board runs until you press Ctrl-C. Open it in a browser:',
       'http://127.0.0.1:[PORT]',
+      'wn: interrupted',
     );
   });
 });
