@@ -36,6 +36,30 @@ describe('wn sync --retry', () => {
       assert.match(sync.stderr, /exchange: sync with origin: sent [1-9]\d* commits?, received 0/);
     }));
 
+  it('counts each commit once, whenever the remote is killed', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await cutOff(world);
+      world.network.heal();
+      await ben.ok('sync');
+      ben.env['WN_LOG'] = 'debug';
+      world.network.roundTripMs.set('ben', 100);
+      let repeats = 0;
+      for (let killMs = 325; killMs < 600; killMs += 50) {
+        for (const path of ['a.md', 'b.md']) {
+          ben.write(path, `${killMs}\n`);
+          await ben.ok('commit', '-m', path);
+        }
+        const sync = ben.start('sync', '--retry', '1h');
+        await world.advance(killMs);
+        await ann.reboot();
+        await ann.serve('serve', '--listen', 'ann:5000');
+        const { result } = await sync.wait();
+        assert.equal(result?.remotes[0].sent, 2, sync.stderr);
+        if (sync.stderr.split('sent 2 commits').length > 2) repeats += 1;
+      }
+      assert.ok(repeats > 0, 'no attempt has sent the commits again');
+    }));
+
   it('fails as unreachable when its time is over', () =>
     inWorld(async (world) => {
       const [, ben] = await cutOff(world);

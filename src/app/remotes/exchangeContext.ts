@@ -8,6 +8,7 @@ import type { CheckpointStore } from '../../sync/checkpointStore.js';
 import type { SyncOptions } from '../../sync/driver.js';
 import type { ReplicaStore } from '../../sync/replicaStore.js';
 import type { FileTrouble } from '../../sync/session/fileNotices.js';
+import { sumSentCommits, type SentCommits } from '../../sync/session/sentCommits.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { SlotOptions, SlotOutcome } from '../../sync/storage/slots.js';
 import type { UpkeepBudget } from '../../repo/upkeep/api.js';
@@ -153,9 +154,8 @@ export class ExchangeContext {
 }
 
 /** The result of the exchange with one remote, over all its attempts. */
-export interface RemoteOutcome {
+export interface RemoteOutcome extends SentCommits {
   readonly name: string;
-  readonly sent: number;
   readonly received: number;
   readonly bytes: number;
   readonly ms: number;
@@ -198,7 +198,7 @@ export const NOTHING_EXCHANGED: Omit<RemoteOutcome, 'name'> = {
 export function sumRemoteOutcomes(before: RemoteOutcome, after: RemoteOutcome): RemoteOutcome {
   return {
     ...after,
-    sent: before.sent + after.sent,
+    ...sumSentCommits(before, after),
     received: before.received + after.received,
     bytes: before.bytes + after.bytes,
     ms: before.ms + after.ms,

@@ -178,9 +178,10 @@ async function trySession(
     const warning = forkOrRollbackWarning(report);
     if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
     const [strongIndex, files] = [report.peerStrongIndex ?? 0, report.peerFiles];
-    const { peerDeclined: declined } = report;
-    const counts = { sent, received, bytes, ms: Math.round(ms), strongIndex, files, declined };
-    const outcome = { name, ...counts, error, holds, mailbox: false, rejected, rejectedByPeer };
+    const { peerDeclined: declined, sentRanges } = report;
+    const counts = { sent, sentRanges, received, bytes, ms: Math.round(ms) };
+    const there = { holds, strongIndex, files, declined };
+    const outcome = { name, ...counts, ...there, error, mailbox: false, rejected, rejectedByPeer };
     await noteRoomThere(exchange, name, report);
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;
     return sumRemoteOutcomes(outcome, await trySession(exchange, endpoint, mode, round + 1));

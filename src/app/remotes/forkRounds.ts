@@ -9,6 +9,7 @@ import { loadRemoteState, remoteStatePath, writeJsonCache } from '../../sync/rem
 import type { SharedReplica } from '../../sync/shared.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
+import { sumSentCommits, type SentCommits } from '../../sync/session/sentCommits.js';
 import type { Endpoint } from './endpoint.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { waitingMoveWarnings } from '../results/waits.js';
@@ -31,7 +32,8 @@ export async function exchangeAndRepairForks(
   const { shared, warnings } = exchange;
   const { forks, history, knownDamage } = shared.replica;
   const { signedCommits } = forks;
-  const total = { sent: 0, received: 0, bytes: 0, ms: 0 };
+  const total = { received: 0, bytes: 0, ms: 0 };
+  let sent: SentCommits = { sent: 0 };
   // A new copy has no vector that a move could outdate.
   const roundsMax = shared.replica.genesis === null && !knownDamage.isHistoryCut ? 1 : ROUNDS_MAX;
   const stage = (): string => `${forks.stage} ${forks.signedCommits} ${knownDamage.stage}`;
@@ -48,7 +50,7 @@ export async function exchangeAndRepairForks(
       exchange,
       mode === 'push' && forks.hasForked ? 'sync' : mode,
     );
-    for (const name of ['sent', 'received', 'bytes', 'ms'] as const) total[name] += report[name];
+    for (const name of ['received', 'bytes', 'ms'] as const) total[name] += report[name];
     const { hasSuspects } = knownDamage;
     await check();
     const { peerDamage } = report;
@@ -62,8 +64,7 @@ export async function exchangeAndRepairForks(
       report.peer !== null && isOpen && (round <= 2 || report.received + report.pending > 0);
     if (round < roundsMax && (hasChanged || mayChange)) {
       // Such a round sends the whole forked log, of which the peer takes nothing.
-      if (showsFork(report)) total.sent -= report.sent;
-      else total.sent -= Math.min(report.sent, countRefused(report));
+      if (!showsFork(report)) sent = sumSentCommits(sent, report);
       continue;
     }
     const isPeerDamaged = peerDamage === 'known' || peerDamage === 'found';
@@ -73,7 +74,7 @@ export async function exchangeAndRepairForks(
       warnings.push(`${endpoint.remote.name}: ${PEER_HEALED_TEXT}`);
     if (isOpen) warnings.push(...(await shared.read(() => waitingMoveWarnings(shared.replica))));
     else if (forks.signedCommits > signedCommits) warnings.push(REPAIRED_TEXT);
-    return { ...report, ...total };
+    return { ...report, ...total, ...sumSentCommits(sent, report) };
   }
 }
 
@@ -103,10 +104,6 @@ async function checkUnsentSignature(shared: SharedReplica, remote: string): Prom
     if (log !== null && (replica.history.log(log)?.stored.seq ?? -1) > sentSeq)
       checkOwnSignature(replica, log);
   });
-}
-
-function countRefused({ rejectedByPeer }: SyncReport): number {
-  return rejectedByPeer.reduce((sum, { commits: c }) => sum + (c ? c.to + 1 - c.from : 0), 0);
 }
 
 function showsFork({ forks, forksProven, rejectedByPeer }: SyncReport): boolean {

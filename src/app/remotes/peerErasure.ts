@@ -4,6 +4,7 @@ import type { Storage } from '../../core/ports.js';
 import type { ErasureState } from '../../repo/purge/api.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
+import { sumSentCommits } from '../../sync/session/sentCommits.js';
 import type { ExchangeContext } from './exchangeContext.js';
 
 /** A peer erases after the session that brings it the order. A small copy is done within these. */
@@ -40,11 +41,11 @@ export async function withPeerErasure(
     // An anchor may end a session while it erases. The first session's work is done all the same.
     if (!next.ok) continue;
     ({ peerErasure } = next);
-    const sum = (name: 'sent' | 'received' | 'blobsSent' | 'blobsReceived' | 'bytes' | 'ms') =>
+    const sum = (name: 'received' | 'blobsSent' | 'blobsReceived' | 'bytes' | 'ms') =>
       report[name] + next[name];
-    const [sent, received, bytes, ms] = [sum('sent'), sum('received'), sum('bytes'), sum('ms')];
+    const [received, bytes, ms] = [sum('received'), sum('bytes'), sum('ms')];
     const blobs = { blobsSent: sum('blobsSent'), blobsReceived: sum('blobsReceived') };
-    report = { ...next, sent, received, bytes, ms, ...blobs };
+    report = { ...next, ...sumSentCommits(report, next), received, bytes, ms, ...blobs };
   }
   const file = remoteStatePath(remote, 'erasing');
   if (peerErasure !== undefined) await writeJsonCache(ports.storage, file, { state: peerErasure });

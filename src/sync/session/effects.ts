@@ -7,6 +7,7 @@ import type { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { encodeMessage, type SyncMessage } from './frames.js';
 import type { ForkEvidence } from './have.js';
+import type { SentCommits } from './sentCommits.js';
 import type {
   Checkpoint,
   Chunk,
@@ -114,7 +115,7 @@ export type SyncEffect =
   | { readonly do: 'end'; readonly outcome: SyncOutcome };
 
 /** Result of a session. Received commits and chunks are stored even if there is an error. */
-export interface SyncOutcome {
+export interface SyncOutcome extends SentCommits {
   /**
    * The peer as it identified itself; equal to the transport's proof, if there is one. Null before
    * that.
@@ -122,7 +123,6 @@ export interface SyncOutcome {
   readonly peer: DeviceId | null;
   /** Null if both sides confirmed that they received everything. */
   readonly error: WnError | null;
-  readonly sent: number;
   /**
    * Number of sent commits that the peer refused, or keeps pending because their past is missing or
    * their time is in the future.

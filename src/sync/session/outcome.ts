@@ -60,6 +60,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     peer: peer?.hello.device ?? null,
     error,
     sent: out.commits,
+    sentRanges: out.ranges,
     blobsSent: out.blobs,
     heldBack: said.receipt?.heldBack ?? 0,
     received: incoming.added,

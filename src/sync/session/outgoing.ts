@@ -7,6 +7,7 @@ import { SYNC_CREDIT_BYTES } from '../../core/limits.js';
 import { extendDigest, INITIAL_DIGEST } from './digest.js';
 import type { PackedFrame } from './pack.js';
 import type { ChunkQueue } from './chunkQueue.js';
+import { addRunTo, type SeqRange } from './sentCommits.js';
 
 export class OutgoingStream {
   private readonly sources: Iterator<PackedFrame>[] = [];
@@ -19,6 +20,7 @@ export class OutgoingStream {
   /** False within one process, and once the session follows: no later message has the digest. */
   extendsDigest = true;
   commits = 0;
+  readonly ranges = new Map<string, SeqRange>();
   blobs = 0;
   /** Most frames to return at a time. If there are `more`, the caller has to continue. */
   framesPerCallMax = Infinity;
@@ -57,10 +59,11 @@ export class OutgoingStream {
     return this.charge(next);
   }
 
-  private charge({ frame, mark, commits, blobs }: PackedFrame): Uint8Array {
+  private charge({ frame, mark, commits, blobs, runs = [] }: PackedFrame): Uint8Array {
     this.credit -= frame.byteLength;
     if (this.extendsDigest) this.digest = extendDigest(this.digest, mark ?? frame);
     this.commits += commits;
+    for (const run of runs) addRunTo(this.ranges, run);
     this.blobs += blobs;
     return frame;
   }

@@ -19,6 +19,8 @@ export interface PackedFrame {
   readonly frame: Uint8Array;
   readonly commits: number;
   readonly blobs: number;
+  /** The runs of those commits. */
+  readonly runs?: readonly CommitRun[];
   /** Replaces the frame in a session's digest, if set. */
   readonly mark?: Uint8Array;
 }
@@ -87,14 +89,14 @@ function* framesOf(runs: readonly CommitRun[]): Generator<PackedFrame> {
   const commits = countCommitsInRuns(runs);
   const whole = encodeRuns(runs);
   if (whole.byteLength <= SYNC_FRAME_BYTES_MAX) {
-    yield { frame: whole, commits, blobs: 0 };
+    yield { frame: whole, commits, blobs: 0, runs };
     return;
   }
   const step = SYNC_FRAME_BYTES_MAX - PART_OVERHEAD_BYTES;
   for (let at = 0; at < whole.byteLength; at += step) {
     const last = at + step >= whole.byteLength;
     const frame = encodeMessage({ type: 'part', last, bytes: whole.subarray(at, at + step) });
-    yield { frame, commits: last ? commits : 0, blobs: 0 };
+    yield { frame, commits: last ? commits : 0, blobs: 0, runs: last ? runs : [] };
   }
 }
 
