@@ -11,6 +11,7 @@ import { expectFollowed } from '../../commands/followHints.js';
 import { Machine, workspaceOfTwo } from '../../commands/machine.js';
 import { startWn } from '../../support/program.js';
 import { seededRng } from '../../sync/channels.js';
+import { freePort } from '../support/freePort.js';
 import { alone, BIN, ssh } from './alone.js';
 
 const PHOTO = seededRng(5).bytes(1_000_000);
@@ -52,14 +53,10 @@ describe('a hint on a served copy', () => {
       }).listen(0, '127.0.0.1');
       await once(other, 'listening');
       const { port } = other.address() as AddressInfo;
-      // Bound, but it doesn't listen: nobody else can get this port meanwhile.
-      const holder = connect(port, '127.0.0.1');
-      await once(holder, 'connect');
-      const free = holder.localPort ?? 0;
+      const free = await freePort();
       let server: ReturnType<typeof startWn> | undefined;
       let address = '';
       const serve = async (): Promise<void> => {
-        holder.destroy();
         const line = [
           '-C',
           join(desk.root, 'served'),
@@ -115,7 +112,6 @@ describe('a hint on a served copy', () => {
           ['sync quiet', /try again later/, () => again('quiet', address)],
         ]);
       } finally {
-        holder.destroy();
         other.close();
         for (const call of calls) call.destroy();
         server?.kill('SIGKILL');

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { signAws } from '../../../src/node/storage/signAws.js';
 import { whyNo } from '../../support/skip.js';
-import { freePort } from './sshd.js';
+import { freePort } from './freePort.js';
 
 const READY_MS = 90_000;
 const KEYS = { accessKey: 'tester', secretKey: 'tester-secret' };

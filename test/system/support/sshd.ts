@@ -5,12 +5,13 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../../support/program.js';
 import type { Device } from '../../support/device.js';
 import { whyNo } from '../../support/skip.js';
+import { freePort } from './freePort.js';
 
 const SSHD = ['/usr/sbin/sshd', '/usr/local/sbin/sshd', '/usr/bin/sshd'].find(existsSync);
 /** `sshd` needs this system folder for dropping privileges. */
@@ -121,15 +122,6 @@ function configText(folder: string, port: number, extra: readonly string[]): str
     'PermitRootLogin yes',
     '',
   ].join('\n');
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as { port: number };
-  server.close();
-  await once(server, 'close');
-  return port;
 }
 
 function answers(port: number): Promise<boolean> {
