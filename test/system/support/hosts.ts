@@ -137,7 +137,10 @@ export class Host {
 
   /** Cron's clock runs `speed` times as fast. Its jobs don't inherit that, and see the real time. */
   startCron(speed = 6): void {
-    spawn(...this.invocation(`exec faketime -f '+0 x${speed}' cron -f > /dev/null 2>&1`, {}));
+    // A killed faketime leaves these files, and the next one with that process id refuses to start.
+    const clear = 'rm -f /dev/shm/sem.faketime_sem_$$ /dev/shm/faketime_shm_$$';
+    const cron = `exec faketime -f '+0 x${speed}' cron -f > /dev/null 2>&1`;
+    spawn(...this.invocation(`${clear}; ${cron}`, {}));
   }
 
   private invocation(script: string, variables: Readonly<Record<string, string>>) {
