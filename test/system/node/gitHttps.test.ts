@@ -280,13 +280,15 @@ describe('Git by HTTP', () => {
     await storage.put([['w/a/1', bytes('1')]]);
     instead = (request, response) => {
       if (request.url?.endsWith('git-receive-pack') === true) {
-        response.write = () => response.destroy() === response;
+        // Git sends the head before it takes the push. A cut then would leave the push running.
+        response.write = () => true;
         response.end = () => response.destroy();
       }
       return false;
     };
     const lost = await failure(storage.put([['w/a/2', bytes('2')]]));
     assert.equal(lost.code, 'unreachable');
+    assert.equal(git('ls-tree', '--name-only', 'wn/w/a').trim(), '1\n2');
     instead = null;
     await storage.put([['w/a/2', bytes('2')]]);
     await storage.put([['w/a/3', bytes('3')]]);
