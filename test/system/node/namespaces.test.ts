@@ -10,10 +10,12 @@ const LISTEN = `require('net').createServer((s) => s.end('hello')).listen(4000, 
 const CALL = `
   const socket = require('net').connect({ host: process.argv[1], port: 4000 });
   const done = (what) => { console.log(what); process.exit(0); };
-  setTimeout(() => done('silence'), 1500);
+  setTimeout(() => done('silence'), Number(process.argv[2]));
   socket.on('error', (error) => done(error.code));
   socket.on('data', (bytes) => done(String(bytes)));
 `;
+/** A busy machine may delay an answer, so only a call that expects none gives up early. */
+const [ANSWER_MS, SILENCE_MS] = [60_000, 1_500];
 
 describe('networks of namespaces', function () {
   let network: Network | undefined;
@@ -30,9 +32,9 @@ describe('networks of namespaces', function () {
     await once(createInterface({ input: child.stdout }), 'line');
   }
 
-  function call({ launcher }: Node, address: string): string {
+  function call({ launcher }: Node, address: string, waitMs = ANSWER_MS): string {
     const [command = '', ...words] = [...launcher, process.execPath, '-e', CALL, address];
-    return spawnSync(command, words, { encoding: 'utf8' }).stdout.trim();
+    return spawnSync(command, [...words, `${waitMs}`], { encoding: 'utf8' }).stdout.trim();
   }
 
   it('on a switch all reach each other; cut, they hear silence, and healed they reach again', async () => {
@@ -42,7 +44,7 @@ describe('networks of namespaces', function () {
     await listenAt(a);
     assert.equal(call(b, a.address), 'hello');
     network.cut(a, b);
-    assert.equal(call(b, a.address), 'silence');
+    assert.equal(call(b, a.address, SILENCE_MS), 'silence');
     assert.equal(call(c, a.address), 'hello');
     network.heal(a, b);
     assert.equal(call(b, a.address), 'hello');
@@ -51,7 +53,7 @@ describe('networks of namespaces', function () {
       [b, a],
     ] as const) {
       network.cutOneWay(from, to);
-      assert.equal(call(b, a.address), 'silence', 'TCP needs both ways');
+      assert.equal(call(b, a.address, SILENCE_MS), 'silence', 'TCP needs both ways');
       network.heal(from, to);
     }
   });
