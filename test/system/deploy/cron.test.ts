@@ -21,6 +21,8 @@ describe('deploy/cron', function () {
       mkdirSync(bin);
       symlinkSync(join(ROOT, 'bin/wn.js'), join(bin, 'wn'));
       writeFileSync(join(bin, 'make'), '#!/bin/sh\necho "$@" >> ../made\n', { mode: 0o755 });
+      // Otherwise midnight may pass between the two submissions.
+      writeFileSync(join(bin, 'date'), '#!/bin/sh\nexec /bin/date -d @0 "$@"\n', { mode: 0o755 });
       const env = { PATH: `${bin}:${dirname(process.execPath)}:/usr/bin:/bin`, WN_HOME: desk.home };
       const run = (command: string, folder = desk.folder): string => {
         assert.doesNotMatch(command, /[^\\]%/, 'cron ends the command there');
