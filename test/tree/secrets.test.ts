@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { SECRET_SCAN_BYTES } from '../../src/core/limits.js';
 import { encodeRecoveryKey } from '../../src/caps/recovery.js';
-import { describeLikelySecret } from '../../src/tree/scan/secrets.js';
+import { describeLikelySecret, SECRET_CONTENTS } from '../../src/tree/scan/secrets.js';
 
 const looks = (path: string, content = ''): string | null =>
   describeLikelySecret(path, Buffer.from(content, 'utf8'));
@@ -25,6 +25,11 @@ describe('tree/secrets: what is refused', () => {
     it(name, () => assert.equal(looks(name), 'a key store'));
   }
 
+  const recoveryKey = encodeRecoveryKey({
+    ws: 'ab'.repeat(32),
+    name: 'x',
+    seed: new Uint8Array(32),
+  });
   const contents: readonly (readonly [what: string, content: string])[] = [
     ['a private key', pem('PRIVATE KEY')],
     ['a private key', pem('RSA PRIVATE KEY')],
@@ -37,8 +42,11 @@ describe('tree/secrets: what is refused', () => {
     ['a private key', join('-----BEGIN PGP ', 'PRIVATE KEY BLOCK-----\n\n', BASE64)],
     ['a private SSH key', 'PuTTY-User-Key-File-3: ssh-ed25519\n'],
     ['a private key of age', join('AGE-SECRET-', 'KEY-1', 'Q'.repeat(58))],
+    ['a workspace’s recovery key', recoveryKey],
+    ['a workspace’s recovery key', recoveryKey.toUpperCase()],
     ['a ticket to a workspace', join('wn join wn-ticket-1.', 'aB3_-'.repeat(10))],
     ['an AWS access key', join('key = AKIA', 'Q2W3E4R5T6Y7U8I9')],
+    ['an AWS access key', join('key = ASIA', 'Q2W3E4R5T6Y7U8I9')],
     ['a GitHub token', join('ghp_', 'a1B2'.repeat(9))],
     ['a GitHub token', join('github_pat_', 'a'.repeat(22), '_', 'b'.repeat(59))],
     ['a GitLab token', join('glpat-', 'abcde'.repeat(4))],
@@ -55,9 +63,12 @@ describe('tree/secrets: what is refused', () => {
     });
   }
 
-  it('our own recovery key', () => {
-    const text = encodeRecoveryKey({ ws: 'ab'.repeat(32), name: 'x', seed: new Uint8Array(32) });
-    assert.equal(looks('x.recovery', text), 'a workspace’s recovery key');
+  it('each pattern has an example above, and what it matches there has its mark', () => {
+    for (const [pattern, , mark] of SECRET_CONTENTS) {
+      const matches = contents.flatMap(([, content]) => pattern.exec(content)?.[0] ?? []);
+      assert.notDeepEqual(matches, [], `no example for ${pattern}`);
+      for (const match of matches) assert.match(match, mark);
+    }
   });
 
   it('a token at the end of what is searched, and no further', () => {

@@ -4,6 +4,7 @@
  * commits them. Tracked files aren't checked.
  */
 import { bufferOf } from '../../core/bytes.js';
+import { groupBy } from '../../core/collections.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 
 type SecretPattern = readonly [pattern: RegExp, what: string];
@@ -20,34 +21,52 @@ export function isPasswordDatabase(path: string): boolean {
   return /\.kdbx$/i.test(path);
 }
 
+/**
+ * `mark` matches a part of each text that `pattern` matches. It has no flags, and ends in a literal
+ * character that is rare in texts, best one that another mark ends in.
+ */
+type MarkedPattern = readonly [pattern: RegExp, what: string, mark: RegExp];
+
 /** Each pattern requires enough of a real secret that a mention in prose doesn't match. */
-const CONTENTS: readonly SecretPattern[] = [
+export const SECRET_CONTENTS: readonly MarkedPattern[] = [
   [
     /-----BEGIN (?:[A-Z0-9]+ ){0,4}PRIVATE KEY(?: BLOCK)?-----\s{1,4}(?:[A-Za-z-]+: [^\n]*\n){0,4}\s{0,4}[A-Za-z0-9+/=]{32}/,
     'a private key',
+    /(?:KEY|BLOCK)-/,
   ],
-  [/^PuTTY-User-Key-File-\d/m, 'a private SSH key'],
-  [/\bAGE-SECRET-KEY-1[A-Z0-9]{58}\b/, 'a private key of age'],
-  [/^wn-recovery-key-\d+\s[^]{0,2000}^key: *[0-9a-z]{4,6}-/im, 'a workspace’s recovery key'],
-  [/\bwn-ticket-\d+\.[A-Za-z0-9_-]{40}/, 'a ticket to a workspace'],
-  [/\b(?:AKIA|ASIA)(?![A-Z0-9]{9}EXAMPLE)[A-Z0-9]{16}\b/, 'an AWS access key'],
-  [/\bgh[pousr]_[A-Za-z0-9]{36}\b/, 'a GitHub token'],
-  [/\bgithub_pat_[A-Za-z0-9]{22}_[A-Za-z0-9]{40}/, 'a GitHub token'],
-  [/\bglpat-[A-Za-z0-9_-]{20}\b/, 'a GitLab token'],
-  [/\bxox[abeprs]-[A-Za-z0-9-]{20}/, 'a Slack token'],
-  [/\bAIza[A-Za-z0-9_-]{35}(?![A-Za-z0-9_-])/, 'a Google API key'],
-  [/\bsk_live_[A-Za-z0-9]{24}/, 'a Stripe key'],
-  [/\bsk-ant-[a-z0-9]{4,8}-[A-Za-z0-9_-]{40}/, 'an Anthropic API key'],
-  [/\bnpm_[A-Za-z0-9]{36}\b/, 'an npm token'],
-  [/:_(?:authToken|password|auth)=(?!\$\{)[^\s]{8}/, 'an npm token'],
+  [/^PuTTY-User-Key-File-\d/m, 'a private SSH key', /PuTTY-/],
+  [/\bAGE-SECRET-KEY-1[A-Z0-9]{58}\b/, 'a private key of age', /KEY-/],
+  [
+    /^wn-recovery-key-\d+\s[^]{0,2000}^key: *[0-9a-z]{4,6}-/im,
+    'a workspace’s recovery key',
+    /[Yy]-[Kk][Ee][Yy]-/,
+  ],
+  [/\bwn-ticket-\d+\.[A-Za-z0-9_-]{40}/, 'a ticket to a workspace', /wn-ticket-/],
+  [/\b(?:AKIA|ASIA)(?![A-Z0-9]{9}EXAMPLE)[A-Z0-9]{16}\b/, 'an AWS access key', /A[KS]IA/],
+  [/\bgh[pousr]_[A-Za-z0-9]{36}\b/, 'a GitHub token', /gh._/],
+  [/\bgithub_pat_[A-Za-z0-9]{22}_[A-Za-z0-9]{40}/, 'a GitHub token', /github_/],
+  [/\bglpat-[A-Za-z0-9_-]{20}\b/, 'a GitLab token', /glpat-/],
+  [/\bxox[abeprs]-[A-Za-z0-9-]{20}/, 'a Slack token', /xox.-/],
+  [/\bAIza[A-Za-z0-9_-]{35}(?![A-Za-z0-9_-])/, 'a Google API key', /AIz/],
+  [/\bsk_live_[A-Za-z0-9]{24}/, 'a Stripe key', /sk_live_/],
+  [/\bsk-ant-[a-z0-9]{4,8}-[A-Za-z0-9_-]{40}/, 'an Anthropic API key', /sk-ant-/],
+  [/\bnpm_[A-Za-z0-9]{36}\b/, 'an npm token', /npm_/],
+  [/:_(?:authToken|password|auth)=(?!\$\{)[^\s]{8}/, 'an npm token', /:_/],
 ];
 
 /**
- * Matches wherever one of `CONTENTS` does, and seldom elsewhere. The search is three times as fast as
- * theirs, because it stops only at three characters. A new pattern needs its mark here.
+ * Matches any mark. It stops only at their few last characters and looks back from there, so it rules
+ * out an ordinary file three times as fast as the patterns do.
  */
-const ANY_MARK =
-  /-(?<=KEY-|BLOCK-|PuTTY-|wn-ticket-|glpat-|xox.-|sk-ant-|[Yy]-[Kk][Ee][Yy]-)|_(?<=gh._|github_|sk_live_|npm_|:_)|A(?:[KS]IA|Iza)/;
+const ANY_MARK = new RegExp(
+  Array.from(
+    groupBy(
+      SECRET_CONTENTS.map(([, , mark]) => mark.source),
+      (mark) => mark.slice(-1),
+    ),
+    ([last, marks]) => `${last}(?<=${marks.join('|')})`,
+  ).join('|'),
+);
 
 /**
  * Describes a suspicious file, to complete "looks like …"; null for an ordinary one. Checks the
@@ -58,6 +77,6 @@ export function describeLikelySecret(path: string, content: Uint8Array): string 
   for (const [pattern, what] of NAMES) if (pattern.test(name)) return what;
   const text = bufferOf(content).toString('latin1', 0, SECRET_SCAN_BYTES);
   if (!ANY_MARK.test(text)) return null;
-  for (const [pattern, what] of CONTENTS) if (pattern.test(text)) return what;
+  for (const [pattern, what] of SECRET_CONTENTS) if (pattern.test(text)) return what;
   return null;
 }
