@@ -6,7 +6,7 @@ import type { Replica } from '../../repo/replica.js';
 import { authorOfLog, type DeviceAndMember } from './authorship.js';
 import { isUnlisted, opResults, type OpResult } from './operations.js';
 
-interface Common extends DeviceAndMember {
+export interface CommitHeading extends DeviceAndMember {
   readonly commit: string;
   readonly seq: number;
   readonly hlc: string;
@@ -21,12 +21,12 @@ interface Common extends DeviceAndMember {
   readonly part?: true;
 }
 
-export interface CommitSummary extends Common {
+export interface CommitSummary extends CommitHeading {
   /** The number of its operations. */
   readonly ops: number;
 }
 
-export interface CommitDetails extends Common {
+export interface CommitDetails extends CommitHeading {
   readonly ops: readonly OpResult[];
   /** Heads of other logs that its author had received since the previous commit. */
   readonly deps: readonly string[];
@@ -36,26 +36,25 @@ export function commitSummary(replica: Replica, ref: CommitRef): CommitSummary {
   const { history, fold } = replica;
   const groups = fold.groups.of(history.commit(ref));
   const unlisted = groups.flatMap((group) => group?.ops.filter(isUnlisted) ?? []).length;
-  return { ...common(replica, ref), ops: (history.record(ref)?.ops ?? 0) - unlisted };
+  return { ...headingOf(replica, ref), ops: (history.record(ref)?.ops ?? 0) - unlisted };
 }
 
-/** For a text that doesn't show `ops`, which here includes the unlisted ones, so that none is decoded. */
-export function quickCommitSummary(replica: Replica, ref: CommitRef): CommitSummary {
-  const record = replica.history.record(ref);
-  if (record?.state !== 'live') return commitSummary(replica, ref);
-  return { ...common(replica, ref), ops: record.ops };
+/** Counting the operations decodes them. A text needs the count only for the `voidMark` of a void commit. */
+export function commitForText(replica: Replica, ref: CommitRef): CommitHeading | CommitSummary {
+  const isValid = replica.history.record(ref)?.state === 'live';
+  return isValid ? headingOf(replica, ref) : commitSummary(replica, ref);
 }
 
 export function commitDetails(replica: Replica, ref: CommitRef): CommitDetails {
   const commit = replica.history.commit(ref);
   return {
-    ...common(replica, ref),
+    ...headingOf(replica, ref),
     ops: opResults(replica, commit),
     deps: depsOf(replica, ref).map(showId),
   };
 }
 
-function common(replica: Replica, ref: CommitRef): Common {
+function headingOf(replica: Replica, ref: CommitRef): CommitHeading {
   const commit = replica.history.commit(ref);
   const record = replica.history.record(ref);
   return {
@@ -75,13 +74,13 @@ function common(replica: Replica, ref: CommitRef): Common {
 
 /** Empty for a valid commit. A commit without operations, as before a vote, has nothing to void. */
 export function voidMark(
-  commit: Pick<Common, 'valid' | 'decisionStands' | 'member'> & {
-    readonly ops: number | readonly unknown[];
+  commit: Pick<CommitHeading, 'valid' | 'decisionStands' | 'member'> & {
+    readonly ops?: number | readonly unknown[];
   },
 ): string {
   const { valid, decisionStands, member, ops } = commit;
   if (decisionStands === true) return 'the decision stands';
-  const isEmpty = member !== undefined && (typeof ops === 'number' ? ops : ops.length) === 0;
+  const isEmpty = member !== undefined && (typeof ops === 'number' ? ops : ops?.length) === 0;
   return valid || isEmpty ? '' : 'void';
 }
 

@@ -3,9 +3,10 @@ import { authorText } from '../../app/results/authorship.js';
 import { autosavesText } from '../../app/results/autosaves.js';
 import { touchedText, type ChangedLineCounts } from '../../app/history/changes.js';
 import {
+  commitForText,
   commitSummary,
-  quickCommitSummary,
   voidMark,
+  type CommitHeading,
   type CommitSummary,
 } from '../../app/results/commit.js';
 import type { CommitLogEntry } from '../../app/history/commitLog.js';
@@ -18,7 +19,7 @@ import type { TextMatch } from '../../tree/versions/textSearch.js';
 import { StyledText, type OutputCell, type Style } from '../output.js';
 import { firstFew } from '../../app/results/counted.js';
 
-export type LogItem = (CommitSummary | StrongCommitSummary) & {
+export type LogItem = (CommitHeading | CommitSummary | StrongCommitSummary) & {
   /** With `--graph`: heads of other logs that the author had received since the previous commit. */
   readonly deps?: readonly string[];
   /** Only for the text: the run of autosaves that this line stands for. */
@@ -40,7 +41,7 @@ export function logItemOf(
 ): LogItem {
   const found = matches && { matches: matches.map(({ path, change }) => ({ path, change })) };
   if ('at' in commit) return { ...strongCommitSummary(replica, commit), ...found };
-  const item = { ...(isForText ? quickCommitSummary : commitSummary)(replica, commit), ...found };
+  const item = { ...(isForText ? commitForText : commitSummary)(replica, commit), ...found };
   const { autosaves } = commit;
   if (autosaves !== undefined)
     return {
