@@ -109,7 +109,7 @@ describe('tree/entries', () => {
     const mention = { ...first, base: Buffer.from(second.node, 'hex') };
     assert.equal(read([mention, second]).pathOfNode(second.node), 'b');
     assert.equal(read([mention]).pathOfNode(second.node), null);
-    assert.equal(read([mention]).pathOfNode(''), null);
+    assert.throws(() => read([mention]).pathOfNode(''), /empty id/);
   });
 
   it('finds each path, alone or by the name in its folder, and no other', () => {

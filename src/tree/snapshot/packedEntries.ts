@@ -220,8 +220,7 @@ export class PackedEntries {
   private searchBytesFor(node: NodeId): string | null {
     const { bytes, offsets } = this;
     const id = Buffer.from(node, 'hex');
-    // `indexOf` finds an empty id everywhere, even past the end, so the search would never stop.
-    if (id.length === 0) return null;
+    assert(id.length > 0, 'an empty id matches everywhere, so the search would never end');
     for (let at = bytes.indexOf(id); at >= 0; at = bytes.indexOf(id, at + 1)) {
       // A path or a base may have the same bytes.
       if (offsets.includes(at - NODE_OFFSET)) return packedPath(bytes, at - NODE_OFFSET);

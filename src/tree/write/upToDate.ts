@@ -79,7 +79,10 @@ export function pathsInUse(
   dir: WorkDir,
   paths: readonly string[],
 ): readonly SkippedPath[] {
-  const onDisk = (path: string): string => state.pathOf(view.entry(path)?.node ?? '') ?? path;
+  const onDisk = (path: string): string => {
+    const entry = view.entry(path);
+    return (entry && state.pathOf(entry.node)) ?? path;
+  };
   const open = dir.openForWriting(paths.map(onDisk).filter((path) => state.entries.has(path)));
   return paths.flatMap((path) => {
     const why =
