@@ -41,6 +41,8 @@ export interface MemberChangeResult extends RosterEndingResult, Leftovers {
   readonly changed: boolean;
   /** Rights that the new terms don't allow, and that this device may not end. */
   readonly beyondRole?: readonly CapResult[];
+  /** Present if the member votes on strong commits, and the new terms end at this time. */
+  readonly votesUntil?: string;
 }
 
 export async function changeMember(
@@ -75,7 +77,16 @@ export async function changeMember(
   );
   const { unknown = [], ...rest } = result;
   const staying = nonEmpty({ unknown: isNarrowed ? unknown : [], beyondRole });
-  return { ...rest, ...staying, ...leftovers?.(plan), before, member: after, changed: true };
+  const votesUntil = isVoter(replica, member, voters) && namesTerms(options) ? after.expires : null;
+  return {
+    ...rest,
+    ...staying,
+    ...leftovers?.(plan),
+    ...(votesUntil !== null && { votesUntil }),
+    before,
+    member: after,
+    changed: true,
+  };
 }
 
 /** Call this after the change. A right from `wn recover` outranks every member, and so stays. */
@@ -133,7 +144,7 @@ function endingFor(
 ): MemberEnding {
   const { name } = member;
   const asked = changedTerms(replica, member.terms, options);
-  const votes = replica.authority.roster.keysOf(member).some(({ key }) => voters.includes(key));
+  const votes = isVoter(replica, member, voters);
   const terms = votes && namesTerms(options) ? withVote(name, asked) : asked;
   const to = options.name === undefined ? name : checkedMemberName(options.name);
   const unattended = namesTerms(options) ? keysUnfitFor(replica, member, terms) : [];
@@ -148,6 +159,14 @@ function endingFor(
     changes.push(...removalOfRevokedDevices(replica, member), { change: 'set', name, terms });
   if (to !== name) changes.push({ change: 'rename', name, to });
   return { about: `change ${name}`, keys, rights, changesFor: () => changes };
+}
+
+function isVoter(
+  { authority }: Replica,
+  member: RosterMember,
+  voters: readonly DeviceId[],
+): boolean {
+  return authority.roster.keysOf(member).some(({ key }) => voters.includes(key));
 }
 
 /** Only `wn anchors` changes who votes. A voter that lost its right would still count for the majority. */

@@ -1,9 +1,11 @@
 /** Changes a member. */
 import { changeMember, namesTerms, type MemberChangeResult } from '../../app/members/change.js';
 import { endingOfVote } from '../../app/members/decide.js';
+import { shortTime } from '../../app/results/authorship.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
+import { warnEvenIfQuiet } from '../../app/workspace/context.js';
 import { partlyIf } from '../../app/workspace/outcome.js';
 import { Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../../cli/command.js';
 import {
@@ -52,7 +54,7 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     'wn member set ci --end-old-secrets',
   ];
   static override readonly reports = true;
-  static override readonly result = `{member, before: as in wn member list, changed, vote?: ${VOTE_SHAPE}, endsRecoveryKey?, beyondRole?, knownSecrets?, letIn?, revoked, …} as of wn device revoke`;
+  static override readonly result = `{member, before: as in wn member list, changed, vote?: ${VOTE_SHAPE}, endsRecoveryKey?, beyondRole?, votesUntil?, knownSecrets?, letIn?, revoked, …} as of wn device revoke`;
 
   protected async execute(): Promise<Outcome<MemberChangeResult>> {
     const { context, flags } = this;
@@ -66,6 +68,8 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     }
     const options = { ...terms, ...decisionOptionsOf(flags), name, endOldSecrets };
     const result = await changeMember(context, repository, this.args.member, options);
+    if (result.votesUntil !== undefined)
+      await warnEvenIfQuiet(context, voteEndWarning(result.member.name, result.votesUntil));
     if (result.beyondRole === undefined) return endingOfVote(result);
     return partlyIf(result, 'the role has changed, but this device may not end a right beyond it');
   }
@@ -89,6 +93,14 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     if (member.kind === 'ci') renderSecrets(result, out);
     renderDelivery(result, out);
   }
+}
+
+function voteEndWarning(name: string, until: string): string {
+  return (
+    `warning: ${name} votes on strong commits, and with this change its vote ends ${shortTime(until)}; ` +
+    `the group may then lack a majority; to keep the vote: wn member set ${name} --expires 0; ` +
+    'or let others decide before then: wn anchors add ADDRESS, then wn anchors remove NAME'
+  );
 }
 
 /** A secret keeps the rights and the end with which it was made. */

@@ -35,6 +35,28 @@ describe('a member that votes', () => {
       assert.equal((await ann.ok('status')).group.rightless, undefined);
     }));
 
+  it('is named, even with -q, if an end of its membership would end its vote', () =>
+    inWorld(async (world) => {
+      const ann = await withDecidingServer(world);
+      const set = (line: string) => ann.run('member', 'set', ...line.split(' '));
+      for (const flags of ['--expires 10d --dry-run', '--expires 10d -q', '--role reader']) {
+        const { exit, result, notices } = await set(`server ${flags}`);
+        assert.equal(exit, 0, flags);
+        assert.match(result.votesUntil, /^2026-01-11/, flags);
+        assert.match(notices, /its vote ends 2026-01-11.*wn member set server --expires 0/, flags);
+      }
+      assert.match((await ann.run('doctor')).text, /the right of server ends 2026-01-11/);
+
+      await ann.ok('member', 'add', 'ben', '--out', `${world.root}/invitation`);
+      for (const line of ['server --expires 0', 'ben --expires 10d']) {
+        const { exit, result, notices } = await set(line);
+        assert.deepEqual([exit, result.votesUntil, notices], [0, undefined, ''], line);
+      }
+      await world.advance(11 * 86_400_000);
+      await ann.ok(...NUMBER);
+      assert.equal((await ann.ok('status')).group.rightless, undefined);
+    }));
+
   it('has a right too many once an anchor has replaced it', () =>
     inWorld(async (world) => {
       const ann = await withDecidingServer(world);
