@@ -13,12 +13,12 @@ import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RosterPreview } from '../group/roster/plan.js';
 import { deviceLabel } from '../results/authorship.js';
-import { quarantineCountIfGrown, watchRepairs } from '../results/quarantined.js';
+import { previewRepairs, quarantineCountIfGrown, watchRepairs } from '../results/quarantined.js';
 import { prepareCutoff } from '../rights/cutoff.js';
 import { adviceIfMajorityLost, removeVoters, votersLosingRight } from '../rights/effectsOnGroup.js';
 import { fetchBeforeEnding, sendEnding } from '../rights/endingExchange.js';
 import {
-  countNewCommits,
+  newCommitsOf,
   previewEnding,
   type EndingPreview,
   type PlannedEnding,
@@ -109,6 +109,7 @@ export async function endInRoster(
     ...(endsRecoveryKey && { endsRecoveryKey }),
     ...lastingDecisions(replica, plan.after, keys, since),
     ...withKeptServers(replica, previewed, servers),
+    ...(dryRun && (await previewRepairs(replica, combined.voided))),
     revoked: byHolder(previewed.revoked),
     ...(fetch.unreached.length > 0 && { unreached: fetch.unreached }),
     hasRemotes: replica.config.remotes.length > 0,
@@ -243,7 +244,7 @@ function combine(
     ends,
     ended: inForce.filter(isWidest),
     kept: new Set(),
-    voids: since === null ? 0 : countNewCommits(replica, holders, since.frontier),
+    voided: since === null ? [] : newCommitsOf(replica, holders, since.frontier),
     mayEnd: (signed) => ends(signed) || older.mayEnd(signed),
   };
 }

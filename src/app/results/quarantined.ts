@@ -1,6 +1,7 @@
 /** Reports changes in quarantine: a revocation made them void, and nobody has adopted them. */
 import { nonEmpty } from '../../core/collections.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
+import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { showDevice } from '../../core/model/ids.js';
 import {
@@ -13,6 +14,7 @@ import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun, firstFew } from './counted.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
+import type { TextRepair } from '../../tree/history/mixedTexts.js';
 import type { VoidedWork } from '../../tree/history/voidedWork.js';
 import { lastValidSeq } from '../../caps/revocation.js';
 
@@ -62,9 +64,23 @@ export interface RepairedTexts {
 /** Call this before a revocation, and the returned function after it. */
 export function watchRepairs({ repairs }: VoidedWork): () => RepairedTexts {
   const earlier = repairs.length;
+  return () => repairedTextsOf(repairs.slice(earlier));
+}
+
+/** What `watchRepairs` would report if this device made these commits void. */
+export async function previewRepairs(
+  replica: Replica,
+  voided: readonly CommitRef[],
+): Promise<RepairedTexts> {
+  if (voided.length === 0) return {};
+  const { previewMixedTexts } = await import('../../tree/history/mixedTexts.js');
+  return repairedTextsOf(previewMixedTexts(replica, voided));
+}
+
+function repairedTextsOf(repairs: readonly TextRepair[]): RepairedTexts {
   const pathsWith = (flag: 'isRepaired' | 'needsCheck'): readonly string[] =>
-    [...new Set(repairs.slice(earlier).flatMap((one) => (one[flag] ? one.path : [])))].sort();
-  return () => nonEmpty({ repaired: pathsWith('isRepaired'), toCheck: pathsWith('needsCheck') });
+    [...new Set(repairs.flatMap((one) => (one[flag] ? one.path : [])))].sort();
+  return nonEmpty({ repaired: pathsWith('isRepaired'), toCheck: pathsWith('needsCheck') });
 }
 
 /** Files from which a revocation has taken work. */

@@ -8,6 +8,7 @@ import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { countWithNoun } from '../results/counted.js';
 import {
+  previewRepairs,
   quarantineCountIfGrown,
   watchRepairs,
   type RepairedTexts,
@@ -98,7 +99,8 @@ export async function endRights(
     }
     const staying = devicesWithRight(replica, (signed) => !plan.ends(signed));
     const voters = await votersLosingRight(replica, devicesWithRight(replica), staying);
-    return { ...preview, ...(voters.length > 0 && { voters }), dryRun };
+    const repairs = await previewRepairs(replica, plan.voided);
+    return { ...preview, ...repairs, ...(voters.length > 0 && { voters }), dryRun };
   };
   const decided = await (live?.commit(decide) ?? decide());
   const { remotes } = syncing.replica.config;

@@ -3,7 +3,12 @@ import { nonEmpty } from '../../core/collections.js';
 import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
-import { countCommitsBeyond, frontierNow, type Frontier } from '../../repo/history/api.js';
+import {
+  commitsBeyond,
+  frontierNow,
+  type CommitRef,
+  type Frontier,
+} from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
@@ -57,7 +62,7 @@ export interface EndingPreview {
   readonly logins?: readonly RemoteLogin[];
 }
 
-export type PlannedEnding = Pick<RevocationPlan, 'ends' | 'ended' | 'kept' | 'voids' | 'mayEnd'>;
+export type PlannedEnding = Pick<RevocationPlan, 'ends' | 'ended' | 'kept' | 'voided' | 'mayEnd'>;
 
 /** `beforeFetch` is what this copy had when the command began. */
 export async function previewEnding(
@@ -70,7 +75,7 @@ export async function previewEnding(
   const holders = new CapHolderLookup(replica);
   const show = (signed: SignedCap): CapResult => capResult(replica, holders, signed);
   const isDevice = ({ cap }: SignedCap): boolean => holders.kindOf(cap.aud) === 'device';
-  const { ended, kept, voids } = plan;
+  const { ended, kept, voided } = plan;
   const staying = capsInForce(replica).filter((signed) => !plan.ends(signed));
   const able = holdersOf(staying);
   const affected = holdersOf([...caps, ...ended].filter(isDevice));
@@ -90,7 +95,7 @@ export async function previewEnding(
     .map((device) => holders.show(device));
   const remaining = staying.filter((one) => affected.has(one.cap.aud) || isUsedTicket(one));
   const cutOff = new Set([...affected].filter((device) => !kept.has(device)));
-  const fetched = since === null ? countNewCommits(replica, gone, beforeFetch) : 0;
+  const fetched = since === null ? newCommitsOf(replica, gone, beforeFetch).length : 0;
   return {
     revoked: ended.map(show),
     kept: [...kept].map((device) => holders.show(device)),
@@ -106,7 +111,7 @@ export async function previewEnding(
       logins: gone.size > 0 || withInvited ? loginsToRemove(repository) : [],
     }),
     ...(fetched > 0 && { fetched }),
-    ...(voids > 0 && { voids }),
+    ...(voided.length > 0 && { voids: voided.length }),
   };
 }
 
@@ -131,11 +136,11 @@ export function loginsToRemove(repository: Repository): readonly RemoteLogin[] {
 }
 
 /** The commits of these devices beyond a frontier. */
-export function countNewCommits(
+export function newCommitsOf(
   { history }: Replica,
   devices: ReadonlySet<DeviceId>,
   before: Frontier,
-): number {
+): readonly CommitRef[] {
   const theirs = [...frontierNow(history)].filter(([log]) => devices.has(history.log(log)!.dev));
-  return countCommitsBeyond(history, new Map(theirs), before);
+  return [...commitsBeyond(history, new Map(theirs), before)];
 }

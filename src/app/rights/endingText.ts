@@ -133,12 +133,18 @@ function workLines(
   return lines;
 }
 
-function repairLines({ repaired = [], toCheck = [] }: RevokeResult): readonly string[] {
+function repairLines({ repaired = [], toCheck = [], dryRun }: RevokeResult): readonly string[] {
   const line = (what: string, paths: readonly string[]): readonly string[] =>
     paths.length === 0 ? [] : [`${what}: ${firstFew(paths, NAMES_MAX)}`];
   return [
-    ...line('repaired, because they were edited on top of void work', repaired),
-    ...line('read these, because a later edit may have kept some of the void work', toCheck),
+    ...line(
+      `${dryRun ? 'would be repaired' : 'repaired'}, because they were edited on top of void work`,
+      repaired,
+    ),
+    ...line(
+      `read these${dryRun ? ' afterwards' : ''}, because a later edit may have kept some of the void work`,
+      toCheck,
+    ),
   ];
 }
 

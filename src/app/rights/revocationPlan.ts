@@ -12,7 +12,7 @@ import { groupBy } from '../../core/collections.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
 import type { LogPosition } from '../../core/model/op.js';
 import type { Draft } from '../../repo/draft.js';
-import type { Frontier } from '../../repo/history/api.js';
+import type { CommitRef, Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RevokeOp } from '../../repo/rights/api.js';
 import { whyNotInForce } from '../results/capabilities.js';
@@ -87,7 +87,7 @@ export class RevocationPlan {
       const chain = this.chainOf(one);
       return revokesChain(op, chain) && !this.replica.authority.isRevoked(chain, null);
     });
-    if (isNew || this.replica.authority.revocations.countVoidedBy([op]) > 0) this.made.push(op);
+    if (isNew || this.replica.authority.revocations.voidedBy([op]).length > 0) this.made.push(op);
   }
 
   /** The tickets from which some capabilities came, if this device may revoke them. */
@@ -142,9 +142,9 @@ export class RevocationPlan {
     return this.since === null ? Infinity : -1;
   }
 
-  /** The number of live commits that the operations make void. */
-  get voids(): number {
-    return this.replica.authority.revocations.countVoidedBy(this.made);
+  /** The live commits that the operations make void. */
+  get voided(): readonly CommitRef[] {
+    return this.replica.authority.revocations.voidedBy(this.made);
   }
 
   private isTicket({ cap }: SignedCap): boolean {

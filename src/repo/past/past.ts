@@ -241,7 +241,10 @@ export function stateWithVerdicts(
 }
 
 /** The replica, only for reading, as it would be with a moment's verdicts. */
-export function withVerdictsOf<Of extends ReplicaState>(replica: Of, { verdicts }: Moment): Of {
+export function withVerdictsOf<Of extends ReplicaState>(
+  replica: Of,
+  { verdicts }: Pick<Moment, 'verdicts'>,
+): Of {
   if (verdicts === undefined) return replica;
   const { fold, view } = stateWithVerdicts(replica, verdicts.live, verdicts.dead);
   // Readers of versions get texts from the tables, not from this fold.

@@ -184,16 +184,16 @@ export class Revocations {
     }
   }
 
-  /** The number of live commits that planned revocations would void. None without a cut. */
-  countVoidedBy(ops: readonly RevokeOp[]): number {
+  /** The live commits that planned revocations would void. None without a cut. */
+  voidedBy(ops: readonly RevokeOp[]): readonly CommitRef[] {
     const planned = ops
       .filter(({ cut }) => cut !== null)
       .map(({ cap, cut, spared }) => ({ at: FUTURE, by: [], cap, cut, spared }));
-    let count = 0;
+    const voided: CommitRef[] = [];
     for (const { at } of planned.length === 0 ? [] : this.concerned(planned)) {
-      if (this.history.record(at)?.state === 'live') count += 1;
+      if (this.history.record(at)?.state === 'live') voided.push(at);
     }
-    return count;
+    return voided;
   }
 
   /** The capabilities whose revocation may concern a commit under this chain. */

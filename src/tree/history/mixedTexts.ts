@@ -18,7 +18,12 @@ import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeLikeGit } from '../../crdt/merge/mergeLikeGit.js';
 import { sameHeads, type TextOp, type TextOpId } from '../../crdt/text/op.js';
 import { belongToSameChange, commitKey, type CommitRef } from '../../repo/history/api.js';
-import { nodeOpsInCommits, stateWithVerdicts, type FoldedState } from '../../repo/past/api.js';
+import {
+  nodeOpsInCommits,
+  stateWithVerdicts,
+  withVerdictsOf,
+  type FoldedState,
+} from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { commitKeeping, type KeepingEdit } from '../commit/keepEdited.js';
 import { textOps } from '../text/textOps.js';
@@ -32,8 +37,8 @@ export interface TextRepair {
 }
 
 export interface Voiding {
-  /** The positions of the new revocations. */
-  readonly revocations: readonly CommitRef[];
+  /** The positions of the new revocations. Null for one that this device has yet to commit. */
+  readonly revocations: readonly CommitRef[] | null;
   readonly voided: readonly CommitRef[];
 }
 
@@ -45,23 +50,11 @@ const MESSAGE = 'repair texts that were edited on top of revoked work';
 export async function repairMixedTexts(
   replica: Replica,
   signer: () => Promise<Signer>,
-  { revocations, voided }: Voiding,
+  voiding: Voiding,
 ): Promise<readonly TextRepair[]> {
-  const keys = new Set(voided.map(commitKey));
-  const isVoided = (ref: CommitRef): boolean => keys.has(commitKey(ref));
-  const nodes = new Set<NodeId>();
-  for (const { node, op } of nodeOpsInCommits(replica, voided))
-    if (op.op === 'text') nodes.add(node);
-  let before: FoldedState | undefined;
-  const planned = [...nodes].flatMap((node) => {
-    const path = replica.view.pathOf(node);
-    if (path === null || replica.view.blobOf(node) !== null) return [];
-    const ops = opsToReplay(replica, node, revocations, isVoided);
-    if (ops === null) return [];
-    before ??= stateWithVerdicts(replica, voided, []);
-    const right = rightText({ replica, before, node, path, isVoided }, ops);
-    return right === null ? [] : [{ node, path, now: textOf(replica, node), ...right }];
-  });
+  const planned = planRepairs(replica, voiding, () =>
+    stateWithVerdicts(replica, voiding.voided, []),
+  );
   const edits = new Map<NodeId, KeepingEdit>();
   for (const { node, now, text } of planned) {
     if (text === now || !replica.author.may(['write'], [node])) continue;
@@ -69,10 +62,56 @@ export async function repairMixedTexts(
     edits.set(node, () => textOps(replica, node, heads, diffToTextRuns(now, text)));
   }
   await commitKeeping(replica, signer, MESSAGE, edits);
-  return planned.map(({ node, path, now, text, hasClash }) => {
-    const isRight = textOf(replica, node) === text;
-    return { node, path, isRepaired: isRight && text !== now, needsCheck: hasClash || !isRight };
+  return planned.map((plan) => outcomeOf(plan, textOf(replica, plan.node) === plan.text));
+}
+
+/** What `repairMixedTexts` would return if this device made these commits void now. Writes nothing. */
+export function previewMixedTexts(
+  replica: Replica,
+  commits: readonly CommitRef[],
+): readonly TextRepair[] {
+  const voided = commits.filter((ref) => replica.history.record(ref)?.state === 'live');
+  const after = withVerdictsOf(replica, { verdicts: { live: [], dead: voided } });
+  return planRepairs(after, { revocations: null, voided }, () => replica).map((plan) =>
+    outcomeOf(plan, plan.text === plan.now || replica.author.may(['write'], [plan.node])),
+  );
+}
+
+interface PlannedRepair extends ReplayedText {
+  readonly node: NodeId;
+  readonly path: string;
+  /** The text without the repair. */
+  readonly now: string;
+}
+
+/** In `replica` the commits are void, and in the result of `stateBefore` they are in force. */
+function planRepairs(
+  replica: Replica,
+  { revocations, voided }: Voiding,
+  stateBefore: () => FoldedState,
+): readonly PlannedRepair[] {
+  const keys = new Set(voided.map(commitKey));
+  const isVoided = (ref: CommitRef): boolean => keys.has(commitKey(ref));
+  const nodes = new Set<NodeId>();
+  for (const { node, op } of nodeOpsInCommits(replica, voided))
+    if (op.op === 'text') nodes.add(node);
+  let before: FoldedState | undefined;
+  return [...nodes].flatMap((node) => {
+    const path = replica.view.pathOf(node);
+    if (path === null || replica.view.blobOf(node) !== null) return [];
+    const ops = opsToReplay(replica, node, revocations, isVoided);
+    if (ops === null) return [];
+    before ??= stateBefore();
+    const right = rightText({ replica, before, node, path, isVoided }, ops);
+    return right === null ? [] : [{ node, path, now: textOf(replica, node), ...right }];
   });
+}
+
+function outcomeOf(
+  { node, path, now, text, hasClash }: PlannedRepair,
+  isRight: boolean,
+): TextRepair {
+  return { node, path, isRepaired: isRight && text !== now, needsCheck: hasClash || !isRight };
 }
 
 /**
@@ -83,7 +122,7 @@ export async function repairMixedTexts(
 function opsToReplay(
   { history, view, fold, device }: Replica,
   node: NodeId,
-  revocations: readonly CommitRef[],
+  revocations: Voiding['revocations'],
   isVoided: (ref: CommitRef) => boolean,
 ): readonly TextOp[] | null {
   const { document } = view.record(node);
@@ -91,13 +130,16 @@ function opsToReplay(
   const firstVoid = new Map<LogId, TextOp>();
   for (const op of all) if (isVoided(op) && !firstVoid.has(op.log)) firstVoid.set(op.log, op);
   const firsts = [...firstVoid.values()];
-  const news = revocations.filter((at) => firsts.some((first) => !history.inPast(at, first)));
+  const news = (revocations ?? []).filter((at) =>
+    firsts.some((first) => !history.inPast(at, first)),
+  );
   const ops = all.filter((op) => !news.some((at) => history.inPast(at, op)));
   const isOwn = ({ log }: CommitRef): boolean => history.log(log)?.dev === device;
+  const isRevoker = revocations === null || news.some(isOwn);
   const isDue = (op: TextOp): boolean =>
     op.live &&
     firsts.some((first) => history.inPast(first, op)) &&
-    (news.some(isOwn) || (isOwn(op) && !news.some((at) => history.inPast(op, at))));
+    (isRevoker || (isOwn(op) && !news.some((at) => history.inPast(op, at))));
   return ops.some(isDue) ? ops : null;
 }
 

@@ -75,7 +75,13 @@ describe('a revocation of work that others have edited', () => {
         await save(lap, step(1));
         await desk.ok('sync');
         for (const at of [2, 3]) await save(desk, step(at), 'commit');
-        const { repaired, toCheck } = await desk.ok(...command.split(' '), 'lap', ...SINCE);
+        const revoke = [...command.split(' '), 'lap', ...SINCE];
+        const before = await desk.observe();
+        const preview = await desk.run(...revoke, '--dry-run');
+        assert.match(preview.text, /^would be repaired.*: back.yaml, /m);
+        assert.deepEqual(await desk.observe(), before);
+        const { repaired, toCheck } = await desk.ok(...revoke);
+        assert.deepEqual([preview.result.repaired, preview.result.toCheck], [repaired, toCheck]);
         await eve.ok('sync');
         const right = filesOf((texts) => texts.at(-1));
         for (const machine of [desk, eve]) assertFiles(machine, right);
@@ -128,9 +134,10 @@ describe('a revocation of work that others have edited', () => {
       await eve.ok('sync');
       await save(eve, files(2222, 8080));
       await save(eve, files(8080), 'commit');
-      assert.deepEqual((await desk.ok('device', 'revoke', 'lap', ...SINCE)).repaired, [
-        'known.yaml',
-      ]);
+      for (const flags of [['--dry-run'], []]) {
+        const { repaired } = await desk.ok('device', 'revoke', 'lap', ...SINCE, ...flags);
+        assert.deepEqual(repaired, ['known.yaml']);
+      }
       assert.match(await desk.text('status'), /may mix both versions/);
       for (const machine of [eve, desk]) {
         await machine.ok('sync');
