@@ -13,9 +13,6 @@ import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/de
 import { suspendBetweenWrites } from './suspend.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
-/** Only for tests of leases that end or are renewed. A busy machine can lose so short a lease. */
-const SHORT_LEASE = ['--for', '3s'];
-
 /** Prints its arguments. */
 const ECHO = `(module
   (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
@@ -105,17 +102,23 @@ describe('a script as a job', function () {
 
   const state = async (name: string): Promise<unknown> => (await show(name))['state'];
 
+  const untilEnded = (name: string): Promise<unknown> =>
+    eventually(`the end of ${name}`, async () =>
+      ['succeeded', 'failed', 'cancelled'].includes(String(await state(name))),
+    );
+
+  /**
+   * Makes a job's claim expire soon. A worker that began with so short a lease could lose the claim
+   * too early on a busy machine. If the renewal fails, the claim only expires later.
+   */
+  const shortenLease = (holder: Device, name: string): Promise<unknown> =>
+    holder.runJson(['renew', `jobs/${name}.md`, '--for', '2s']);
+
   /** Runs workers until the job has ended. */
-  async function toEnd(
-    name: string,
-    by = desk,
-    ...flags: readonly string[]
-  ): Promise<Readonly<Record<string, unknown>>> {
-    const { child, end } = work(by, ...flags);
+  async function toEnd(name: string, by = desk): Promise<Readonly<Record<string, unknown>>> {
+    const { child, end } = work(by);
     try {
-      await eventually(`the end of ${name}`, async () =>
-        ['succeeded', 'failed', 'cancelled'].includes(String(await state(name))),
-      );
+      await untilEnded(name);
     } finally {
       child.kill('SIGTERM');
       await end;
@@ -157,10 +160,11 @@ describe('a script as a job', function () {
        await job.run(['sh', '-c', \`echo end >> \${input.trace}\`]);
        return Math.random() === Math.random();`,
     );
-    const { child, end } = work(desk, ...SHORT_LEASE);
+    const { child, end } = work(desk);
     await eventually('its fourth step', () => Promise.resolve(traces('killed').length === 4));
     child.kill('SIGKILL');
     await end;
+    await shortenLease(desk, 'killed');
     writeFileSync(join(folder, 'killed.go'), '');
     await toEnd('killed', agent);
     assert.equal(traces('killed').join(' '), '1 2 3 cut cut end');
@@ -287,8 +291,9 @@ describe('a script as a job', function () {
       `await job.run(['sh', '-c', \`echo a >> \${input.trace}; until [ -e \${input.trace}.go ]; do sleep 0.05; done\`]);
        await job.run(['sh', '-c', \`echo b >> \${input.trace}\`]);`,
     );
-    const { child, end } = work(agent, '--once', ...SHORT_LEASE);
+    const { child, end } = work(agent, '--once');
     await eventually('its step', () => Promise.resolve(traces('late').length === 1));
+    await shortenLease(agent, 'late');
     await suspendBetweenWrites(child, desk);
     writeFileSync(join(folder, 'late.go'), '');
     try {
@@ -325,7 +330,13 @@ describe('a script as a job', function () {
     } as const;
     for (const [name, [body]] of Object.entries(hostile)) await submit(name, body);
     await submit('harmless', `return 'fine';`);
-    assert.equal((await toEnd('harmless', desk, ...SHORT_LEASE))['result'], 'fine');
+    // The worker must renew so short a lease while a script computes. On a busy machine it may lose
+    // a claim all the same, and then finishes that job after the later ones.
+    const { child, end } = work(desk, '--for', '3s');
+    for (const name of [...Object.keys(hostile), 'harmless']) await untilEnded(name);
+    child.kill('SIGTERM');
+    await end;
+    assert.equal((await show('harmless'))['result'], 'fine');
     for (const [name, [, reason]] of Object.entries(hostile)) {
       assert.match(String((await show(name))['reason']), reason);
     }
