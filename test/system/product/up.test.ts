@@ -27,6 +27,10 @@ import { SmallDisk } from '../support/smalldisk.js';
 
 /** Shorter than the time to the first routine scan, so that only a notification can explain it. */
 const NOTIFIED_MS = 12_000;
+/** `wn up` commits the first step of a save by itself if the second is 300 ms late. */
+const ONE_SAVE_MS = 250;
+
+type SaveStep = (text: string) => void;
 
 describe('wn up', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -50,6 +54,23 @@ describe('wn up', function () {
   const saved = (path: string, text: string) => (a.write(path, text), arrives(path, text));
   const idOf = async (path: string) => (await b.json(['show', path])).result!.id;
 
+  /**
+   * Saves `n.md` in two steps, and checks that it stays the same file. Saves again if a busy machine
+   * has delayed the second step so long that the steps count as two changes.
+   */
+  async function savedInSteps(how: string, first: SaveStep, second: SaveStep) {
+    for (let count = 1; ; count++) {
+      const [id, text] = [await idOf('n.md'), `${how}, save ${count}.\n`];
+      const startMs = performance.now();
+      first(text);
+      await sleep(nodeClock, 50);
+      second(text);
+      const tookMs = performance.now() - startMs;
+      await arrives('n.md', text);
+      if (tookMs < ONE_SAVE_MS) return assert.equal(await idOf('n.md'), id, how);
+    }
+  }
+
   before(async () => {
     folder = scratch();
     if (process.getuid?.() === 0) disk = new SmallDisk(join(folder, 'b'), 32);
@@ -67,16 +88,19 @@ describe('wn up', function () {
 
   it('takes each editor’s way to save for an edit of the same file', async () => {
     await saved('n.md', 'First.\n');
+    await savedInSteps(
+      'Renamed into place',
+      (text) => a.write('.n.md.x7Kq', text),
+      () => fs.renameSync(inA('.n.md.x7Kq'), inA('n.md')),
+    );
+    await savedInSteps(
+      'After a backup',
+      () => fs.renameSync(inA('n.md'), inA('n.md~')),
+      (text) => a.write('n.md', text),
+    );
     const id = await idOf('n.md');
-    a.write('.n.md.x7Kq', 'Renamed into place.\n');
-    await sleep(nodeClock, 50);
-    fs.renameSync(inA('.n.md.x7Kq'), inA('n.md'));
-    await arrives('n.md', 'Renamed into place.\n');
-    fs.renameSync(inA('n.md'), inA('n.md~'));
-    await sleep(nodeClock, 50);
-    await saved('n.md', 'After a backup.\n');
     fs.renameSync(inA('n.md'), inA('m.md'));
-    await arrives('m.md', 'After a backup.\n');
+    await arrives('m.md', textOf(inA('m.md')));
     assert.equal(await idOf('m.md'), id);
     // A moved file is written under its new name before the old one is removed.
     await eventually('no old name', () => !fs.existsSync(join(b.root, 'n.md')));
@@ -117,7 +141,8 @@ describe('wn up', function () {
     await a.json(['reindex']);
     await a.json(['set', 'a.md', 'status=done']);
     await saved('m.md', 'After the new index.\n');
-    assert.match(textOf(join(b.root, 'a.md')), /status: done/);
+    // Both commits may arrive together, and their files are written in any order.
+    await eventually('the field', () => textOf(join(b.root, 'a.md')).includes('status: done'));
     await a.json(['fsck']);
   });
 
