@@ -14,6 +14,10 @@ describe('trouble under wn up', function () {
     const { desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'We meet at noon.\n' });
     const script = '#!/bin/sh\nprintf "%s\\n" "$4" >> "$WN_HOME/shown"\n';
     fs.writeFileSync(join(desk.root, 'notify-send'), script, { mode: 0o755 });
+    // The loop that restarts a crashed process calls `sleep` first. This one lasts while `hold` exists.
+    const hold = join(lap.home, 'hold');
+    const pause = '#!/bin/sh\nwhile /bin/sleep 0.1; [ -e "$WN_HOME/hold" ]; do :; done\n';
+    fs.writeFileSync(join(desk.root, 'sleep'), pause, { mode: 0o755 });
     const up = async (machine: Machine, ...args: string[]) => {
       const PATH = `${desk.root}:/usr/bin:/bin`;
       const env = { WN_HOME: machine.home, HOME: desk.root, WN_SERVICE: 'none', PATH };
@@ -46,15 +50,18 @@ describe('trouble under wn up', function () {
           lap.has(FILE) &&
           lap.read(FILE).includes('Keep both') &&
           desk.has(FILE) &&
+          shown().includes('Two devices changed') &&
           shown().includes('large.txt'),
       );
 
+      fs.writeFileSync(hold, '');
       process.kill(pid, 'SIGKILL');
       await says(/should sync in the background, but doesn’t/);
+      fs.rmSync(hold);
       await says(/^desk {2}direct/m);
       lap.write(FILE, lap.read(FILE).replace(/\[ \] (Keep both|Sync it)/g, '[x] $1'));
       await until(() => !lap.has(FILE) && !desk.has(FILE) && desk.has('large.txt'));
-      assert.equal(desk.read('a.md'), 'We meet at six.\nWe meet at nine.\n');
+      await until(() => desk.read('a.md') === 'We meet at six.\nWe meet at nine.\n');
 
       await up(desk, 'down');
       await says(/^desk {2}not connected/m);
