@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { finished, startWn } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -52,10 +51,10 @@ describe('the mailbox at a relay', function () {
     fs
       .readdirSync(join(folder, 'home-relay/relay'), { recursive: true, encoding: 'utf8' })
       .filter((path) => /\/\d/.test(path)).length;
-  const follow = (device: Device): Daemon['child'] => {
+  const follow = (device: Device, env = {}): Daemon['child'] => {
     const { root, home: WN_HOME } = device;
     const child = startWn(['-C', root, 'sync', '--follow'], {
-      env: { WN_HOME },
+      env: { WN_HOME, ...env },
     });
     started.push(child);
     return child;
@@ -194,14 +193,22 @@ describe('the mailbox at a relay', function () {
 
   it('has what was committed soon, and at the latest when its sender stops following', async () => {
     await served.stop('SIGTERM');
-    const follower = follow(lap);
+    const follower = follow(lap, { WN_LOG: 'debug' });
     const told = finished(follower);
-    // By then, attempts to connect are 8 s apart.
-    await sleep(9_000);
+    let log = '';
+    follower.stderr.on('data', (bytes: Buffer) => (log += bytes.toString()));
+    const pausesMs = (): number[] => (log.match(/(?<=again in )\d+(?= ms)/g) ?? []).map(Number);
+    await eventually('a long pause between attempts', () => pausesMs().some((ms) => ms > 7_000));
+    const attempts = pausesMs().length;
     lap.write('soon.md', 'soon\n');
     const before = items();
     await lap.json(['commit']);
-    await eventually('it lies there', () => items() > before, 4_000);
+    await eventually('it lies there', () => items() > before);
+    assert.equal(
+      pausesMs().length,
+      attempts,
+      'the mail has waited for the next attempt to connect',
+    );
     lap.write('last.md', 'last\n');
     await lap.json(['commit']);
     follower.kill('SIGINT');
