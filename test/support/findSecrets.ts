@@ -1,6 +1,6 @@
 /** Searches all bytes of a copy or a storage for a word, also where they are compressed or sealed. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { decodeCanonical } from '../../src/core/encoding/canonical.js';
@@ -12,11 +12,17 @@ import { unsealSegment } from '../../src/sync/storage/segment.js';
 
 export type NamedBytes = readonly [name: string, bytes: Uint8Array];
 
+/** Starts again if a running server has renamed or removed a file meanwhile, so that none is missed. */
 export function filesBelow(folder: string): NamedBytes[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
-    .map((path) => [relative(folder, path).replaceAll(sep, '/'), readFileSync(path)]);
+  try {
+    return readdirSync(folder, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(entry.parentPath, entry.name))
+      .map((path) => [relative(folder, path).replaceAll(sep, '/'), readFileSync(path)]);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || !existsSync(folder)) throw error;
+    return filesBelow(folder);
+  }
 }
 
 /** The keys of all storages that the copies below `folder` know. */

@@ -6,6 +6,7 @@ import { fromBase32, fromHex, utf8 } from '../../../src/core/bytes.js';
 import { parseDevice } from '../../../src/core/model/ids.js';
 import { parseOpenSshKey } from '../../../src/node/opensshKey.js';
 import { Authority } from '../../support/authority.js';
+import { filesBelow } from '../../support/findSecrets.js';
 import { spellings } from '../support/spellings.js';
 import { tlsWiretap, webSocketWiretap, wiretap, type Wiretap } from '../support/wiretap.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -142,11 +143,7 @@ for (const [scheme, way, tapOn] of WAYS) {
       );
       assert.deepEqual(found, []);
       // A control: the same search finds the secrets in the files that the desk keeps on disk.
-      const logs = fs.readdirSync(join(desk.root, '.wn'), { recursive: true, encoding: 'utf8' });
-      const kept = logs
-        .map((path) => join(desk.root, '.wn', path))
-        .filter((path) => fs.statSync(path).isFile())
-        .map((path) => fs.readFileSync(path));
+      const kept = filesBelow(join(desk.root, '.wn')).map(([, bytes]) => Buffer.from(bytes));
       assert.ok(
         kept.some((bytes) => bytes.includes(FILE)),
         'the search finds what is there',
