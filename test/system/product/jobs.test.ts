@@ -1,9 +1,9 @@
 /** Jobs run by real workers: once if many want one, and again if a worker is gone. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { finished, startWn, type Document, type Finished } from '../../support/program.js';
-import { eventually } from '../../support/anchor.js';
+import { eventually, textOf } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { suspendBetweenWrites } from './suspend.js';
@@ -36,11 +36,9 @@ describe('a job', function () {
   const workers: ReturnType<typeof startWn>[] = [];
   afterEach(() => workers.splice(0).forEach((worker) => worker.kill('SIGKILL')));
 
-  /** Lines that commands have written outside of the workspace. */
-  const traces = (name: string): readonly string[] => {
-    const file = join(folder, name);
-    return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : [];
-  };
+  /** Whole lines that commands have written outside of the workspace. A new file is empty at first. */
+  const traces = (name: string): readonly string[] =>
+    textOf(join(folder, name)).split('\n').slice(0, -1);
 
   async function submit(name: string, script: string, ...flags: readonly string[]): Promise<void> {
     const trace = `TRACE=${join(folder, name)}`;
@@ -78,7 +76,9 @@ describe('a job', function () {
 
   it('runs once where five workers want it', async () => {
     await submit('wanted', 'echo $WN_JOB >> $TRACE');
-    const ends = await Promise.all([desk, ...agents].map(once));
+    // All five need the desk's lock, and a busy machine may keep the last one waiting for long.
+    const flags = ['--once', '--lock-timeout', '60s', '--timeout', '60s'];
+    const ends = await Promise.all([desk, ...agents].map((device) => work(device, ...flags).end));
     assert.deepEqual(ends.map(({ status }) => status).sort(), [0, 4, 4, 4, 4]);
     assert.deepEqual(traces('wanted'), ['wanted']);
     const { state, attempt, exit } = await show('wanted');
@@ -258,10 +258,15 @@ describe('a job', function () {
 
   it('is finished by a worker that is told to end, and given back by one that is told twice', async () => {
     const script = 'echo $WN_ATTEMPT >> $TRACE; while [ ! -e $TRACE.go ]; do sleep 0.05; done';
+    // The kernel merges two equal signals if the worker doesn't run between them.
+    const drain = async ({ child, said }: ReturnType<typeof work>): Promise<void> => {
+      child.kill('SIGTERM');
+      await eventually('the worker drains', () => said().includes('finishing the running jobs'));
+    };
     await submit('drained', script);
     const first = work(desk);
     await begun('drained');
-    first.child.kill('SIGTERM');
+    await drain(first);
     await submit('next', 'echo >> $TRACE');
     first.child.kill('SIGTERM');
     await first.end;
@@ -269,7 +274,7 @@ describe('a job', function () {
     assert.deepEqual([state, reason], ['queued', 'its worker was stopped']);
     const second = work(desk);
     await begun('drained', 2);
-    second.child.kill('SIGTERM');
+    await drain(second);
     desk.write(`../drained.go`, '');
     const { status, stdout } = await second.end;
     assert.deepEqual([status, /drained \(2\): succeeded/.test(stdout)], [0, true], stdout);
