@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { finished, ROOT, startWn, type Finished } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS, type Device } from '../../support/device.js';
+import { familyOf } from '../../support/usage.js';
 import { serveGroup, wireTo, type ServedGroup } from './servedgroup.js';
 
 /** Prints while anybody reads it, and ignores SIGTERM; so does the process that it has started. */
@@ -87,6 +88,9 @@ describe('a command that runs under a claim', function () {
   it('does not outlive wn, which a second signal or SIGKILL ends at once', async () => {
     for (const signals of [['SIGTERM', 'SIGTERM'], ['SIGKILL']] as const) {
       const { child, end } = await begun('c.md', '--for', '2s', '--', 'sh', '-c', STUBBORN);
+      // The command may print before wn has started the watchdog, which is wn's second child.
+      const isGuarded = (): boolean => child.exitCode !== null || familyOf(child.pid!).length === 3;
+      await eventually('the watchdog runs', isGuarded);
       const again = setInterval(() => child.kill(signals[0]), 50);
       await end;
       clearInterval(again);
@@ -122,7 +126,8 @@ describe('a command that runs under a claim', function () {
     }
     const { error, result } = await lap.json(['claim', 'e.md', '--', 'sh', '-c', 'exit 14'], 14);
     assert.deepEqual([error?.code, result?.['path']], ['failed', 'e.md']);
-    const { child, end } = await begun('e.md', '--timeout', '1s', '--', 'sh', '-c', 'echo; read x');
+    // A short --timeout would also limit the claim itself, which has to succeed.
+    const { child, end } = await begun('e.md', '--', 'sh', '-c', 'echo; read x');
     wire.isMute = true;
     child.stdin.end('\n');
     const { status, stderr } = await end;
