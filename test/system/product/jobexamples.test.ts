@@ -204,6 +204,8 @@ describe('the examples of jobs', function () {
       const { stdout } = start(`--json ${line.replace(':5002', '127.0.0.1:0')}`);
       return JSON.parse((await once(createInterface(stdout), 'line'))[0]).address;
     };
+    // A dozen processes that start in one copy at once may wait long for its lock.
+    const patient = '--lock-timeout 60s';
     desk.write('sum.js', 'export default () => 1 + 2;');
     try {
       const addresses = await Promise.all(lines.filter((line) => /^engine/.test(line)).map(listen));
@@ -211,9 +213,10 @@ describe('the examples of jobs', function () {
         // A queue of its own keeps the other workers from taking the job.
         const queue = /--queue (\S+)/.exec(line)?.[1] ?? `queue-${at}`;
         const job = await type(
-          `job submit --lock-timeout 60s --queue ${queue} ${line.includes('--engine') ? 'sum.js' : '-- true'}`,
+          `job submit ${patient} --queue ${queue} ${line.includes('--engine') ? 'sum.js' : '-- true'}`,
         );
-        const typed = line.replace('NAME', job).replace(/ADDRESS\S*/, addresses.join(','));
+        const filled = line.replace('NAME', job).replace(/ADDRESS\S*/, addresses.join(','));
+        const typed = `${filled} ${patient}`;
         const child = start(line.includes('--queue') ? typed : `${typed} --queue ${queue}`);
         const end = finished(child);
         await resultOf(job);
