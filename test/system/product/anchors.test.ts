@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { finished, startWn } from '../../support/program.js';
-import { AnchorGroup } from '../support/anchorgroup.js';
+import { AnchorGroup, type MemberShown } from '../support/anchorgroup.js';
 import { eventually, type AnchorProcess } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { assertMeasured } from '../../support/measured.js';
@@ -25,14 +25,18 @@ describe('anchors that vote', function () {
   };
 
   it('are three voters, one of which leads; the founder has left', async () => {
-    const { result } = await group.desk.json(['anchors', 'status']);
-    const members = await group.members();
+    // A pause of the leader can start an election at any time, so all checks use one answer.
+    const result = await eventually('a leader', async () => {
+      const status = (await group.desk.json(['anchors', 'status', '--timeout', '60s'])).result!;
+      return status['leader'] !== null && status;
+    });
+    const members = result['members'] as readonly MemberShown[];
     assert.deepEqual(
       members.map(({ role }) => role),
       ['voter', 'voter', 'voter'],
     );
     assert.deepEqual(members.map(({ state }) => state).sort(), ['follower', 'follower', 'leader']);
-    assert.equal(result?.['leader'], members.find(({ state }) => state === 'leader')?.device);
+    assert.equal(result['leader'], members.find(({ state }) => state === 'leader')?.device);
     assert.ok((await claim()) > 0);
   });
 
@@ -61,7 +65,7 @@ describe('anchors that vote', function () {
     desk.write('steps.js', script);
     const job = ['--name', 'steady', '--input', `trace=${trace}`];
     await desk.json(['job', 'submit', 'steps.js', ...job]);
-    const worker = startWn(['-C', desk.root, 'worker', '--once'], {
+    const worker = startWn(['-C', desk.root, 'worker', '--once', '--timeout', '60s'], {
       env: { WN_HOME: desk.home },
       timeoutMs: PRODUCT_TEST_MS,
     });
