@@ -52,6 +52,8 @@ export async function openBrowser(context: Mocha.Context): Promise<Browser> {
 
 /** What axe finds serious or critical: the rule, and the first element. */
 export async function faultsOf(page: Page): Promise<string[]> {
+  // A text that is still fading in has too little contrast.
+  await page.emulateMedia({ reducedMotion: 'reduce' });
   if (await page.evaluate('!window.axe')) await page.evaluate(axe.source);
   const { violations } = await page.evaluate<AxeResults>(
     "axe.run({ resultTypes: ['violations'] })",
@@ -71,7 +73,8 @@ export async function dragByTouch(page: Page, from: Locator, to: Locator): Promi
     });
   const [start, end] = await Promise.all([centre(from), centre(to)]);
   await touch('touchStart', ...start);
-  await page.waitForTimeout(400);
+  // A move before the page has lifted the card would scroll instead.
+  await page.locator('.ghost').waitFor();
   for (let step = 1; step <= 5; step++) {
     const at = (index: 0 | 1): number => start[index] + ((end[index] - start[index]) * step) / 5;
     await touch('touchMove', at(0), at(1));
