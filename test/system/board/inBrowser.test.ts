@@ -143,6 +143,13 @@ describe('the board in a browser', function () {
       .getByRole('link', { name: title });
   }
 
+  /** Cards may show before the page knows its rights, and can't be dragged until then. */
+  async function openForDragging(query = '', who = 'ann'): Promise<Page> {
+    const page = await open(query, who);
+    await page.locator('.tile-menu').first().waitFor({ state: 'attached' });
+    return page;
+  }
+
   function read(name: string): string {
     return readFileSync(join(device.root, 'tasks', `${name}.md`), 'utf8');
   }
@@ -152,7 +159,7 @@ describe('the board in a browser', function () {
   }
 
   it('moves a card by mouse, by a finger and by the keyboard', async () => {
-    const page = await open();
+    const page = await openForDragging();
     const doing = page.getByRole('region', { name: 'doing', exact: true });
     await card(page, 'todo', 'Get the map').dragTo(doing);
     await card(page, 'doing', 'Get the map').waitFor();
@@ -165,7 +172,7 @@ describe('the board in a browser', function () {
     await card(page, 'done', 'Get the map').waitFor();
     await isOnDisk('map', 'status: done');
 
-    const phone = await open('', 'phone');
+    const phone = await openForDragging('', 'phone');
     const tab = phone.getByRole('navigation', { name: 'Columns' }).getByText('doing');
     await dragByTouch(phone, card(phone, 'todo', 'Get the music'), tab);
     await isOnDisk('music', 'status: doing');
@@ -199,6 +206,7 @@ describe('the board in a browser', function () {
     const [ann, ben] = [await open(), await open('', 'ben')];
     for (const page of [ann, ben]) await card(page, 'todo', 'Get the lamps').click();
     const priority = (page: Page): Locator => page.getByRole('combobox', { name: 'Priority' });
+    await priority(ann).waitFor();
     await ann.context().setOffline(true);
     await priority(ann).selectOption('high');
     await ann.getByText('Offline. 1 change kept here and sent later.').waitFor();
@@ -225,7 +233,7 @@ describe('the board in a browser', function () {
   it('orders the cards of a column by a field or by hand, and takes a delete back', async () => {
     device.write('tasks/a.md', '---\nstatus: done\npriority: low\n---\n# Second\n');
     device.write('tasks/b.md', '---\nstatus: done\npriority: high\n---\n# First\n');
-    const page = await open('?query=status%3Ddone');
+    const page = await openForDragging('?query=status%3Ddone');
     await card(page, 'done', 'First').waitFor();
     await page.getByRole('combobox', { name: 'Order' }).selectOption('Priority');
     const titles = page.getByRole('region', { name: 'done' }).getByRole('link');
@@ -323,7 +331,9 @@ describe('the board in a browser', function () {
     for (const title of ['Sweep the yard', 'Hang the lamps']) {
       await page.keyboard.type(title);
       await page.keyboard.press('Enter');
-      await card(page, 'doing', title).waitFor();
+      // For a moment, the server's card may show beside the unconfirmed one.
+      const shown = card(page, 'doing', title);
+      await eventually(`one card ${title}`, async () => (await shown.count()) === 1, WAIT_MS);
     }
     await isOnDisk('sweep-the-yard', 'status: doing');
   });
@@ -337,7 +347,8 @@ describe('the board in a browser', function () {
     const error = { code: 'denied', message: 'a hook refused the change' };
     await page.route('**/api/cards/*', (route) => route.fulfill({ status: 403, json: { error } }));
     await page.getByRole('button', { name: 'Save' }).click();
-    await page.getByText('a hook refused the change').first().waitFor();
+    // The route also refuses a reload of the card, which shows the same message alone.
+    await page.getByText('wasn’t saved. A hook refused the change').waitFor();
     await page.unroute('**/api/cards/*');
     await page.reload();
     assert.match(await text.inputValue(), /Ten of them/);
@@ -409,8 +420,10 @@ describe('the board in a browser', function () {
   it('filters in the language of wn list, and keeps the view in its address', async () => {
     const page = await open();
     const filter = page.getByRole('combobox', { name: 'Filter' });
+    const map = page.getByRole('link', { name: 'Get the map' });
+    await map.waitFor();
     await filter.fill('Print');
-    await page.getByRole('link', { name: 'Get the map' }).waitFor({ state: 'detached' });
+    await map.waitFor({ state: 'detached' });
     assert.equal(await card(page, 'done', 'Print tickets').count(), 1);
     await filter.fill('status=');
     await page.getByText('expected').waitFor();
@@ -433,7 +446,11 @@ describe('the board in a browser', function () {
     );
     await device.json(['job', 'submit', '--name', 'release', 'release.js']);
     await device.run(['worker', '--once']);
-    await page.getByRole('button', { name: /^Waiting/ }).click();
+    // The header may have a button “Waiting for the server…”.
+    await page
+      .getByRole('main')
+      .getByRole('button', { name: /^Waiting/ })
+      .click();
     await page.getByRole('list', { name: 'Steps of release' }).getByText('not finished').waitFor();
     assert.deepEqual(await faultsOf(page), []);
     await page.getByRole('button', { name: 'Yes' }).click();

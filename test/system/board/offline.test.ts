@@ -197,8 +197,12 @@ describe('a phone without a network', function () {
     await page.goto(`${base}?view=notes`);
     await openNote('Alps');
     const hasPicture = 'document.querySelector(".prose img")?.naturalWidth === 300';
-    await eventually('the picture is stored', async () => /wn-pictures/.test(await storedData()));
     await eventually('the picture shows', () => page.evaluate<boolean>(hasPicture));
+    // The cache exists before the picture is in it.
+    const isStored =
+      'caches.match(document.querySelector(".prose img").src, { ignoreSearch: true }).then(Boolean)';
+    await eventually('the picture is stored', () => page.evaluate<boolean>(isStored));
+    assert.match(await storedData(), /wn-pictures/);
     const address = page.url();
 
     link.switchTo('hanging');
