@@ -52,21 +52,9 @@ describe('boards of two devices', function () {
     await eventually('it is there', () => /status: done/.test(readFileSync(file, 'utf8')));
   });
 
-  it('tell once that a remote can’t be reached, and go on', () => {
+  it('tell once that a remote can’t be reached, and go on', async () => {
+    await eventually('the warning', () => boards[1]!.text.includes('usb: '));
     assert.equal(boards[1]!.text.match(/usb: /g)?.length, 1, boards[1]!.text);
     assert.equal(boards[0]!.text, '');
   });
-
-  it('send the last change before they end', async () => {
-    const browser = await Browser.signedIn((await restarted()).address);
-    const wish = { title: 'At last', folder: '', set: { status: 'todo' } };
-    await browser.post('api/cards', wish);
-    assert.equal(await boards[1]!.stop(), 130);
-    assert.match(readFileSync(join(desk.root, 'at-last.md'), 'utf8'), /At last/);
-  });
-
-  async function restarted(): Promise<BoardProcess> {
-    await boards[1]!.stop();
-    return (boards[1] = await BoardProcess.start(lap));
-  }
 });

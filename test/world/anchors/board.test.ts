@@ -296,3 +296,21 @@ describe('a phone at an anchor’s board', () => {
         assert.match(ben!.read(CAKE), /doing/);
       }));
 });
+
+describe('the board of a device', () => {
+  it('sends the last change before it ends', () =>
+    withAnchors(0, async (ann) => {
+      const { world } = ann;
+      const [ben, ticket] = [world.machine('ben'), join(world.root, 'ticket')];
+      await ann.ok('invite', '--act', 'write', '--via', ann.folder, '--out', ticket);
+      await ben.ok('join', ticket, '.');
+      const { address, command } = await ben.serve('board');
+      try {
+        const browser = await during(world, Browser.signedIn(address));
+        await during(world, browser.post('api/cards', { title: 'At last', folder: '' }));
+      } finally {
+        await during(world, (command.interrupt(), stopped(command)));
+      }
+      assert.match(ann.read('at-last.md'), /At last/);
+    }));
+});
