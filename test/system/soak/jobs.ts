@@ -126,12 +126,14 @@ async function lay({ seconds, perSecond }: Parameters<typeof runJobs>[0]): Promi
     while (open.size > 0 && performance.now() < untilMs) {
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
-    // This tells whether a job is stuck, or its worker was killed between storing and reporting its end.
     const traced = async (name: string) => {
       const { said, by } = reports.get(name) ?? {};
       return { ...(await workspace.job(name)), said, workerEndedBy: by?.signalCode };
     };
-    const lost = await Promise.all([...open.keys()].map(traced));
+    // A kill between storing a job's end and reporting it costs only that line of the log.
+    const lost = (await Promise.all([...open.keys()].map(traced))).filter(
+      ({ state, workerEndedBy }) => state !== 'succeeded' || workerEndedBy !== 'SIGKILL',
+    );
     await workspace.close();
     steady.kill('SIGTERM');
     await once(steady, 'close');
