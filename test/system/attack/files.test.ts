@@ -98,6 +98,9 @@ describe('wn serve, sent files that no honest program makes', function () {
     await mallory.push(targetOf(served.address), [mallory.log().run([{ ops: made.ops }])]);
     const text = await honest.finish();
     await lap.json(['sync']);
+    const peak = peakOf(served.child.pid ?? -1);
+    // A running server's temporary files may vanish while the test lists them.
+    await served.stop('SIGTERM');
 
     assert.equal(fs.readFileSync(join(desk.root, 'last.md'), 'utf8'), 'all of it came\n');
     const owned = everything().filter((path) => {
@@ -119,7 +122,6 @@ describe('wn serve, sent files that no honest program makes', function () {
     const { stdout } = await desk.run(['list']);
     // eslint-disable-next-line no-control-regex -- finds control characters
     assert.doesNotMatch(stdout, /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/);
-    const peak = peakOf(served.child.pid ?? -1);
     console.log(`      at most ${Math.round(peak / 2 ** 20)} MiB; ${text}`);
     assertMemoryBelow(peak, MEMORY_MAX, `${peak} bytes`);
   });

@@ -151,10 +151,16 @@ async function sameEverywhere(devices: readonly Device[], all: number): Promise<
     const { result } = await device.json(['fsck']);
     first ??= [result?.['frontier'], result?.['viewHash']];
     assert.deepEqual([result?.['frontier'], result?.['viewHash']], first, device.name);
-    const files = readdirSync(device.root, { recursive: true, encoding: 'utf8' });
-    const made = files.filter((path) => /^n\d+[/\\]\d+\.md$/.test(path)).length;
-    assert.equal(made, all, `files of ${device.name}`);
+    // A server may pass commits on before it has written its own files.
+    await eventually(`${all} files of ${device.name}`, () => countMadeFiles(device) === all);
   }
+}
+
+function countMadeFiles({ root }: Device): number {
+  return readdirSync(root)
+    .filter((folder) => /^n\d+$/.test(folder))
+    .flatMap((folder) => readdirSync(join(root, folder)))
+    .filter((name) => /^\d+\.md$/.test(name)).length;
 }
 
 export function mib(bytes: number): string {
