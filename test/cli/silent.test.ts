@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import ssh2 from 'ssh2';
 import { newSshKey } from '../support/sshKey.js';
 import { greetRelay } from '../../src/app/remotes/connect/dialRelay.js';
@@ -49,9 +50,10 @@ describe('a port that takes connections and says nothing', () => {
     const HOME = tempFolder();
     const { private: privateKey, public: publicKey } = newSshKey();
     const sshd = new ssh2.Server({ hostKeys: [privateKey] }, (client) => {
-      client.on('authentication', (login) =>
-        setTimeout(() => login.accept(), 3 * PATIENCE.connectMs),
-      );
+      client.on('authentication', (login) => {
+        for (let step = 0; step < 3; step++) mock.timers.tick(PATIENCE.connectMs);
+        setImmediate(() => login.accept());
+      });
       client.on('session', (accept) => accept().on('exec', (ran) => void ran()));
       client.on('error', () => undefined);
     });
@@ -65,8 +67,11 @@ describe('a port that takes connections and says nothing', () => {
       writeFileSync(join(HOME, '.ssh/id_ed25519'), privateKey);
       writeFileSync(join(HOME, '.ssh/known_hosts'), `[${HOST}]:${open} ${publicKey}\n`);
       await rejects(call(port), 'unreachable');
+      // Time passes only at the login, however long the key exchange takes.
+      mock.timers.enable({ apis: ['setTimeout'] });
       await (await call(open)).channel.close();
     } finally {
+      mock.timers.reset();
       sshd.close();
       removeFolder(HOME);
     }
