@@ -1,10 +1,10 @@
 /** Reasons for a missing answer through `ssh`. Questions that nobody can answer end the wait. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openSystemSsh } from '../../src/node/ssh/systemSsh.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
-import { eventually } from '../support/anchor.js';
+import { eventually, textOf } from '../support/anchor.js';
 import { needs } from '../support/needs.js';
 
 const TARGET = { user: null, host: 'desk.example', port: null };
@@ -18,8 +18,8 @@ describe('an ssh that brings no answer', () => {
   beforeEach(() => void (folder = tempFolder()));
   afterEach(() => removeFolder(folder));
 
-  /** `script` stands for `ssh`. */
-  async function call(script: string, env: Readonly<Record<string, string>>) {
+  /** `script` stands for `ssh`. No timer runs until `isReady`, so none ends the script early. */
+  async function call(script: string, env: Readonly<Record<string, string>>, isReady = () => true) {
     const program = join(folder, 'ssh');
     writeFileSync(program, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     const words = [program];
@@ -31,6 +31,10 @@ describe('an ssh that brings no answer', () => {
     };
     const line = await openSystemSsh({ words, ...terms }, TARGET, REMOTE);
     assert.ok(line !== null);
+    for (let tries = 0; !isReady(); tries++) {
+      assert.ok(tries < 10_000, 'the script doesn’t get ready');
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    }
     await assert.rejects(line.channel.frames()[Symbol.asyncIterator]().next());
     return line.fault();
   }
@@ -38,7 +42,7 @@ describe('an ssh that brings no answer', () => {
   it('does not wait for an answer that nobody gives, nor leaves the question open', async () => {
     const pid = join(folder, 'pid');
     const asking = `sleep 600 & echo $! > '${pid}'; wait`;
-    const fault = await call(asking, { SSH_ASKPASS: '/usr/bin/askpass' });
+    const fault = await call(asking, { SSH_ASKPASS: '/usr/bin/askpass' }, () => textOf(pid) !== '');
     assert.match(fault?.message ?? '', /desk\.example, and nobody has answered/);
     assert.match(fault?.hint ?? '', /ssh-add/);
     assert.equal(fault?.details['reason'], 'login_refused');
@@ -65,7 +69,11 @@ describe('an ssh that brings no answer', () => {
 });
 
 function isRunning(pid: string): boolean {
-  return (
-    existsSync(`/proc/${pid}`) && !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'))
-  );
+  try {
+    return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  } catch (error) {
+    // ESRCH means that the process ended after its file was opened.
+    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code!)) return false;
+    throw error;
+  }
 }
