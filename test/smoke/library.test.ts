@@ -43,7 +43,8 @@ describe('the library', function () {
     let said = '';
     running.stdout.on('data', (bytes: Buffer) => {
       said += bytes.toString();
-      if (said.includes('{ status')) running.kill('SIGINT');
+      // The program handles only the first signal, and a second one would kill it.
+      if (said.includes('{ status') && !running.killed) running.kill('SIGINT');
     });
     const exit = await new Promise((resolve) => running.once('close', resolve));
     assert.match(said, /^committed \w+\n(.*\n)*hello\.md \{ status: 'todo' \}\n/);
