@@ -29,8 +29,12 @@ describe('wn backup while others write', function () {
       batch.stdout.on('data', (chunk: Buffer) => {
         answered += chunk.toString().split('\n').length - 1;
       });
+      let endFirstBackup = (): void => undefined;
+      const firstBackup = new Promise<void>((resolve) => (endFirstBackup = resolve));
       const feed = async (): Promise<void> => {
         for (const [n, line] of lines.entries()) {
+          // Otherwise the batch could end before a slow backup has begun.
+          if (n === FILES - 1) await firstBackup;
           batch.stdin.write(line);
           while (answered <= n) await Promise.race([once(batch.stdout, 'data'), ended]);
         }
@@ -41,7 +45,7 @@ describe('wn backup while others write', function () {
       for (let each = 0; each < BACKUPS; each++) {
         const file = join(folder, `${each}.backup`);
         const sure = answered;
-        await a.json(['backup', file]);
+        await a.json(['backup', file]).finally(endFirstBackup);
         await a.json(['gc']);
         const copy = join(folder, `copy-${each}`);
         await a.json(['restore-backup', file, copy]);
