@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { cpSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../support/anchor.js';
+import { sharedClock } from './clock.js';
 import { Machine, workspaceOfOne, type Answer } from './machine.js';
 import { deafen, unheard } from './unheard.js';
 
+const HOUR_MS = 3_600_000;
 const TASK = '---\nstatus: todo\n---\nBody.\n';
 const FILES = { 'a.md': TASK, 'tasks/1.md': TASK, 'tasks/2.md': TASK };
 
@@ -71,10 +72,10 @@ describe('what a group refuses', function () {
   });
 
   it('whose right has ended is told so, not to try again later', async () => {
-    const late = await agent('late', '--for', '1s');
+    const late = await agent('late', '--for', '1h');
     renameSync(desk.folder, `${desk.folder}-away`);
     const next = ['claim', '--next', 'ready', '--timeout', '1s'];
-    await eventually('its end', async () => (await late.run(...next)).exit !== 13);
+    sharedClock(late).aheadMs = 2 * HOUR_MS;
     for (const line of [next, ['claim', 'a.md']]) {
       const said = await refused(12, 'denied', late.run(...line));
       assert.match(said, /no valid right here\n.*wn invite/);
@@ -82,10 +83,10 @@ describe('what a group refuses', function () {
   });
 
   it('whose right has ended still learns what came of what he asked for before', async () => {
-    const late = await agent('late', '--for', '5s');
+    const late = await agent('late', '--for', '1h');
     await unheard(late, 'set', 'a.md', 'status=x', '--strong');
-    const claim = ['claim', 'a.md', '--timeout', '1s'];
-    await eventually('its end', async () => (await late.run(...claim)).failure?.code === 'denied');
+    sharedClock(late).aheadMs = 2 * HOUR_MS;
+    await refused(12, 'denied', late.run('claim', 'a.md'));
     renameSync(desk.folder, `${desk.folder}-away`);
     const resume = ['commit', '--resume', '--timeout', '1s'];
     const said = await refused(13, 'unknown_outcome', late.run(...resume));
