@@ -22,11 +22,12 @@ export function describeClock(name: string, make: MakeClock): void {
     it('runs timers once, in the order of their time', async () => {
       const { clock, pass } = make();
       const ran: string[] = [];
-      clock.after(8, () => ran.push('second'));
-      clock.after(2, () => ran.push('first'));
+      // Far apart, because real time passes between these calls.
+      clock.after(400, () => ran.push('second'));
+      clock.after(200, () => ran.push('first'));
       clock.after(-5, () => ran.push('at once'));
       assert.deepEqual(ran, [], 'never within the call');
-      await pass(12);
+      await pass(400);
       assert.deepEqual(ran, ['at once', 'first', 'second']);
     });
 
