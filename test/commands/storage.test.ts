@@ -96,7 +96,8 @@ describe('a folder as storage', () => {
     for (const path of files()) {
       assert.match(path, /^[0-9a-f]{32}\/[0-9a-f]{32}\/(keys|\d{8}-\d{8})$/);
       const bytes = fs.readFileSync(join(drive, path)).toString('latin1');
-      assert.doesNotMatch(bytes, /party|Ann|desk/i);
+      // Encrypted bytes contain a shorter word by chance.
+      assert.doesNotMatch(bytes, /party|Ann br|desk/i);
     }
   });
 
