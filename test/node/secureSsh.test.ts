@@ -112,7 +112,8 @@ describe('ssh2: who may come, and what a bad one gets', () => {
     it(`tells that ${what} answers`, async () => {
       const [near, far] = await sockets();
       if (answer !== null) far.end(answer);
-      const options = { seed: seedOf(DIALLER), expected: deviceOf(ACCEPTOR), loginMs: 200 };
+      const limit = answer === null && { loginMs: 200 };
+      const options = { seed: seedOf(DIALLER), expected: deviceOf(ACCEPTOR), ...limit };
       await assert.rejects(startSshClientChannel(near, options), { code: 'unreachable', message });
       far.destroy();
     });
