@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const WN = join(import.meta.dirname, '../bin/wn.js');
 const EXIT_LOST_RACE = 14;
@@ -111,7 +112,7 @@ async function setUp(desk, lap) {
   desk.write('counters.md', '---\nbuild: 41\n---\n');
   await desk.wn('init --name runbooks');
   await desk.wn('commit -m import');
-  for (const { address } of anchors) await desk.wn(`anchors add ${address}`);
+  for (const { address } of anchors) await desk.wn(`anchors add ${address} --timeout 20s`);
   await desk.wn('invite --act write,strong --out ../ticket');
   await lap.wn('join ../ticket .');
   return anchors;
@@ -140,10 +141,20 @@ async function raceStrongCommits(devices) {
   return winner;
 }
 
+/** Asks several times, because the anchors may be in an election. */
+async function findLeaderKey(device) {
+  for (let tries = 0; tries < 20; tries++) {
+    const { stdout } = await device.execute(['anchors', 'status', '--json']);
+    const leader = JSON.parse(stdout).result?.leader;
+    if (leader) return leader.replace('did:key:', '');
+    await sleep(500);
+  }
+  throw new Error('the demo failed: the anchors have no leader');
+}
+
 async function killLeader(device, anchors) {
   heading('The leader is killed, and the other two go on');
-  const { stdout } = await device.execute(['anchors', 'status', '--json']);
-  const key = JSON.parse(stdout).result.leader.replace('did:key:', '');
+  const key = await findLeaderKey(device);
   const leader = anchors.find(({ address }) => address.includes(key));
   console.log(`${leader.name}$ kill -9 ${leader.child.pid}`);
   await kill(leader.child);
@@ -155,7 +166,7 @@ async function drawNumber(device) {
   heading('A CI runner joins with the ticket, and draws a build number');
   const runner = new Machine('runner');
   await runner.wn('join ../ticket . --as ci');
-  await runner.wn('set counters.md build++ --strong');
+  await runner.wn('set counters.md build++ --strong --timeout 20s');
   await device.wn('sync');
   expect(device.read('counters.md').includes('build: 42'), `${device.name} sees build 42`);
 }
