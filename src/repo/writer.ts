@@ -54,7 +54,7 @@ export async function signAndBufferOwnCommits(
   const commits = history.unwritten.map(({ commit }) => commit);
   const [first] = commits;
   if (first === undefined) return;
-  checkSignerOwnsCopy(replica.device, signer);
+  checkSignerOwnsCopy(replica, signer);
   let place = history.place({ log: first.log, seq: first.header.seq });
   const log = await beginAppending(replica, place);
   const placed: CommitWithDiskPosition[] = [];

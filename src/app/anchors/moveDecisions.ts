@@ -250,7 +250,7 @@ export async function moveFromHere(
   admin: EntitledSigner,
 ): Promise<void> {
   const isMoved = await handOver(group, (state, voter) =>
-    accepted(runForMove(state, to, admin, voter)),
+    accepted(group, runForMove(state, to, admin, voter)),
   );
   if (!isMoved) throw changedMeanwhile();
 }
@@ -266,7 +266,7 @@ async function moveFromStorage(
   const isMoved = ({ state }: Ledger): boolean => state.configuration.voters[0]?.seat === to.seat;
   await group.route.storage.append(
     async ({ state }, now) =>
-      accepted(runForMove(state, to, admin, { ...admin, ...(await now()) })),
+      accepted(group, runForMove(state, to, admin, { ...admin, ...(await now()) })),
     isMoved,
     timeoutMs,
     renamed,
@@ -283,9 +283,9 @@ function changedMeanwhile(): WnError {
 }
 
 /** Throws if the right isn't valid at the entry's time, which may not be this machine's. */
-function accepted(run: CertifiedRun): CertifiedRun {
+function accepted({ repository }: ConsensusClient, run: CertifiedRun): CertifiedRun {
   if (isAcceptedMove(run)) return run;
-  throw refusalFor('capability');
+  throw refusalFor('capability', repository.replica);
 }
 
 /** Earlier programs hold this commit, so their `wn status` asks for an update. */

@@ -134,7 +134,7 @@ export async function startPairing(
   // The caller can't wait for `joined` before this function returns.
   joined.catch(() => undefined);
   await Promise.any(opening).catch(() =>
-    invitation.end(noWayError([...failures.values()], options.ways)),
+    invitation.end(noWayError([...failures.values()], options)),
   );
   await waitAtMost(clock, SLOW_WAY_MS, settled);
   if (listening.length === 0 || interruption.signal.aborted) await joined;
@@ -247,12 +247,14 @@ async function serveSessions(
   return fetch === null;
 }
 
-function noWayError(failures: readonly string[], ways: readonly MeetingWay[]): WnError {
+function noWayError(failures: readonly string[], { ways, member }: PairingOptions): WnError {
   const next = ways.every(({ name }) => name === 'lan')
     ? `${NO_INTERNET_HINT}; or name a relay with wn pair --relay ADDRESS`
     : 'check the network, name a relay with wn pair --relay ADDRESS';
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
+  const byFile =
+    member === null ? 'a ticket with wn invite' : `an invitation with wn member invite ${member}`;
   return new WnError('unreachable', `no other device can reach this one${why}`, {
-    hint: `nothing was changed; ${next}, or make a ticket with wn invite`,
+    hint: `nothing was changed; ${next}, or make ${byFile}`,
   });
 }

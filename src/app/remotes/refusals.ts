@@ -3,7 +3,7 @@ import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/api.js';
-import { memberOfDevice } from '../../repo/rights/api.js';
+import { howMemberGetsRight, memberOfDevice } from '../../repo/rights/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
 import { widestCapOf } from '../results/capabilities.js';
@@ -48,7 +48,7 @@ export function explainDenial(
     const hint =
       member?.kind === 'person'
         ? `this device or ${member.name} may have been removed; an admin sees that in wn member list, and can make an invitation for wn join`
-        : (error.hint ?? '');
+        : (isDeviceRefused(error) && howMemberGetsRight(replica)) || (error.hint ?? '');
     return new WnError('denied', message, { hint: hint + newAnchorHintSuffix(remote), details });
   }
   return remoteLacksRightError(

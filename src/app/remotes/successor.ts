@@ -49,7 +49,8 @@ export async function openRemoteOrSuccessor(
     timeoutMs: options.connectMs ?? CONNECT_MS,
   }).catch(rethrowIfBug);
   await channel.close();
-  if (greeted instanceof WnError) throw greeted.code === 'denied' ? noSuccessor(opened) : greeted;
+  if (greeted instanceof WnError)
+    throw greeted.code === 'denied' ? noSuccessor(replica, opened) : greeted;
   return context.network.dial(address, seed, options);
 }
 
@@ -75,9 +76,12 @@ export class VoterCheck extends ReplicaStore {
   }
 }
 
-function noSuccessor({ message, details }: WnError): WnError {
+function noSuccessor({ authority }: Replica, { message, details }: WnError): WnError {
+  const rejoin = authority.roster.isStarted
+    ? 'an invitation (wn member invite NAME), and run wn join FILE'
+    : 'a new ticket (wn invite), and run wn join TICKET';
   return new WnError('unreachable', `${message}, and shows no right to vote in this workspace`, {
-    hint: 'nothing was exchanged; if it is a new anchor, a member adds it: wn anchors add ADDRESS; otherwise ask for a new ticket (wn invite), and run wn join TICKET',
+    hint: `nothing was exchanged; if it is a new anchor, a member adds it: wn anchors add ADDRESS; otherwise ask for ${rejoin}`,
     details,
   });
 }

@@ -160,9 +160,12 @@ function checkAdminRemains(
   if (administrators.length === 0 || !administrators.every((signed) => ending.ends(signed))) return;
   const who = recovery == null ? 'nobody' : 'only the recovery key';
   const own = administrators.find(({ cap }) => cap.aud === replica.device);
+  const [invite, file] = replica.authority.roster.isStarted
+    ? ['wn member invite', 'FILE']
+    : [`wn invite --act ${rightsOfSuccessor(own)} --expires 0`, 'TICKET'];
   const steps = [
-    `invite another one (wn invite --act ${rightsOfSuccessor(own)} --expires 0)`,
-    'let it join (wn join TICKET) and sync with this device',
+    `invite another one (${invite})`,
+    `let it join (wn join ${file}) and sync with this device`,
     ...(undecided === null ? [] : [undecided.steps]),
   ];
   const forced = `${who} can invite others${undecided === null ? '' : `, and ${undecided.forced}`}`;

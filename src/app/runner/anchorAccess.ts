@@ -59,7 +59,7 @@ import {
   signAsRunner,
   type ProvenClaim,
 } from './checkPlans.js';
-import { requireRightToTag, type Runner } from './identity.js';
+import { newTicketCommand, requireRightToTag, type Runner } from './identity.js';
 import { fileOfTask, scopeOf, tryReserving } from './newTask.js';
 import { signRunnerCommits, type RunnerCommits } from './ownCommits.js';
 
@@ -278,7 +278,7 @@ export class AnchorAccess implements RunnerAccess {
         needsGroup ? code : 'unreachable',
         `no anchor of the ticket answers: ${why}`,
         {
-          hint: 'nothing was changed; try again later; if all anchors have moved, ask for a new ticket: wn invite',
+          hint: `nothing was changed; try again later; if all anchors have moved, ask for a new ticket: ${newTicketCommand(this.runner)}`,
           cause,
         },
       );

@@ -3,8 +3,8 @@
  * key and the job's name. So all such jobs are one device: the list of devices doesn't grow with
  * them, and a command can go on under a claim that an earlier command has made.
  */
-import { hasRights, RIGHT_BITS } from '../../caps/acts.js';
-import type { CapChain } from '../../caps/attenuate.js';
+import { formatRights, hasRights, parseRights, RIGHT_BITS } from '../../caps/acts.js';
+import { leafOf, type CapChain } from '../../caps/attenuate.js';
 import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
@@ -65,11 +65,21 @@ async function readTicket(context: Context, source: string): Promise<string> {
 }
 
 /** Throws `denied`. Every copy would ignore the move of a job that lacks the right. */
-export function requireRightToTag({ caps }: Runner, isStrong: boolean): void {
-  const { cap } = caps.at(-1)!;
+export function requireRightToTag(runner: Runner, isStrong: boolean): void {
+  const { cap } = leafOf(runner.caps);
   if (capAllowsTags(cap) && (!isStrong || hasRights(cap.act, RIGHT_BITS.strong))) return;
   const right = capAllowsTags(cap) ? 'strong' : 'execute';
   throw new WnError('denied', `the ticket lacks the right ${right} in the whole workspace`, {
-    hint: 'nothing was changed; servers deploy what a tag names, so make a ticket with that right: wn invite --act write,strong,execute',
+    hint: `nothing was changed; servers deploy what a tag names, so make a ticket with that right: ${newTicketCommand(runner, 'write,strong,execute')}`,
   });
+}
+
+/** How to replace the runner's ticket, with these rights if given. A member's secret comes from the list of members. */
+export function newTicketCommand({ ticket }: Runner, act?: string): string {
+  if (leafOf(ticket.caps).cap.isMember !== true)
+    return act === undefined ? 'wn invite' : `wn invite --act ${act}`;
+  const wanted = ticket.act | (act === undefined ? 0 : parseRights(act));
+  const set =
+    wanted === ticket.act ? '' : `wn member set NAME --act ${formatRights(wanted)}, then `;
+  return `${set}wn member invite NAME --out FILE`;
 }

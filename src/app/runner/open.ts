@@ -3,7 +3,7 @@ import { WnError } from '../../core/errors.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
 import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
-import type { Runner } from './identity.js';
+import { newTicketCommand, type Runner } from './identity.js';
 import { removeFoldersOfKilledJobs } from './jobFolder.js';
 import { markingOwnRelease } from './ownRelease.js';
 import { StorageAccess } from './storageAccess.js';
@@ -20,7 +20,7 @@ export async function withRunnerAccess<T>(
   try {
     return await work(access);
   } catch (error) {
-    throw error instanceof WnError ? wordedForRunner(error) : error;
+    throw error instanceof WnError ? wordedForRunner(runner, error) : error;
   } finally {
     await access.close();
   }
@@ -75,7 +75,7 @@ class AnchorsOrCopy implements RunnerAccess {
 }
 
 /** Replaces advice that holds only for a device with one copy of its own. */
-function wordedForRunner(error: WnError): WnError {
+function wordedForRunner(runner: Runner, error: WnError): WnError {
   const { code, message, hint = '', details, result } = error;
   const reworded = (text: string, advice: string): WnError =>
     new WnError(code, text, { hint: advice, details, result, cause: error });
@@ -87,8 +87,7 @@ function wordedForRunner(error: WnError): WnError {
   const isAboutRights = /^nothing was changed$|wn (?:request|join|invite)/.test(hint);
   if (code === 'denied' && isAboutRights && !hint.endsWith(',execute')) {
     const text = details['reason'] === 'right' ? 'the ticket lacks the right for that' : message;
-    const next =
-      'if the ticket is revoked or has too few rights, make a new one: wn invite --act write,strong';
+    const next = `if the ticket is revoked or has too few rights, make a new one: ${newTicketCommand(runner, 'write,strong')}`;
     return reworded(text, `nothing was changed; ${next}`);
   }
   if (details['reason'] !== 'claimed') return error;

@@ -160,7 +160,7 @@ async function commitReport(
   if (erasureReportOf(replica, replica.device, order) === report) return;
   try {
     const key = await signer();
-    checkSignerOwnsCopy(replica.device, key);
+    checkSignerOwnsCopy(replica, key);
     const draft = await replica.author.draft(reportMessage(order, report));
     draft.beginSaltWith(CHECKED_REPORT_MARK);
     draft.add({ op: 'format', version: FORMAT_WITH_PURGES });

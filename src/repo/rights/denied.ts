@@ -1,22 +1,31 @@
 /** Errors for missing rights. */
+import { isRunnerCap } from '../../caps/cap.js';
+import type { RosterMember } from '../../caps/roster/records.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { withHint, WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Authority } from './authority.js';
+import { guestTicketOf, memberOfDevice } from './memberOf.js';
 
 /** Throws `denied` if this copy was made with another key. */
 export function checkSignerOwnsCopy(
-  copy: DeviceId,
+  { authority, device }: DeviceInWorkspace,
   signer: Signer | null,
 ): asserts signer is Signer {
-  if (signer?.publicKey === copy) return;
+  if (signer?.publicKey === device) return;
+  const [ask, file] = authority.roster.isStarted
+    ? [
+        'ask an admin for an invitation (wn member invite NAME, or wn member add NAME for a new person)',
+        'FILE',
+      ]
+    : ['ask a member for a ticket (wn invite)', 'TICKET'];
   throw new WnError('denied', "this folder is another device's copy of the workspace", {
-    hint: 'nothing was written; ask a member for a ticket (wn invite), and make a copy for this device with it: wn join TICKET NEW-FOLDER; after a new installation, name this folder instead',
+    hint: `nothing was written; ${ask}, and make a copy for this device with it: wn join ${file} NEW-FOLDER; after a new installation, name this folder instead`,
   });
 }
 
 export interface DeviceInWorkspace {
-  readonly authority: Pick<Authority, 'roster'>;
+  readonly authority: Authority;
   readonly device: DeviceId;
 }
 
@@ -35,14 +44,42 @@ export function withMemberHint(error: WnError, here: DeviceInWorkspace): WnError
   return next === null ? error : withHint(error, `nothing was changed; ${next}`);
 }
 
-/** Null if the device has never belonged to a member. A ticket would give it a right beside its role. */
+/**
+ * Null if a ticket is the way: without members, and for an agent, a browser or a ticket's runner. A
+ * ticket would give any other device a right beside a role.
+ */
 export function howMemberGetsRight({ authority, device }: DeviceInWorkspace): string | null {
+  if (!authority.roster.isStarted) return null;
   const key = authority.roster.key(device);
-  const member = key && authority.roster.member(key.member);
-  if (key === null || member?.kind !== 'person') return null;
-  const { name, removedMs } = member;
-  if (key.endedMs === null)
-    return `see what ${name} may do: wn member list ${name}; an admin can change that (wn member set ${name}), or invite this device again (wn member invite ${name}); to fetch such a change: wn sync`;
-  const how = removedMs === null ? `wn member invite ${name}` : 'wn member add NAME';
-  return `${removedMs === null ? 'this device' : name} was removed; ask an admin for an invitation (${how}), and use it here: wn join FILE`;
+  const member = memberOfDevice(authority, device)?.member;
+  if (member?.kind === 'ci') return howCiSystemGetsRight(member);
+  if (key === null || member === undefined)
+    return isUnattended(authority, device)
+      ? null
+      : askForInvitation('wn member add NAME, or wn member invite NAME for a member’s device');
+  const { name, kind, removedMs } = member;
+  // An anchor has only one device, and so gets no invitation.
+  const invite = kind === 'person' && removedMs === null ? `wn member invite ${name}` : null;
+  if (key.endedMs !== null)
+    return `${removedMs === null ? 'this device' : name} was removed; ${askForInvitation(invite ?? 'wn member add NAME')}`;
+  const again = invite === null ? '' : `, or invite this device again (${invite})`;
+  return `see what ${name} may do: wn member list ${name}; an admin can change that (wn member set ${name})${again}; to fetch such a change: wn sync`;
+}
+
+/** A secret keeps the rights with which it was made, so a changed role needs a new secret. */
+function howCiSystemGetsRight({ name, removedMs }: RosterMember): string {
+  const how =
+    removedMs === null
+      ? `an admin can change what ${name} may do (wn member set ${name}), and make a new secret (wn member invite ${name})`
+      : `${name} was removed; ask an admin for a new secret (wn member add NAME --ci)`;
+  return `${how}; make a new copy with it: wn join FILE DIR --as NAME`;
+}
+
+function askForInvitation(command: string): string {
+  return `ask an admin for an invitation (${command}), and use it here: wn join FILE`;
+}
+
+function isUnattended(authority: Authority, device: DeviceId): boolean {
+  const caps = authority.deviceOf(device).caps.flatMap((id) => authority.signedCap(id) ?? []);
+  return caps.some(({ cap }) => isRunnerCap(cap)) || guestTicketOf(authority, device) !== null;
 }

@@ -47,7 +47,7 @@ export async function commitKeeping(
   if (edits.size === 0) return;
   try {
     const key = await signer();
-    checkSignerOwnsCopy(replica.device, key);
+    checkSignerOwnsCopy(replica, key);
     const draft = await replica.author.draft(message);
     for (const [node, edit] of edits) {
       const ops = await edit(draft);

@@ -122,7 +122,7 @@ export class VoidedWork {
     let key: Signer;
     try {
       key = await this.signer();
-      checkSignerOwnsCopy(replica.device, key);
+      checkSignerOwnsCopy(replica, key);
     } catch (error) {
       if (error instanceof WnError) return false;
       throw error;

@@ -118,7 +118,7 @@ function encodeProposal(
   cache: CreationStepCache,
   unfetched?: Unfetched,
 ): Uint8Array {
-  checkSignerOwnsCopy(replica.device, signer);
+  checkSignerOwnsCopy(replica, signer);
   const request = requestWithoutCaps(replica, ledger, proposal, cache, unfetched);
   const chain = capChainForRequest(replica, ledger.state.group, request);
   const cap = chain.at(-1)?.id;

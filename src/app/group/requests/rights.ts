@@ -80,7 +80,7 @@ export function checkReceivedRequests(
 
 /** The evaluation doesn't know the right `purge`, and would carry out the deletes. Throws `denied`. */
 export function checkMayOrderPurges(
-  { ports }: Replica,
+  { authority, ports }: Replica,
   { state: { group } }: Ledger,
   requests: readonly SignedRequest[],
 ): void {
@@ -88,7 +88,7 @@ export function checkMayOrderPurges(
     const { request } = parseSignedRequest(signed);
     if (request === null || orderValueIn(group.root, request.actions) === undefined) continue;
     if (!provesRight(group, { ...request, device: request.author }, 'purge', ports.clock.wallMs()))
-      throw denied('this device has no right to purge');
+      throw denied('this device has no right to purge', { authority, device: request.author });
   }
 }
 
@@ -102,8 +102,10 @@ export function checkRequestsNotRevoked(
   ledger: Ledger,
   requests: readonly SignedRequest[],
 ): void {
-  if (!requests.some((signed) => usesRevokedCapability(replica, ledger, signed))) return;
-  throw denied('the right for this request was revoked');
+  const revoked = requests.find((signed) => usesRevokedCapability(replica, ledger, signed));
+  if (revoked === undefined) return;
+  const device = parseSignedRequest(revoked).request!.author;
+  throw denied('the right for this request was revoked', { authority: replica.authority, device });
 }
 
 /** True if a request is new and this copy knows that its capability was revoked. */
