@@ -102,11 +102,9 @@ export async function endInRoster(
   const staying = devicesWithRight(replica, (signed) => !combined.ends(signed));
   if (!force) await checkGroupStays(replica, before, staying);
   const losing = await votersLosingRight(replica, before, staying);
-  const endsRecoveryKey =
-    replica.authority.roster.head?.recovery != null && plan.after.head.recovery === null;
   const previewed = await previewEnding(repository, combined, ending, fetch.before);
   const shown = {
-    ...(endsRecoveryKey && { endsRecoveryKey }),
+    ...recoveryKeyEnding(replica, plan),
     ...lastingDecisions(replica, plan.after, keys, since),
     ...withKeptServers(replica, previewed, servers),
     ...(dryRun && (await previewRepairs(replica, combined.voided))),
@@ -152,6 +150,14 @@ export async function endInRoster(
     ...nonEmpty({ sentTo, cutOff, unsent: gone.has(replica.device) ? [] : unsent }),
   };
   return { plan, result };
+}
+
+function recoveryKeyEnding(
+  { authority }: Replica,
+  { after }: RosterPreview,
+): Pick<RosterEndingResult, 'endsRecoveryKey'> {
+  const ends = authority.roster.head?.recovery != null && after.head.recovery === null;
+  return ends ? { endsRecoveryKey: true } : {};
 }
 
 function mayKeepServers({ offline, withInvited }: RosterEndingOptions): boolean {
