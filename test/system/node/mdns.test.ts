@@ -1,7 +1,6 @@
 /** Multicast DNS as strangers may send it. test/conform/lan.ts has the normal cases. */
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
-import { networkInterfaces } from 'node:os';
 import { createRequire } from 'node:module';
 import fc from 'fast-check';
 import { MDNS_RECORDS_MAX } from '../../../src/core/limits.js';
@@ -13,7 +12,7 @@ import {
 } from '../../../src/node/net/mdns.js';
 import { eventually } from '../../support/anchor.js';
 import { announcementPacket, hostilePackets, repeatedQuery } from '../support/mdnspackets.js';
-import { skip } from '../../support/skip.js';
+import { describeInNamespace } from '../support/describeInNamespace.js';
 
 const TOLD = { instance: 'a'.repeat(32), tag: 'b'.repeat(32), port: 4_000 };
 const HOST = '192.0.2.7';
@@ -84,27 +83,22 @@ describe('packets of multicast DNS', () => {
   });
 });
 
-describe('the local network under fire', function () {
-  const [own] = Object.values(networkInterfaces())
-    .flatMap((infos = []) => infos)
-    .filter(({ family, internal }) => family === 'IPv4' && !internal);
-  before(function () {
-    if (own === undefined) skip(this, 'this machine is in no IPv4 network');
-  });
-
+describeInNamespace('the local network under fire', (address) => {
   it('still finds who is there, and answers a flood of questions once a second', async () => {
     const socket = createSocket({ type: 'udp4', reuseAddr: true });
     let answers = 0;
     const instance = Buffer.from(`flood ${process.pid}`.padEnd(16)).toString('hex');
     const told = { ...TOLD, instance };
+    const later = { ...told, tag: 'c'.repeat(32) };
     await new Promise<void>((done) => socket.bind(5_353, done));
-    socket.addMembership('224.0.0.251', own?.address);
-    socket.setMulticastInterface(own?.address ?? '');
+    socket.addMembership('224.0.0.251', address);
+    socket.setMulticastInterface(address);
     socket.on('message', (bytes) => {
       const isAnswer = ((bytes[2] ?? 0) & 0x80) !== 0;
-      if (isAnswer && bytes.includes(instance)) answers += 1;
+      if (isAnswer && bytes.includes(instance) && !bytes.includes(later.tag)) answers += 1;
     });
     const send = (bytes: Buffer): void => socket.send(bytes, 5_353, '224.0.0.251');
+    const startedMs = performance.now();
     const stop = await localNetwork.announce(() => told);
     const seen: ReceivedAnnouncement[] = [];
     const end = await localNetwork.browse((sighting) => seen.push(sighting));
@@ -113,9 +107,13 @@ describe('the local network under fire', function () {
       for (let round = 0; round < 20; round++) send(repeatedQuery(1_000));
       await eventually('seen', () => seen.some((each) => each.instance === instance));
       await eventually('a second answer', () => answers > 1);
-      send(announcementPacket({ ...told, tag: 'c'.repeat(32) }));
-      await eventually('the later one', () => seen.some(({ tag }) => tag === 'c'.repeat(32)));
-      assert.ok(answers < 10, `${answers} answers to 20,000 questions`);
+      await eventually('the later one', () => {
+        // A socket whose buffer is still full of the flood drops the packet.
+        send(announcementPacket(later));
+        return seen.some(({ tag }) => tag === later.tag);
+      });
+      const seconds = (performance.now() - startedMs) / 1_000;
+      assert.ok(answers <= 1 + seconds, `${answers} answers to 20,000 questions in ${seconds} s`);
     } finally {
       end();
       await stop();
