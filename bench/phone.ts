@@ -70,7 +70,7 @@ async function offline(folder: string): Promise<Row[]> {
   const restartBrowser = async (): Promise<Page> => {
     await phone?.close();
     // The board accepts only its own address, so the browser finds the link under that.
-    const rule = `--host-resolver-rules=MAP 127.0.0.1:${port} 127.0.0.1:${link.port}`;
+    const rule = `MAP 127.0.0.1:${port} 127.0.0.1:${link.port}`;
     phone = await startPhone(join(folder, 'profile'), [rule]);
     phone.setDefaultTimeout(WAIT_MS);
     return phone.pages()[0]!;

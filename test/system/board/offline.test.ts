@@ -71,10 +71,13 @@ describe('a phone without a network', function () {
   async function restartBrowser(): Promise<void> {
     await phone?.close();
     const key = new X509Certificate(tls.cert).publicKey.export({ type: 'spki', format: 'der' });
-    phone = await startPhone(join(folder, 'profile'), [
-      `--ignore-certificate-errors-spki-list=${createHash('sha256').update(key).digest('base64')}`,
-      '--host-resolver-rules=MAP board.test 127.0.0.1',
-    ]);
+    phone = await startPhone(
+      join(folder, 'profile'),
+      ['MAP board.test 127.0.0.1'],
+      [
+        `--ignore-certificate-errors-spki-list=${createHash('sha256').update(key).digest('base64')}`,
+      ],
+    );
     phone.setDefaultTimeout(WAIT_MS);
     page = phone.pages()[0]!;
     page.on('pageerror', (error) => problems.push(String(error)));

@@ -7,12 +7,14 @@ import { assertPlainScreen } from '../../scenarios/runner/plainScreen.js';
 import { Placeholders } from '../../scenarios/runner/script.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { skip } from '../../support/skip.js';
+import { Network, whyNoNamespaces } from '../support/namespaces.js';
 
 const CTRL_C = '\u0003';
 
 describe('screens of the built program at 80 columns', function () {
   this.timeout(PRODUCT_TEST_MS);
   let terminal: Terminal | undefined;
+  let network: Network | undefined;
   // A terminal sends Ctrl-C's signal before it echoes ^C, so the echo has no fixed place.
   const start = (device: string, line: string): RunningLine =>
     terminal!.start(device, `stty cols 80 -echo noflsh; ${line}`);
@@ -36,7 +38,10 @@ describe('screens of the built program at 80 columns', function () {
     terminal.run('desk', 'wn init --no-recovery-key; wn commit -m start');
     terminal.run('desk', 'wn config discovery.lan false; wn config discovery.internet false');
   });
-  after(() => terminal?.close());
+  after(() => {
+    network?.close();
+    terminal?.close();
+  });
 
   it('wn clone, to a server and from there', async () => {
     terminal!.run('server', 'true');
@@ -52,16 +57,23 @@ describe('screens of the built program at 80 columns', function () {
     );
   });
 
-  it('wn up and wn down', async () => {
+  it('wn up and wn down', async function () {
+    const why = whyNoNamespaces();
+    if (why !== null) skip(this, why);
+    // Without a loopback --listen, wn up announces itself in the local network.
+    network = new Network();
+    const node = network.node('desk');
+    network.bridge([node]);
+    const launcher = node.launcher.join(' ');
     try {
       await assertScreen(
-        start('desk', 'wn up'),
+        start('desk', `${launcher} wn up`),
         'notes syncs in the background, also after a restart.',
         'To add a device:  wn pair',
       );
     } finally {
       await assertScreen(
-        start('desk', 'wn down'),
+        start('desk', `${launcher} wn down`),
         '~/notes no longer syncs in the background',
         'To start again:  wn up',
       );

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { skip } from '../../support/skip.js';
+import { freePort } from '../support/freePort.js';
 import { keygen, served, Sshd, whyNoSshd } from '../support/sshd.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { ConnectingDevice, InProcessDevice } from '../../support/inProcessDevice.js';
@@ -321,7 +322,7 @@ describe('addresses that would pass for options', function () {
       const trap = join(folder, 'trap');
       fs.writeFileSync(trap, `#!/bin/sh\ntouch '${trapped}'\n`, { mode: 0o755 });
       await device.json(['config', 'core.sshCommand', trap]);
-      await device.json(['remote', 'add', 'x', 'nowhere.invalid:x']);
+      await device.json(['remote', 'add', 'x', `ssh://127.0.0.1:${await freePort()}/x`]);
       await device.json(['sync'], 15);
       assert.ok(fs.existsSync(trapped), 'set here, it counts');
       fs.rmSync(trapped);

@@ -16,6 +16,19 @@ import { skip } from '../../support/skip.js';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 
+/** `hostRules` are in the form of Chromium's `--host-resolver-rules`. */
+function chromiumFlags(hostRules: readonly string[] = []): string[] {
+  // Chromium calls Google's servers by itself. The first rule that fits a host applies.
+  const loopbackOnly = ['MAP 127.0.0.1 127.0.0.1', 'MAP localhost 127.0.0.1', 'MAP * ~NOTFOUND'];
+  return [
+    // Without a graphics card, Chromium would emulate one, which costs more than drawing without.
+    '--disable-gpu',
+    // A proxy would look up the hosts in Chromium's place.
+    '--no-proxy-server',
+    `--host-resolver-rules=${[...hostRules, ...loopbackOnly].join(',')}`,
+  ];
+}
+
 export function chromiumPath(): string | undefined {
   return NAMES.map((name) =>
     spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout?.trim(),
@@ -23,10 +36,14 @@ export function chromiumPath(): string | undefined {
 }
 
 /** A phone's browser, which keeps its data in the folder `profile` from one start to the next. */
-export function startPhone(profile: string, args: readonly string[] = []): Promise<BrowserContext> {
+export function startPhone(
+  profile: string,
+  hostRules: readonly string[],
+  args: readonly string[] = [],
+): Promise<BrowserContext> {
   return chromium.launchPersistentContext(profile, {
     executablePath: chromiumPath()!,
-    args: ['--disable-gpu', ...args],
+    args: [...chromiumFlags(hostRules), ...args],
     viewport: { width: 390, height: 780 },
     hasTouch: true,
     isMobile: true,
@@ -41,8 +58,7 @@ export async function launchChromium(
 ): Promise<Browser | null> {
   const executablePath = chromiumPath();
   if (executablePath === undefined) return null;
-  // Without a graphics card, Chromium would emulate one, which costs more than drawing without.
-  return chromium.launch({ executablePath, args: ['--disable-gpu'], ...(env && { env }) });
+  return chromium.launch({ executablePath, args: chromiumFlags(), ...(env && { env }) });
 }
 
 /** Call in a `before` hook. */
