@@ -2,18 +2,22 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import native from 'fs-native-extensions';
+import { withIndexFolder } from '../../../src/node/index/indexFolder.js';
 import { openKeyValue, wipeKeyValue } from '../../../src/node/index/keyValue.js';
 import type { KeyValue } from '../../../src/core/ports.js';
 import { bytes, rejects, text, throws } from '../../conform/expect.js';
+import { textOf } from '../../support/anchor.js';
 import { skip } from '../../support/skip.js';
 import { removeFolder, smallDisk, tempFolder } from '../../conform/tempdir.js';
 import { runChild, startChild } from '../../node/spawn.js';
 
-/** Locks of this process; 0 if the system doesn't tell. */
-function locksHeld(): number {
-  if (!fs.existsSync('/proc/locks')) return 0;
-  const lines = fs.readFileSync('/proc/locks', 'utf8').split('\n');
-  return lines.filter((line) => line.includes(` ${process.pid} `)).length;
+/** This process's locks on `file`. `/proc/locks` names no process for a lock of an open file. */
+function locksHeld(file: string): number {
+  const inode = `:${fs.statSync(file, { bigint: true }).ino} `;
+  return fs
+    .readdirSync('/proc/self/fdinfo')
+    .flatMap((fd) => textOf(`/proc/self/fdinfo/${fd}`).split('\n'))
+    .filter((line) => line.startsWith('lock:') && line.includes(inode)).length;
 }
 
 describe('the index on a real disk', () => {
@@ -54,9 +58,15 @@ describe('the index on a real disk', () => {
   it('is shared within a process: who closes it leaves the others their map and its lock', async () => {
     const [map, other] = [await openKeyValue(dir), await openKeyValue(dir)];
     put(other, 'a', 'x');
-    const held = locksHeld();
-    await other.close();
-    assert.equal(locksHeld(), held);
+    const lock = `${dir}/lock`;
+    // Only a writer holds the lock. With a POSIX record lock, any close in the process would free it.
+    await withIndexFolder(dir, () => {
+      assert.equal(locksHeld(lock), 1);
+      const closed = other.close();
+      assert.equal(locksHeld(lock), 1);
+      return closed;
+    });
+    assert.equal(locksHeld(lock), 0);
     put(map, 'parent', 'written before');
     runChild('write-index', dir);
     put(map, 'b', 'y');
