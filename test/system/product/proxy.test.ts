@@ -1,11 +1,10 @@
 /** Connections through an HTTP proxy from the environment, and the errors when it refuses. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import { httpProxy, type HttpProxy } from '../../support/httpproxy.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { freePort } from '../support/freePort.js';
 import { daemon, portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
@@ -137,12 +136,3 @@ describe('an HTTP proxy', function () {
     assert.doesNotMatch(text + unreadable, /fal ?sch/);
   });
 });
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
-}
