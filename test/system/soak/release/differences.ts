@@ -10,6 +10,9 @@ const ANY_VALUE =
 const STORED_DATA =
   /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|\/\.wn-former\/data\/|^\w+\.states\/[^/]+\.json$/;
 
+/** The text of `wn log` doesn't show the count of operations, so the command counts them only for JSON. */
+const UNCOUNTED_OPS = /^json\.result\.items\.\d+\.ops: \d+ → nothing$/;
+
 /** Longer values are shown by their beginning and a hash. */
 const VALUE_CHARS_MAX = 90;
 
@@ -52,7 +55,10 @@ function compareCommands(old: StepRecord, fresh: StepRecord): string[] {
   const found = old.commands.flatMap((command, at) => {
     const name = command.argv.find((word) => /^[a-z][\w-]*$/.test(word)) ?? '';
     const which = old.commands.length > 1 ? `command ${at + 1}, wn ${name}: ` : '';
-    return compareCommand(command, fresh.commands[at]).map((what) => which + what);
+    const isLogText = name === 'log' && !command.argv.some((word) => /^--(json|get)\b/.test(word));
+    return compareCommand(command, fresh.commands[at])
+      .filter((what) => !(isLogText && UNCOUNTED_OPS.test(what)))
+      .map((what) => which + what);
   });
   return [
     ...found,
