@@ -125,7 +125,11 @@ export const SETTINGS = {
     'Find devices through the public DHT, and open a port at the router. For all workspaces.',
     boolean,
   ),
-  'discovery.lan': spec(false, 'Find other members in the local network at each sync.', boolean),
+  'discovery.lan': spec(
+    false,
+    'Find other members in the local network at each sync. wn up always does.',
+    boolean,
+  ),
   'discovery.relay': spec(
     '',
     'Relay for devices that wn up can’t reach directly. For all workspaces.',
