@@ -16,7 +16,9 @@ const START_MS = 200;
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
 
 function millisecondsOf(duration = ''): number {
-  return Number(duration.slice(0, -1)) * (UNIT_MS[duration.slice(-1)] ?? NaN);
+  const ms = Number(duration.slice(0, -1)) * (UNIT_MS[duration.slice(-1)] ?? NaN);
+  if (Number.isNaN(ms)) throw new Error(`${duration} is no duration in s, m, h or d`);
+  return ms;
 }
 
 export class SimulatedHost implements ScenarioHost {

@@ -26,6 +26,8 @@ export interface S3Server {
 }
 
 export async function s3Server(folder: string): Promise<S3Server> {
+  const missing = whyNoS3Server();
+  if (missing !== null) throw new Error(missing);
   mkdirSync(folder, { recursive: true });
   const config = join(folder, 's3.json');
   const tester = {
