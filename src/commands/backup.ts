@@ -12,8 +12,8 @@ export default class Backup extends WnCommand<typeof Backup, BackupResult> {
     'The backup holds all commits, file contents and settings at this moment. Others can work ' +
     'meanwhile. If the file exists, wn replaces it once the new backup is complete. To get the ' +
     'workspace back, run wn restore-backup.\n\n' +
-    'If this copy lacks contents, such as old versions of large files, wn first fetches them from its ' +
-    'remotes. It takes no new commits, and changes no file. If some stay missing, wn writes the backup without them and exits with 3.\n\n' +
+    'If this copy lacks contents, such as old versions of large files, wn fetches them from its ' +
+    'remotes. Old versions go only into the backup, and need no space in this copy. wn takes no new commits, and changes no file. If some stay missing, wn writes the backup without them and exits with 3.\n\n' +
     'The backup doesn’t hold uncommitted changes or this device’s key. Keep a copy of the key in ' +
     'a safe place. The key is in the folder WN_HOME, by default ~/.config/wn.';
   static override readonly args = {

@@ -16,7 +16,8 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
   static override readonly purpose = 'care';
   static override readonly description =
     'Reads every record, checks the hash chain of each log, and looks for file contents that are ' +
-    'missing or cut short. With --full, it also checks all signatures, rights and file contents. ' +
+    'missing or cut short. With --full, it also checks all signatures, rights and file contents, ' +
+    'and reports the contents that this copy leaves to its remotes. ' +
     'If it finds damage, it names the file, the offset and the remedy, and exits with 16. A commit ' +
     'that is stored without its content counts as damage.\n\n' +
     'The next wn sync fetches damaged data again by itself. With --repair, wn does that at once, ' +
@@ -35,7 +36,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
   };
   static override readonly examples = ['wn fsck', 'wn fsck --full', 'wn fsck --repair'];
   static override readonly result =
-    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, unknown?, mended, lost?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
+    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, lacks?, unknown?, mended, lost?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
 
   protected async execute(): Promise<Outcome<RepositoryCheckResult>> {
     const { full, repair, 'accept-loss': acceptsLoss } = this.flags;
@@ -57,13 +58,15 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
     for (const text of result.losses ?? []) out.line`${style.yellow('!')} ${text}`;
     for (const text of result.lost ?? []) out.line`${style.yellow('accepted')} ${text}`;
     if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);
-    const { ok, missing, commits, logs } = result;
-    const verdict = missing === undefined ? 'whole' : 'no damage';
+    const { ok, missing, lacks, commits, logs } = result;
+    const verdict = missing === undefined && lacks === undefined ? 'whole' : 'no damage';
     if (ok)
       out.line`${verdict}: ${countWithNoun(commits, 'commit')} in ${countWithNoun(logs, 'log')}`;
     if (missing !== undefined && ok) {
       out.line`${style.yellow('!')} this copy lacks ${countWithNoun(missing, 'chunk')} of files; run wn sync with a copy that has all`;
     }
+    if (lacks !== undefined)
+      out.line`${style.yellow('!')} not checked, because this copy lacks them: ${lacks}`;
     out.line`view ${result.viewHash}`;
   }
 }

@@ -5,12 +5,14 @@ import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.j
 import { renderUnwrittenPaths } from '../cli/render/committed.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
 
 export default class RestoreBackup extends WnCommand<typeof RestoreBackup, RestoreBackupResult> {
   static override readonly summary = 'Restore a workspace from a backup';
   static override readonly purpose = 'care';
   static override readonly description =
     'Checks the whole backup before it writes anything, then writes the files to a new folder. ' +
+    'It warns if the backup lacks contents, such as old versions of large files. ' +
     'The old copy may still exist: wn sync brings both up to date.\n\n' +
     'If this device made the backup, it can write as before. Another device can only read until a ' +
     'member invites it.\n\n' +
@@ -23,15 +25,18 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
   static override readonly examples = ['wn restore-backup /mnt/backup/notes.backup notes'];
   static override readonly reports = true;
   static override readonly result =
-    '{workspace, name, path, commits, device, sameDevice, unwritten?: [{path, why}], ' +
+    '{workspace, name, path, commits, device, sameDevice, lacks?, unwritten?: [{path, why}], ' +
     REFUSED_COMMITS_SHAPE +
     '}';
 
   protected async execute(): Promise<Outcome<RestoreBackupResult>> {
     checkIsFolder(this.args.dir);
-    return partlyIfRefused(
-      await restoreBackup(this.context, this.args.file, this.args.dir ?? null),
-    );
+    const result = await restoreBackup(this.context, this.args.file, this.args.dir ?? null);
+    if (result.lacks !== undefined) {
+      const warning = `the backup is incomplete: it lacks ${result.lacks}; keep the remotes and backups that may have them`;
+      await warnEvenIfQuiet(this.context, warning);
+    }
+    return partlyIfRefused(result);
   }
 
   protected render(

@@ -448,7 +448,9 @@ export class Replica extends ReplicaState {
   }
 
   /** Stores received chunks durably. Returns the number of chunks that didn't match their hash. */
-  async takeBlobs(chunks: readonly Chunk[]): Promise<number> {
+  async takeBlobs(received: readonly Chunk[]): Promise<number> {
+    const chunks = await this.wanted.divert(received);
+    if (chunks.length === 0) return 0;
     let stored = await this.blobs.write(chunks);
     await this.transact(async () => {
       if (!areStillStored(this.ports.storage, this.blobs, stored))

@@ -30,7 +30,7 @@ import {
   magicLineOf,
 } from './bundle.js';
 import { ReplicaStore } from './replicaStore.js';
-import type { BundleSource, AdvertisedLogHead, CommitRun } from './session/store.js';
+import type { BundleSource, AdvertisedLogHead, Chunk, CommitRun } from './session/store.js';
 import { prependFrames } from '../core/channels.js';
 import { countCommitsInRuns } from './session/pack.js';
 
@@ -44,10 +44,13 @@ export interface BackupHeader {
 }
 
 /**
- * Writes everything that the copy holds at the time of the call. Others may go on writing. Throws
- * `too_large`.
+ * Writes everything that the copy holds at the time of the call, and the chunks in `fetched`. Others
+ * may go on writing. Throws `too_large`.
  */
-export async function* writeBackup(replica: Replica): AsyncGenerator<Uint8Array, void, undefined> {
+export async function* writeBackup(
+  replica: Replica,
+  fetched?: AsyncIterable<Chunk>,
+): AsyncGenerator<Uint8Array, void, undefined> {
   const config = await readConfig(replica.ports.storage);
   const { joining } = replica.author;
   const text = JSON.stringify({ config, joining: joining && joinCredentialsToJson(joining) });
@@ -62,7 +65,7 @@ export async function* writeBackup(replica: Replica): AsyncGenerator<Uint8Array,
   // Reads all logs at one moment, so that no commit is included without its predecessors.
   do replica.history.allLogs();
   while (replica.catchUp());
-  yield* writeBundle(everythingOf(replica), []);
+  yield* writeBundle(everythingOf(replica), [], fetched);
 }
 
 /** Adapts a replica for a bundle that also has its pending commits, which a sync leaves out. */

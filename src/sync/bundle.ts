@@ -26,7 +26,7 @@ import { compareWithStore, vectorOf } from './session/have.js';
 import { HavePageAssembler, encodeHavePages } from './session/havePages.js';
 import { readStrongLogFrames } from './session/strongRecords.js';
 import { packBlobs, packRuns, type PackedFrame } from './session/pack.js';
-import type { BundleSource, AdvertisedLogHead, SyncStore } from './session/store.js';
+import type { BundleSource, AdvertisedLogHead, Chunk, SyncStore } from './session/store.js';
 import { FrameImporter, MessageAssemblers } from './intake.js';
 
 /**
@@ -41,16 +41,17 @@ const MAGIC = magicLineOf('bundle');
 
 /**
  * Yields a bundle of everything that `source` holds beyond `since`; an empty `since` means
- * everything.
+ * everything. `fetched` has more chunks, which `source` doesn't store.
  */
 export async function* writeBundle(
   source: BundleSource,
   since: readonly AdvertisedLogHead[],
+  fetched?: AsyncIterable<Chunk>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield magicLineOf('bundle', source.strong?.format?.());
   let digest = INITIAL_DIGEST;
   let [commits, blobs] = [0, 0];
-  for await (const packed of bundleFrames(source, since)) {
+  for await (const packed of bundleFrames(source, since, fetched)) {
     digest = extendDigest(digest, packed.frame);
     commits += packed.commits;
     blobs += packed.blobs;
@@ -63,12 +64,16 @@ export async function* writeBundle(
 async function* bundleFrames(
   source: BundleSource,
   since: readonly AdvertisedLogHead[],
+  fetched?: AsyncIterable<Chunk>,
 ): AsyncGenerator<PackedFrame, void, undefined> {
   const opening = encodeMessage({ type: 'bundle', workspace: source.workspace });
   const packed = (frame: Uint8Array): PackedFrame => ({ frame, commits: 0, blobs: 0 });
   yield* [opening, ...encodeHavePages(vectorOf(since), null)].map(packed);
   yield* packRuns(source.since(since));
   for await (const { frame } of readStrongLogFrames(source.strong, 0)) yield packed(frame);
+  // These come first, because their transfer may add lists of chunks to `source`.
+  for await (const { hash, bytes } of fetched ?? [])
+    yield* packBlobs({ readBlob: () => bytes }, [hash]);
   for await (const hash of source.blobsSince(since)) yield* packBlobs(source, [hash]);
 }
 

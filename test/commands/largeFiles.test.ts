@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { ChunksForFile } from '../../src/app/copies/chunksForFile.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { DOORS, type BoardDoor } from '../doors/doors.js';
 import { noise } from '../support/noise.js';
 import { Machine, workspaceOfOne, type Workspace } from './machine.js';
@@ -141,6 +144,18 @@ describe('large files', () => {
   });
 
   for (const source of ['folder', 'storage']) {
+    it(`stop coming from a ${source} when the backup can’t be written`, async () => {
+      await addStorage();
+      const lap = await joined(source === 'folder' ? desk.folder : `file:${box}`);
+      const context = lap.context();
+      const chunks = new ChunksForFile(context, await openCurrentRepository(context)).oldVersions();
+      assert.equal((await chunks.next()).done, false);
+      await chunks.return(undefined);
+      await closeRepositorySession(context);
+      await lap.ok('sync');
+      assert(chunkBytes(lap) < 1.6 * MB);
+    });
+
     it(`come from a ${source} without its newer commits, which only a pull brings`, async () => {
       await addStorage();
       const lap = await joined(source === 'folder' ? desk.folder : `file:${box}`);

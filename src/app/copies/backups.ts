@@ -30,6 +30,7 @@ import {
   repositoryFromReplica,
   type Repository,
 } from '../workspace/repository.js';
+import { countWithNoun } from '../results/counted.js';
 import {
   checkSomethingArrived,
   refusedHere,
@@ -37,7 +38,7 @@ import {
 } from '../results/refusedCommits.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { writeWholeHistory } from './wholeHistory.js';
-import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
+import { contentsNotHereText, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import type { JoinResult } from './renewal.js';
 
 /** The most missing chunks that a backup's result counts. */
@@ -67,9 +68,9 @@ export async function backUp(context: Context, name: string): Promise<Outcome<Ba
       hint: 'nothing was written; name a file outside of it, best on another disk',
     });
   }
-  return writeWholeHistory<BackupResult>(context, repository, async () => {
+  return writeWholeHistory<BackupResult>(context, repository, async (fetched) => {
     const missing = replica.wanted.list(MISSING_COUNTED_MAX).length;
-    const bytes = await writeStreamAtomically(file, writeBackup(replica));
+    const bytes = await writeStreamAtomically(file, writeBackup(replica, fetched));
     return { file, bytes, commits: replica.history.commitCount(), missing };
   });
 }
@@ -80,6 +81,8 @@ export interface RestoreBackupResult extends JoinResult {
    * read until a member invites it.
    */
   readonly sameDevice: boolean;
+  /** The contents that the backup lacks, in words. Absent if it has all. */
+  readonly lacks?: string;
 }
 
 /**
@@ -146,13 +149,19 @@ async function restoreInto(
 async function fill(
   { replica, work }: Repository,
   file: string,
-): Promise<Pick<RestoreBackupResult, 'commits' | 'unwritten' | 'refusedCommits'>> {
+): Promise<Pick<RestoreBackupResult, 'commits' | 'unwritten' | 'refusedCommits' | 'lacks'>> {
   const { bundle } = await openBackup(createReadStream(file));
   const { rejected } = await importBackupBundle(bundle, new ReplicaStore(replica));
   const refused = refusedHere(replica, basename(file), rejected);
   checkSomethingArrived(replica, refused);
   const { unwritten } = await work.updateFiles();
+  const missing = replica.wanted.list(Infinity).length;
+  const lacks = [
+    (await contentsNotHereText(replica)) ?? [],
+    missing > 0 ? `${countWithNoun(missing, 'chunk')} of files` : [],
+  ].flat();
   return {
+    ...(lacks.length > 0 && { lacks: lacks.join(', and ') }),
     commits: replica.history.commitCount(),
     ...withRefusedCommits(refused),
     ...(unwritten.length > 0 && { unwritten }),

@@ -9,6 +9,7 @@ import { fsyncFolderSync } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { importBundle, writeBundle } from '../../sync/bundle.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
+import type { Chunk } from '../../sync/session/store.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { Context } from '../workspace/context.js';
 import { loadRemoteState } from '../remotes/remotes.js';
@@ -53,8 +54,8 @@ export async function writeBundleFile(
       hint: 'write a whole bundle, without --for',
     });
   }
-  const write = async (): Promise<BundleFileResult> => {
-    const parts = writeBundle(new ReplicaStore(replica), memory?.have ?? []);
+  const write = async (fetched?: AsyncIterable<Chunk>): Promise<BundleFileResult> => {
+    const parts = writeBundle(new ReplicaStore(replica), memory?.have ?? [], fetched);
     return { file, bytes: await writeStreamAtomically(file, parts) };
   };
   if (remote === null) return writeWholeHistory(context, repository, write);

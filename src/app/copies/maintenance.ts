@@ -40,6 +40,7 @@ import { hasDamagedOrders, removeOrders } from '../../repo/history/api.js';
 import { removeBootId } from '../../repo/bootId.js';
 import { withWriterLock } from '../../repo/lock.js';
 import { damageText, dataLosses } from '../results/damage.js';
+import { contentsNotHereText } from '../results/oldVersions.js';
 import { lossFindings } from '../findings/historyFindings.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { SharedReplica } from '../../sync/shared.js';
@@ -65,6 +66,8 @@ export interface RepositoryCheckResult extends RepairResult {
   readonly losses?: readonly string[];
   /** The number of chunks that haven't arrived yet. That is no damage. Absent if there are none. */
   readonly missing?: number;
+  /** The contents that a full check couldn't read, because this copy leaves them to its remotes. */
+  readonly lacks?: string;
   /** Files in the repository's data that this version doesn't know. That is no damage either. */
   readonly unknown?: readonly string[];
   /**
@@ -221,6 +224,8 @@ async function check(
     if (full && result.ok) await noteAllChecked(replica.ports).catch(rethrowIfBug);
     const frontier = result.frontier.map(showId);
     const missing = replica.wanted.list(Infinity).length;
+    const lacks =
+      full && result.ok ? await contentsNotHereText(replica).catch(nullOn('damage')) : null;
     const unknown = (await replica.ports.storage.list('')).filter((file) => !rowOfDataFile(file));
     const losses = lossFindings(replica).map(damageText);
     // Records the ledger's damage as `wn doctor` does, so that `wn status` finds it, too.
@@ -231,6 +236,7 @@ async function check(
       ...(losses.length > 0 && { losses }),
       frontier,
       ...(missing > 0 && { missing }),
+      ...(lacks !== null && { lacks }),
       ...nonEmpty({ unknown }),
     };
   } finally {

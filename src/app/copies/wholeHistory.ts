@@ -1,11 +1,8 @@
 /** Makes a backup or a bundle whole, or gives it the exit code 3. */
 import { EXIT } from '../../core/errors.js';
-import { failuresText, fetchAllChunks } from '../remotes/oldVersions.js';
-import {
-  withOldVersionsLeftOut,
-  type WithOldVersionsLeftOut,
-  omittedContentsText,
-} from '../results/oldVersions.js';
+import type { Chunk } from '../../sync/session/store.js';
+import { ChunksForFile } from './chunksForFile.js';
+import { type WithOldVersionsLeftOut, omittedContentsText } from '../results/oldVersions.js';
 import { partlyIfIncomplete } from '../results/refusedCommits.js';
 import type { Context } from '../workspace/context.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
@@ -15,21 +12,27 @@ import { SharedReplica } from '../../sync/shared.js';
 import { dataLosses } from '../results/damage.js';
 import { checkForDamage } from '../workspace/healing.js';
 
-/** Fetches the contents that this copy lacks, except in omitted folders. Runs `write` in any case. */
+/**
+ * Fetches the contents that this copy lacks, except in omitted folders. Runs `write` in any
+ * case, which must put all of `fetched` into the file.
+ */
 export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   context: Context,
   repository: Repository,
-  write: () => Promise<Result>,
+  write: (fetched: AsyncIterable<Chunk>) => Promise<Result>,
 ): Promise<Outcome<Result>> {
   const { replica } = repository;
   checkOwnSignature(replica, replica.author.log);
   await examine(repository);
-  const failed = await fetchAllChunks(context, repository);
+  const chunks = new ChunksForFile(context, repository);
+  await chunks.fetchWanted();
   // Counted first, because chunks that arrive during the write may miss the file.
-  const leftOut = await withOldVersionsLeftOut(replica);
   const omitted = await omittedContentsText(replica);
-  const isWhole = leftOut.oldVersionsLeftOut === undefined && replica.wanted.list(1).length === 0;
-  const result = { ...(await write()), ...leftOut };
+  const hasWanted = replica.wanted.list(1).length === 0;
+  const written = await write(chunks.oldVersions());
+  const { oldVersionsLeftOut } = chunks;
+  const isWhole = hasWanted && oldVersionsLeftOut === 0;
+  const result = { ...written, ...(oldVersionsLeftOut > 0 && { oldVersionsLeftOut }) };
   const damaged = await partlyIfDamaged(repository, result);
   if (damaged !== null) return damaged;
   if (omitted !== null) {
@@ -37,8 +40,7 @@ export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
     return new ResultWithExitCode(result, EXIT.partly, message);
   }
   if (isWhole) return partlyIfIncomplete(replica, result);
-  const why = failed.length === 0 ? 'no remote has them' : failuresText(failed);
-  const message = `the file is written, but lacks some contents (${why}); repeat the command when a remote that has them is in reach`;
+  const message = `the file is written, but lacks some contents: ${chunks.whyIncomplete()}`;
   return new ResultWithExitCode(result, EXIT.partly, message);
 }
 

@@ -4,12 +4,7 @@
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
-import {
-  allBlobWrites,
-  chunksOfOldVersionsOnly,
-  dropChunks,
-  oldVersionsNotHere,
-} from '../../repo/upkeep/api.js';
+import { allBlobWrites, chunksOfOldVersionsOnly, dropChunks } from '../../repo/upkeep/api.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
@@ -63,24 +58,6 @@ export async function fetchTaggedBlobs(
   if (work.followed.name === null || replica.config.oldVersionsUpToMs === undefined) return;
   const lacking = () => work.followed.missingBlobs();
   await fetchBlobs(context, repository, await (shared?.read(lacking) ?? lacking()), shared);
-}
-
-/** Fetches every chunk of the history, and changes no file. A copy that can't be written counts as a failure. */
-export async function fetchAllChunks(
-  context: Context,
-  repository: Repository,
-): Promise<readonly RemoteFailure[]> {
-  const { replica } = repository;
-  const [refs, wanted] = [await oldVersionsNotHere(replica), replica.wanted.list(Infinity)];
-  function* hashes(): Iterable<string> {
-    yield* missingChunkHashes(replica.blobs, refs);
-    for (const hash of wanted) if (!replica.blobs.holds(hash)) yield hash;
-  }
-  const failed = await fetchChunks(replica, hashes, (remote) =>
-    pullChunks(context, repository, remote).catch(rethrowIfBug),
-  );
-  if (context.interruption.signal.aborted) throw interruptedError();
-  return failed;
 }
 
 /** Calls `pullFrom` for one remote after the other, until `hashes` yields no more missing chunks. */
@@ -143,7 +120,7 @@ export async function fetchRevivedBlobs(
 }
 
 /** By default takes no commits: their changes would reach the files, although nobody asked for a pull. */
-async function pullChunks(
+export async function pullChunks(
   context: Context,
   repository: Repository,
   remote: Remote,

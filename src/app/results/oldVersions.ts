@@ -28,6 +28,16 @@ export async function omittedContentsText(replica: Replica): Promise<string | nu
   return `large files in ${new OmittedFolders(replica).paths.join(', ')}, which this copy leaves out`;
 }
 
+/** Completes “lacks …” for all that this copy leaves to its remotes. Null if that is nothing. */
+export async function contentsNotHereText(replica: Replica): Promise<string | null> {
+  const { length } = await oldVersionsNotHere(replica);
+  const parts = [
+    length > 0 ? oldVersionsText(length) : [],
+    (await omittedContentsText(replica)) ?? [],
+  ];
+  return parts.flat().join(', and ') || null;
+}
+
 /** For a new copy. */
 export async function oldVersionsNotes(replica: Replica, remote: string): Promise<string[]> {
   const { length } = await oldVersionsNotHere(replica);

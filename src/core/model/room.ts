@@ -53,7 +53,8 @@ export function checkRoom(room: Room, bytes: number, wholeBytes = bytes): void {
   });
 }
 
-const FREE_SPACE_HINT = 'wn gc frees what nothing uses, and wn stats names the largest files';
+const FREE_SPACE_HINT =
+  'wn stats names the largest files, and what wn gc --old-versions can free; wn gc frees what nothing uses';
 
 function noRoomCause(quotaBytes: number | null): string {
   return quotaBytes === null

@@ -8,4 +8,10 @@ export {
   encodeBlobRef,
 } from './blobs.js';
 export { decodeChunkList, hashesInList } from './chunkLists.js';
-export { blobRefsInOps, chunkHashesOfBlobs, missingChunkHashes, type BlobWrite } from './wanted.js';
+export {
+  blobRefsInOps,
+  chunkHashesOfBlobs,
+  missingChunkHashes,
+  type BlobWrite,
+  type ChunkRequest,
+} from './wanted.js';

@@ -12,6 +12,7 @@ import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { register } from '../../crdt/register.js';
 import { fieldState, type NodeFieldStates } from '../../crdt/registry.js';
+import type { Chunk } from '../history/transfer.js';
 import { key, type Tables } from '../index/tables.js';
 import { decodeBlobRef, type BlobRef, type Blobs } from './blobs.js';
 
@@ -32,9 +33,11 @@ export interface BlobWrite {
 /** Chunks that one command needs from a remote, beyond those that this copy always wants. */
 export interface ChunkRequest {
   /** The chunks to ask for now. They may be held here. */
-  hashes(): Iterable<string>;
+  readonly hashes: () => Iterable<string>;
   /** Called for each chunk that has arrived and matches its hash. */
   arrived?(hash: string): void;
+  /** Gets received chunks first, unchecked. Returns those that this copy should store. */
+  readonly divert?: (chunks: readonly Chunk[]) => Promise<readonly Chunk[]>;
 }
 
 /** The part of a worknode's record that says which blobs it shows. */
@@ -150,6 +153,11 @@ export class MissingChunkTracker {
 
   private *all(): Generator<string> {
     yield* this.requested();
+    yield* this.own();
+  }
+
+  /** The chunks that this copy wants without any request. */
+  *own(): Generator<string> {
     yield* this.listSmall();
     for (const [at] of this.tables.prefix(key.table('blob'))) yield at.slice(2);
     yield* missingChunkHashes(this.blobs, this.oldBlobsThatShow());
@@ -187,6 +195,13 @@ export class MissingChunkTracker {
   forgetArrived(): void {
     for (const hash of this.tables.suffixes(key.table('blob')))
       if (this.blobs.holds(hash)) this.arrived(hash);
+  }
+
+  /** Call this before chunks are stored. Returns those that no request has taken for itself. */
+  async divert(chunks: readonly Chunk[]): Promise<readonly Chunk[]> {
+    let left = chunks;
+    for (const { divert } of this.requests) if (divert !== undefined) left = await divert(left);
+    return left;
   }
 
   /** Call this after a chunk was stored. */
