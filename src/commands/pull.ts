@@ -1,6 +1,7 @@
 /** Fetches commits from remotes. */
 import { Flags, type Outcome } from '../cli/command.js';
 import { keepAllVersions } from '../app/remotes/oldVersions.js';
+import { partlyIfOldVersionsMissing } from '../app/remotes/pulledOldVersions.js';
 import type { SynchroniseOptions, SyncResult } from '../app/sync/types.js';
 import { ExchangeCommand, exchangeFlags } from '../cli/options/exchangeCommand.js';
 import { gitFlagsOfPull } from '../cli/options/gitExchangeHabits.js';
@@ -17,7 +18,8 @@ export default class Pull extends ExchangeCommand {
     ...exchangeFlags,
     ...gitFlagsOfPull,
     'old-versions': Flags.boolean({
-      description: 'Also fetch the old versions of large files that this copy has left out.',
+      description:
+        'Also fetch the old versions of large files that this copy has left out. Exit with 3 if some are still missing.',
     }),
   };
   static override readonly idempotent = true;
@@ -33,7 +35,9 @@ export default class Pull extends ExchangeCommand {
   protected override async exchange(
     options: SynchroniseOptions,
   ): Promise<Outcome<SyncResult> | void> {
-    if (this.has('old-versions')) await keepAllVersions(await this.repository());
-    return super.exchange(options);
+    if (!this.has('old-versions')) return super.exchange(options);
+    await keepAllVersions(await this.repository());
+    const pulled = await super.exchange(options);
+    return pulled && partlyIfOldVersionsMissing((await this.repository()).replica, pulled);
   }
 }

@@ -23,7 +23,7 @@ import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
 import { stateAtMoment, type Moment } from '../repo/past/api.js';
 import { openTag } from '../tree/text/taggedFiles.js';
-import type { PastAndPresent } from '../tree/history/restorePrivacy.js';
+import type { PastAndReplica } from '../tree/history/missingContent.js';
 import { nodeAt, type CommitOutcome } from '../tree/commit/workCopy.js';
 import {
   listDeletions,
@@ -273,7 +273,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     });
   }
 
-  private writeTo(folder: string, states: PastAndPresent, path: string): CommitOutcome {
+  private writeTo(folder: string, states: PastAndReplica, path: string): CommitOutcome {
     const root = resolve(this.context.cwd, folder);
     const there = statSync(root, { throwIfNoEntry: false });
     if (there !== undefined && (!there.isDirectory() || readdirSync(root).length > 0))

@@ -33,6 +33,7 @@ import { withConfiguredS3Endpoint } from '../remotes/connect/storageAddress.js';
 import { decidingRemoteOf, storageAddressOf } from '../remotes/decidingStorage.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { GrantEnd } from '../results/grantEnd.js';
+import { FETCH_OLD_VERSIONS } from '../results/oldVersions.js';
 import { exchangeOrThrow } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
@@ -438,11 +439,21 @@ function removable(replica: Replica, configuration: Configuration, who: string):
   const member = findMember(replica, configuration, who);
   if (member === undefined) {
     throw new WnError('not_found', `no member of the group: ${who}`, {
-      hint: 'nothing was changed; see: wn anchors status',
+      hint: `nothing was changed; ${hintForNonMember(replica, configuration, who)}`,
     });
   }
   if (configuration.voters.every(({ id }) => id === member.id)) throw onlyVoterError();
   return member;
+}
+
+/** An anchor that only hosts the workspace may have the last copy of old versions, too. */
+function hintForNonMember(replica: Replica, configuration: Configuration, who: string): string {
+  const url = appendWorkspaceId(who, replica.ws);
+  const remote = replica.config.remotes.find((one) => one.name === who || one.url === url);
+  const device = remote && isWnUrl(remote.url) ? endpointOrNull(remote, '')?.device : null;
+  if (!remote || !device || membersOf(configuration).some((member) => member.device === device))
+    return 'see: wn anchors status';
+  return `it has no vote to end; before its data is deleted, run: ${FETCH_OLD_VERSIONS} && wn remote remove ${remote.name}`;
 }
 
 function onlyVoterError(): WnError {

@@ -4,11 +4,12 @@
  * passes it on: the anchors may be unable to reach each other, or none may be left.
  */
 import { WnError } from '../../core/errors.js';
-import { missingChunkHashes } from '../../repo/blobs/api.js';
+import { hasRoomFor } from '../../core/model/room.js';
+import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import { includesAll } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads, frontierOfLogHeads } from '../../repo/runs.js';
-import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
+import { missingOldVersions, omittedContents } from '../../repo/upkeep/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -35,12 +36,18 @@ export async function saveLastCopies(
   };
   const [source, firstAnswers] = await Promise.all([ask(removed), askKeepers()]);
   // Takes several rounds, because only a commit or a list of chunks shows which chunks are missing.
+  let isDiskFull = false;
   for (let keepers = firstAnswers, idleRounds = 0; ; keepers = await askKeepers()) {
     const chunks = missingAtAll(keepers).filter((hash) => source?.missingChunks.has(hash) !== true);
     const commits = source === null ? 0 : countCommitsOnlyAt(replica, [source], keepers);
     const lacking = anchorLagText({ commits, chunks: chunks.length });
     if (lacking !== '' && idleRounds < IDLE_ROUNDS_MAX) {
-      if (!(await carry(group, source && removed, remaining, chunks, timeoutMs))) idleRounds += 1;
+      // Fetching a part would fill the disk, and the anchor would still be needed.
+      isDiskFull ||= source !== null && !(await hasRoomForChunks(replica, chunks));
+      const asked = isDiskFull ? [] : chunks;
+      const carried = await carry(group, source && removed, remaining, asked, timeoutMs);
+      isDiskFull ||= carried.isDiskFull;
+      if (!carried.hasMoved) idleRounds += 1;
       continue;
     }
     if (lacking === '' && source !== null) return null;
@@ -48,13 +55,34 @@ export async function saveLastCopies(
       lacking === ''
         ? 'the anchor didn’t answer, so it may have commits that no other has'
         : `the anchor may have the last copy of ${lacking}`;
-    return `${fact}; if its disk still exists, keep it, and once the anchor runs: wn remote add removed ${removed.address} && wn pull removed --old-versions && wn remote remove removed${remaining.length > 0 ? ' && wn sync' : ''}`;
+    const condition = isDiskFull
+      ? ', because this disk is too full to fetch them; keep the anchor’s data, free some space here, and then run'
+      : source === null
+        ? '; if its disk still exists, keep it, and once the anchor runs'
+        : '; keep its data until this succeeds';
+    return `${fact}${condition}: wn remote add removed ${removed.address} && wn pull removed --old-versions && wn remote remove removed${remaining.length > 0 ? ' && wn sync' : ''}`;
   }
 }
 
+/** Only estimates the sizes, and counts a chunk only if this copy knows the version that has it. */
+async function hasRoomForChunks(replica: Replica, hashes: readonly string[]): Promise<boolean> {
+  const { blobs, ports } = replica;
+  const missing = new Set(hashes.filter((hash) => !blobs.holds(hash)));
+  if (ports.room === undefined || missing.size === 0) return true;
+  let bytes = 0;
+  for (const ref of await leftToRemotes(replica)) {
+    const chunks = blobs.chunksOf(ref) ?? [];
+    for (const hash of chunks) if (missing.delete(hash)) bytes += ref.size / chunks.length;
+  }
+  return hasRoomFor(ports.room.read(), bytes);
+}
+
+async function leftToRemotes(replica: Replica): Promise<readonly BlobRef[]> {
+  return [...(await missingOldVersions(replica)), ...(await omittedContents(replica))];
+}
+
 async function ownHoldings(replica: Replica): Promise<Holdings> {
-  const refs = [...(await oldVersionsNotHere(replica)), ...(await omittedContents(replica))];
-  const old = missingChunkHashes(replica.blobs, refs);
+  const old = missingChunkHashes(replica.blobs, await leftToRemotes(replica));
   return {
     commits: frontierOfLogHeads(advertisedLogHeads(replica.history)),
     missingChunks: new Set([...replica.wanted.list(Infinity), ...old]),
@@ -70,25 +98,31 @@ function missingAtAll(keepers: readonly Holdings[]): readonly string[] {
   return [...asked].filter((hash) => current.every(({ missingChunks }) => missingChunks.has(hash)));
 }
 
-/** Pulls new commits and these chunks, and pushes them on. True if new data arrived here, or chunks there. */
+interface Carried {
+  /** True if new data arrived here, or chunks there. */
+  readonly hasMoved: boolean;
+  readonly isDiskFull: boolean;
+}
+
+/** Pulls new commits and these chunks, and pushes them on. */
 async function carry(
   { context, repository: { replica, work } }: ConsensusClient,
   from: MemberAddress | null,
   to: readonly MemberAddress[],
   chunks: readonly string[],
   connectMs: number,
-): Promise<boolean> {
+): Promise<Carried> {
   const shared = new SharedReplica(replica, context.clock);
   const { signal } = context.interruption;
-  let moved = 0;
+  let [moved, isDiskFull] = [0, false];
   const exchange = async (anchor: MemberAddress, mode: 'pull' | 'push'): Promise<void> => {
     const report = await syncWithMember(context, shared, anchor, { mode, signal, connectMs });
-    if (report instanceof WnError) return;
-    moved += report.received + report.blobsReceived + report.blobsSent;
+    if (report instanceof WnError) isDiskFull ||= report.code === 'disk_full';
+    else moved += report.received + report.blobsReceived + report.blobsSent;
   };
   const hashes = (): readonly string[] => chunks.filter((hash) => !replica.blobs.holds(hash));
   if (from !== null) await replica.wanted.requesting({ hashes }, () => exchange(from, 'pull'));
   await Promise.all(to.map((anchor) => exchange(anchor, 'push')));
   await work.updateFiles();
-  return moved > 0;
+  return { hasMoved: moved > 0, isDiskFull };
 }

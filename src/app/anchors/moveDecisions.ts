@@ -39,6 +39,7 @@ import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
 import type { Repository } from '../workspace/repository.js';
 import { collectDecisions } from './collectDecisions.js';
+import { warnOfLastCopy } from '../remotes/lastCopyWarning.js';
 import { saveLastCopies } from './lastCopies.js';
 import { handOver, isAcceptedMove } from './seatCall.js';
 import { checkNoOtherRepositoryVotes, takeOver } from './takeOver.js';
@@ -143,7 +144,9 @@ async function replaceAnchors(
   const warnings: string[] = [];
   for (const anchor of voters.filter(({ address }) => address !== '')) {
     const warning = await saveLastCopies(group, anchor, timeoutMs);
-    if (warning !== null) warnings.push(warning);
+    if (warning === null) continue;
+    warnings.push(warning);
+    if (group.context.quiet) await warnOfLastCopy(group.context, warning);
   }
   return warnings;
 }

@@ -1,5 +1,6 @@
 /** Deletes a workspace from an anchor. */
 import { removeWorkspace, type ListedWorkspace } from '../../app/servers/operate.js';
+import { FETCH_OLD_VERSIONS } from '../../app/results/oldVersions.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
 import { confirm } from '../../cli/prompt.js';
@@ -13,8 +14,9 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
   static override readonly description =
     'Run this on the anchor’s machine. It deletes the anchor’s copy for good; members keep theirs. ' +
     'A running anchor goes on with its other workspaces.\n\n' +
-    'The anchor may have the only copy of old versions, and it may vote. So let a member run ' +
-    'wn anchors remove first, which takes care of both.';
+    'The anchor may have the only copy of old versions of large files. So first let a member run ' +
+    'wn anchors remove if the anchor votes, and then wn pull --old-versions, which must exit ' +
+    'with 0. Or save everything on this machine: wn -C FOLDER backup FILE.';
   static override readonly args = {
     workspace: Args.string({ required: true, description: 'Its id or name, from wn anchor list.' }),
   };
@@ -40,6 +42,7 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
       `This deletes the anchor’s copy of ${describe(listed)} for good.`,
       'It may be the only copy of old versions, and of commits that no device has fetched.',
       `To keep those: wn -C ${pathAsShellArgument(listed.path)} backup FILE`,
+      `Or let a member fetch them first: ${FETCH_OLD_VERSIONS}`,
       ...(listed.mayVote
         ? ['If the anchor still votes there, let a member run this first: wn anchors remove']
         : []),
@@ -49,7 +52,7 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
   }
 
   protected render(removed: ListedWorkspace, out: TextOutput): void {
-    out.line`removed ${describe(removed)}; members keep their copies`;
+    out.line`removed ${describe(removed)}; members keep their copies, but old versions that only the anchor had are gone`;
     if (removed.mayVote)
       out.line('if the anchor still voted there, members see what to do with: wn anchors status');
   }

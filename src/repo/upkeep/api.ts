@@ -20,6 +20,7 @@ export {
   allBlobWrites,
   chunksOfOldVersionsOnly,
   largeFiles,
+  missingOldVersions,
   oldVersionsNotHere,
   omittedContents,
 } from './largeFiles.js';

@@ -144,9 +144,13 @@ export async function omittedContents(replica: ReplicaState): Promise<readonly B
   return (await largeFiles(replica)).filter(({ isOmitted }) => isOmitted).flatMap(largeContentsOf);
 }
 
-/** The old versions outside omitted folders that this copy lacks, wholly or in part. */
+/** The old versions that this copy leaves to its remotes. None if it wants to keep them all. */
 export async function oldVersionsNotHere(replica: ReplicaState): Promise<readonly BlobRef[]> {
-  if (replica.config.oldVersionsUpToMs === undefined) return [];
+  return replica.config.oldVersionsUpToMs === undefined ? [] : missingOldVersions(replica);
+}
+
+/** The old versions outside omitted folders that this copy lacks, wholly or in part. */
+export async function missingOldVersions(replica: ReplicaState): Promise<readonly BlobRef[]> {
   const files = (await largeFiles(replica)).filter(({ isOmitted }) => !isOmitted);
   const refs = files.flatMap(({ old }) => old.map(({ ref }) => ref));
   return refs.filter((ref) => !replica.view.holdsBlob(ref));

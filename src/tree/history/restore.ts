@@ -18,6 +18,7 @@ import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past/ap
 import type { Replica } from '../../repo/replica.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 import type { ViewEntry } from '../../repo/view.js';
+import { missingContentHint, skippedAsMissing, type PastAndReplica } from './missingContent.js';
 import { keepingPrivate } from '../private/review.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedCopyPath } from '../write/materialise.js';
@@ -51,12 +52,7 @@ import {
 } from '../paths/names.js';
 import { whyCounterStays } from './decidedNumbers.js';
 import { findLaterFiles, removeLaterFiles, undeletedLaterFiles } from './laterFiles.js';
-import {
-  isRestoredPrivately,
-  restoreFolders,
-  withRestoredPrivacy,
-  type PastAndPresent,
-} from './restorePrivacy.js';
+import { isRestoredPrivately, restoreFolders, withRestoredPrivacy } from './restorePrivacy.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 
@@ -92,7 +88,7 @@ export async function restoreAt(
     entriesToRestore(replica, before, path),
   );
   const all = entries.filter((entry) => !isOldSideFile(work, entry));
-  if (exact) requireWholeState(before, all);
+  if (exact) requireWholeState(replica, before, all);
   for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
   const under = path === '' ? {} : { under: [path] };
   // Before an uncommitted `chmod` is committed, since the restore takes that back.
@@ -147,13 +143,17 @@ export async function restoreAt(
 }
 
 /** An exact restore that left out some files would commit a state that never existed. */
-function requireWholeState(past: FoldedState, entries: readonly ViewEntry[]): void {
+function requireWholeState(
+  replica: Replica,
+  past: FoldedState,
+  entries: readonly ViewEntry[],
+): void {
   if (entries.length === 0) throw noFilesError('nothing was changed');
   for (const { node, path } of entries) {
     const blob = past.view.blobOf(node);
     if (blob === null || past.view.holdsBlob(blob)) continue;
     throw new WnError('not_found', `not all of ${path} is here as it was then`, {
-      hint: 'nothing was changed; fetch it first: wn sync',
+      hint: `nothing was changed; ${missingContentHint(replica, past, node)}`,
     });
   }
 }
@@ -261,7 +261,7 @@ export async function writeUncommitted(
  */
 export function writePastTo(
   makeTarget: () => WorkDir,
-  states: PastAndPresent,
+  states: PastAndReplica,
   top: string,
 ): readonly SkippedPath[] {
   const { past } = states;
@@ -273,8 +273,7 @@ export function writePastTo(
     const { node, path } = entry;
     const isPrivate = isRestoredPrivately(states, entry);
     const shown = renderNode(past, node, path);
-    if (shown === null)
-      return [{ path, why: 'not all of its content is here; try after: wn sync' }];
+    if (shown === null) return [skippedAsMissing(states.present, past, entry)];
     const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
     if (why !== null) return [{ path, why }];
     if (shown.type === 'folder') target.makeFolder(path, { isPrivate });
@@ -511,7 +510,7 @@ async function writeContent(
   const { dir } = work;
   const { node, path } = entry;
   const shown = renderNode(past, node, path);
-  if (shown === null) return [{ path, why: 'not all of its content is here; try after: wn sync' }];
+  if (shown === null) return [skippedAsMissing(work.replica, past, entry)];
   if (await interruptiblyIfLarge(work, path, () => isThere(dir, path, shown))) return [];
   if (shown.type === 'folder') {
     dir.makeFolder(path, { isPrivate });

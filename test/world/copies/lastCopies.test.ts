@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { noise } from '../../support/noise.js';
 import { inWorld } from '../load.js';
+import { MB, outputOf } from '../room/support.js';
 import type { SimMachine, SimWorld } from '../world.js';
 
 const FIRST = noise(1_200_000, 1);
@@ -125,6 +126,99 @@ describe('a remote that was away while wn gc dropped a version', () => {
           (await ann.ok('remote', verb, 'nas', `file:${nas}-${verb}`)).warning,
           /lacks 1/,
         );
+    }));
+});
+
+describe('old versions that only one remote has', () => {
+  const BYTES = 3 * MB;
+
+  /** The disk has room for one of the two old versions. */
+  async function onSmallDisk(world: SimWorld) {
+    const disk = world.machine('ann').useSmallDisk(40 * MB);
+    const ann = await found(world);
+    const anchor = await world.machine('a1').serveAnchor();
+    await ann.ok('anchors', 'add', anchor.address);
+    const commit = await commitTwoVersions(ann);
+    for (const seed of [3, 4, 5]) {
+      ann.write('plan.pdf', noise(BYTES, seed));
+      await ann.ok('sync', '--commit');
+    }
+    await ann.ok('gc', '--old-versions', '0');
+    disk.fill(10 * MB);
+    return { ann, disk, anchor, commit };
+  }
+
+  async function follow(ann: SimMachine, hint: string): Promise<void> {
+    for (const line of hint
+      .trim()
+      .split(/: wn | && wn /)
+      .slice(1))
+      await ann.ok(...line.split(' '));
+  }
+
+  it('make wn pull --old-versions exit with 3 until this disk has room', () =>
+    inWorld(async (world) => {
+      const { ann, disk, anchor, commit } = await onSmallDisk(world);
+      for (const flags of [[], ['anchor', '-q'], ['--json']]) {
+        const said = await outputOf(ann, 3, 'pull', '--old-versions', ...flags);
+        assert.match(said, /still lacks \d old versions? .*this disk is too full/);
+      }
+      await ann.ok('sync');
+      disk.empty();
+      await ann.ok('pull', '--old-versions');
+      await anchor.command.kill();
+      await assertRestores(ann, commit);
+    }));
+
+  it('don’t fill this disk when the anchor’s vote ends, and the warning names the disk', () =>
+    inWorld(async (world) => {
+      const { ann, disk, anchor, commit } = await onSmallDisk(world);
+      const before = disk.freeBytes;
+      const warning = await outputOf(ann, 0, 'anchors', 'add', '.', '-q');
+      assert.match(warning, /last copy .*this disk is too full/);
+      assert.ok(before - disk.freeBytes < MB);
+      disk.empty();
+      await follow(ann, warning);
+      await anchor.command.kill();
+      await assertRestores(ann, commit);
+    }));
+
+  it('are saved by the hint of wn anchors remove for an anchor without a vote', () =>
+    inWorld(async (world) => {
+      const ann = await found(world);
+      const anchor = await world.machine('a1').serveAnchor();
+      await ann.ok('anchors', 'add', anchor.address);
+      const commit = await commitTwoVersions(ann);
+      await ann.ok('anchors', 'add', '.');
+      await ann.ok('gc', '--old-versions', '0');
+      const { exit, failure } = await ann.run('anchors', 'remove', anchor.address);
+      assert.equal(exit, 1);
+      await follow(ann, failure!.hint!);
+      await anchor.command.kill();
+      await assertRestores(ann, commit);
+    }));
+
+  it('are named by wn restore and wn pull once that remote is removed', () =>
+    inWorld(async (world) => {
+      const ann = await found(world);
+      const usb = `file:${join(ann.folder, '../usb')}`;
+      await ann.ok('remote', 'add', 'usb', usb);
+      const commit = await commitTwoVersions(ann);
+      await ann.ok('sync');
+      await ann.ok('gc', '--old-versions', '0');
+      await ann.ok('remote', 'remove', 'usb');
+      await ann.ok('remote', 'add', 'nas', `${usb}-nas`);
+      await ann.run('sync');
+      const restore = ['restore', 'plan.pdf', '--at', commit];
+      assert.match(await outputOf(ann, 3, ...restore), /no remote has it.*wn remote add/);
+      assert.match(await outputOf(ann, 3, ...restore, '--to', '../out'), /no remote has it/);
+      assert.match(await outputOf(ann, 1, ...restore, '--exact'), /no remote has it/);
+      assert.match(await outputOf(ann, 3, 'pull', '--old-versions'), /lacks 1 .*no remote has/);
+      assert.match(await outputOf(ann, 3, ...restore), /wn pull --old-versions/);
+      await ann.ok('remote', 'add', 'usb', usb);
+      assert.match(await outputOf(ann, 3, 'pull', 'nas', '--old-versions'), /other remotes/);
+      await ann.ok('pull', '--old-versions');
+      await assertRestores(ann, commit);
     }));
 });
 

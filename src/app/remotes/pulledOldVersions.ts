@@ -1,0 +1,38 @@
+/** Checks that `wn pull --old-versions` has got them all, because the user may wipe the remote next. */
+import { EXIT } from '../../core/errors.js';
+import type { Replica } from '../../repo/replica.js';
+import { chunkPlanOf, missingOldVersions } from '../../repo/upkeep/api.js';
+import { FETCH_OLD_VERSIONS, oldVersionsText } from '../results/oldVersions.js';
+import type { SyncResult } from '../sync/types.js';
+import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
+
+/** Gives the pull the exit code 3 if old versions are still missing, unless it has failed anyway. */
+export async function partlyIfOldVersionsMissing(
+  replica: Replica,
+  pulled: Outcome<SyncResult>,
+): Promise<Outcome<SyncResult>> {
+  const { length } = await missingOldVersions(replica);
+  if (length === 0) return pulled;
+  const result = resultOf(pulled);
+  const lack = `this copy still lacks ${oldVersionsText(length)}${causeAndCure(replica, result)}`;
+  if (!(pulled instanceof ResultWithExitCode))
+    return new ResultWithExitCode(result, EXIT.partly, lack);
+  return new ResultWithExitCode(
+    result,
+    pulled.exit,
+    [pulled.message ?? [], lack].flat().join('; '),
+  );
+}
+
+function causeAndCure(replica: Replica, { remotes }: SyncResult): string {
+  if (chunkPlanOf(replica) !== null)
+    return ', because this disk is too full; keep the data of your remotes, free some space here, and repeat the command';
+  if (remotes.some(({ ok }) => !ok))
+    return '; keep the data of your remotes, and repeat the command when all of them answer';
+  const others = replica.config.remotes.filter(
+    (remote) => !remotes.some(({ name }) => name === remote.name),
+  );
+  return others.length > 0 && remotes.length > 0
+    ? `; to ask the other remotes, too: ${FETCH_OLD_VERSIONS}`
+    : ', which no remote has; find a copy or storage with the whole history, then run: wn remote add NAME ADDRESS && wn pull --old-versions';
+}

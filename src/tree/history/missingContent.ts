@@ -1,0 +1,33 @@
+/** Explains why a restore can't write a file whose content isn't in this copy. */
+import type { NodeId } from '../../core/model/ids.js';
+import type { FoldedState } from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
+import type { ViewEntry } from '../../repo/view.js';
+import type { SkippedPath } from '../paths/names.js';
+import type { PastAndPresent } from './restorePrivacy.js';
+
+export interface PastAndReplica extends PastAndPresent {
+  readonly present: Replica;
+}
+
+export function skippedAsMissing(
+  replica: Replica,
+  past: FoldedState,
+  { node, path }: ViewEntry,
+): SkippedPath {
+  return {
+    path,
+    why: `not all of its content is here; ${missingContentHint(replica, past, node)}`,
+  };
+}
+
+/** The next step. In a copy that leaves old versions out, the restore has already asked the remotes. */
+export function missingContentHint(replica: Replica, past: FoldedState, node: NodeId): string {
+  const { view, config } = replica;
+  const isCurrent =
+    view.record(node).shown && view.blobOf(node)?.hash === past.view.blobOf(node)?.hash;
+  if (isCurrent) return 'try after: wn sync';
+  return config.oldVersionsUpToMs === undefined
+    ? 'to fetch it, or to learn why that fails: wn pull --old-versions'
+    : 'no remote has it; add a copy or storage that does, and try again: wn remote add NAME ADDRESS';
+}
