@@ -1,10 +1,11 @@
 /** Compacts the repository's files to save disk space. */
 import { Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { packRepository } from '../app/copies/maintenance.js';
+import { namesInProse } from '../app/results/inWords.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { CompactionResult } from '../repo/upkeep/api.js';
 import { dropOldVersions, type DroppedVersions } from '../app/remotes/oldVersions.js';
-import { ANCHOR_KEEPS_ALL } from '../app/results/oldVersions.js';
+import { ANCHOR_KEEPS_ALL, FETCH_OLD_VERSIONS } from '../app/results/oldVersions.js';
 import { sizeText } from '../core/text/sizes.js';
 
 interface GcResult extends CompactionResult {
@@ -32,7 +33,7 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
   static override readonly examples = ['wn gc', 'wn gc --old-versions 30d'];
   static override readonly reports = true;
   static override readonly result =
-    '{sealed, bytesBefore, bytesAfter, freed, note?, oldVersions?: {freed, unconfirmed, failed: [{name, message}]}}';
+    '{sealed, bytesBefore, bytesAfter, freed, note?, oldVersions?: {freed, unconfirmed, keptAt?, failed: [{name, message}]}}';
 
   protected async execute(): Promise<Outcome<GcResult>> {
     const packed = await packRepository(this.context);
@@ -41,6 +42,11 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
     const repository = await this.repository();
     const oldVersions = await dropOldVersions(this.context, repository, ageMs);
     const result = { ...packed, oldVersions };
+    if (oldVersions.keptAt !== undefined) {
+      await this.notice(
+        `this copy now relies on ${namesInProse(oldVersions.keptAt)} for the dropped versions; before the data there is deleted, run: ${FETCH_OLD_VERSIONS}`,
+      );
+    }
     if (oldVersions.unconfirmed === 0) return result;
     const stay = `${sizeText(oldVersions.unconfirmed)} of old versions stay`;
     if (repository.replica.ports.isBare === true)

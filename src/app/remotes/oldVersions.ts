@@ -24,6 +24,8 @@ import { omitsFolders, OmittedFolders, WITHOUT } from '../../repo/omittedFolders
 export interface RemoteFailure {
   readonly name: string;
   readonly message: string;
+  /** Present if the cause is this copy's disk, and not the remote. */
+  readonly isDiskFull?: true;
 }
 
 /**
@@ -71,7 +73,13 @@ export async function fetchChunks(
     const [missing] = hashes();
     if (missing === undefined) break;
     const pulled = await wanted.requesting({ hashes }, () => pullFrom(remote));
-    if (pulled instanceof WnError) failed.push({ name: remote.name, message: pulled.message });
+    if (!(pulled instanceof WnError)) continue;
+    const { message } = pulled;
+    failed.push({
+      name: remote.name,
+      message,
+      ...(pulled.code === 'disk_full' && { isDiskFull: true }),
+    });
   }
   return failed;
 }
@@ -90,6 +98,11 @@ export async function fetchBlobsOrThrow(
   if (failed.length === 0 || refs.every((ref) => repository.replica.view.holdsBlob(ref))) return;
   const why = failuresText(failed);
   const what = `${omitsFolders(repository.replica.config) ? 'the content' : 'an old version'} of a large file`;
+  if (failed.some(({ isDiskFull }) => isDiskFull)) {
+    throw new WnError('unreachable', `${what} isn’t here, and this disk is too full to fetch it`, {
+      hint: 'nothing was changed; free some space here, and run the command again',
+    });
+  }
   throw new WnError('unreachable', `${what} isn’t here, and ${why}`, {
     hint: 'nothing was changed; run the command again when a remote is in reach',
   });
@@ -166,6 +179,8 @@ export interface DroppedVersions {
   readonly freed: number;
   /** Bytes of old versions that stay, because no anchor or storage has confirmed them. */
   readonly unconfirmed: number;
+  /** The remotes that have confirmed the dropped versions. Absent if nothing was dropped. */
+  readonly keptAt?: readonly string[];
   readonly failed: readonly RemoteFailure[];
 }
 
@@ -209,7 +224,7 @@ export async function dropOldVersions(
     }));
     await markLaggingRemotes(replica, keepers);
     await dropChunks(replica, dropped, replica.progress);
-    return { ...result, freed };
+    return { ...result, freed, ...(freed > 0 && { keptAt: keepers.map(({ name }) => name) }) };
   }, context.lockTimeoutMs);
 }
 

@@ -170,6 +170,15 @@ describe('old versions that only one remote has', () => {
       await assertRestores(ann, commit);
     }));
 
+  it('make wn restore name this disk if it is full', () =>
+    inWorld(async (world) => {
+      const { ann, disk, commit } = await onSmallDisk(world);
+      disk.empty();
+      disk.fill(3 * MB);
+      const said = await outputOf(ann, 15, 'restore', 'plan.pdf', '--at', commit);
+      assert.match(said, /this disk is too full.*free some space here/s);
+    }));
+
   it('don’t fill this disk when the anchor’s vote ends, and the warning names the disk', () =>
     inWorld(async (world) => {
       const { ann, disk, anchor, commit } = await onSmallDisk(world);
@@ -190,7 +199,7 @@ describe('old versions that only one remote has', () => {
       await ann.ok('anchors', 'add', anchor.address);
       const commit = await commitTwoVersions(ann);
       await ann.ok('anchors', 'add', '.');
-      await ann.ok('gc', '--old-versions', '0');
+      assert.match(await outputOf(ann, 0, 'gc', '--old-versions', '0'), /now relies on anchor /);
       const { exit, failure } = await ann.run('anchors', 'remove', anchor.address);
       assert.equal(exit, 1);
       await follow(ann, failure!.hint!);
