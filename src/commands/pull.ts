@@ -1,7 +1,7 @@
 /** Fetches commits from remotes. */
 import { Flags, type Outcome } from '../cli/command.js';
 import { keepAllVersions } from '../app/remotes/oldVersions.js';
-import { partlyIfOldVersionsMissing } from '../app/remotes/pulledOldVersions.js';
+import { partlyIfOldVersionsMissing } from '../app/sync/pulledOldVersions.js';
 import type { SynchroniseOptions, SyncResult } from '../app/sync/types.js';
 import { ExchangeCommand, exchangeFlags } from '../cli/options/exchangeCommand.js';
 import { gitFlagsOfPull } from '../cli/options/gitExchangeHabits.js';

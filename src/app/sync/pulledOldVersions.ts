@@ -3,7 +3,7 @@ import { EXIT } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import { chunkPlanOf, missingOldVersions } from '../../repo/upkeep/api.js';
 import { FETCH_OLD_VERSIONS, oldVersionsText } from '../results/oldVersions.js';
-import type { SyncResult } from '../sync/types.js';
+import type { SyncResult } from './types.js';
 import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 
 /** Gives the pull the exit code 3 if old versions are still missing, unless it has failed anyway. */
