@@ -19,6 +19,8 @@ import type { Repository } from '../workspace/repository.js';
 import { probeMember } from '../group/callMember.js';
 import { ConsensusClient } from '../group/client.js';
 import { voterRemotes } from '../group/contacts.js';
+import { RENEWAL_BY_RECOVERY_TEXT, renewalByRecovery } from '../group/voterRenewal.js';
+import { expiredMemberOf, renewalCommand } from '../results/expiredMember.js';
 import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { openLedger } from '../workspace/ledger.js';
@@ -48,6 +50,8 @@ export interface MemberStatusResult {
    * voter until somebody removes it.
    */
   readonly rightless?: true;
+  /** The commands that renew a `rightless` member whose membership has expired. */
+  readonly renewal?: string;
   /** Present if the anchor lacks commits that another anchor has, or chunks of its own commits. */
   readonly lacks?: AnchorLag;
   /** Present for a storage. `name` is then that of its remote. */
@@ -160,7 +164,10 @@ export async function fetchGroupStatus(
         state: 'unreachable' as const,
         problem: badDisks.get(device)!,
       }),
-      ...(rightless.has(device) && { rightless: true as const }),
+      ...(rightless.has(device) && {
+        rightless: true as const,
+        ...renewalOf(repository, configuration, device),
+      }),
       ...lagOf(replica, holdings, device),
     })),
   };
@@ -181,16 +188,32 @@ async function hasNewerConfiguration(
 
 /** Says what has happened to a `rightless` member, and what to type. `argument` names it in a command. */
 export function rightlessAdvice(
-  { ssh, address, device }: MemberStatusResult,
+  { ssh, address, device, renewal }: MemberStatusResult,
   needsRecovery: boolean,
   argument = ssh === true ? shellQuoteIfNeeded(address) : device,
 ): { readonly what: string; readonly goal: string; readonly command: string } {
+  if (renewal !== undefined) {
+    const goal = needsRecovery ? RENEWAL_BY_RECOVERY_TEXT : 'to renew it';
+    return { what: 'is still a voter, though its membership has expired', goal, command: renewal };
+  }
   if (ssh === true) {
     const what = 'still decides, though its right to vote has ended';
     return { what, goal: 'to give it back', command: `wn anchors add ${argument}` };
   }
   const command = `wn anchors ${needsRecovery ? 'recover' : `remove ${argument}`}`;
   return { what: 'is still a voter, though its right has ended', goal: 'to remove it', command };
+}
+
+function renewalOf(
+  repository: Repository,
+  configuration: Configuration,
+  device: DeviceId,
+): Pick<MemberStatusResult, 'renewal'> {
+  const member = expiredMemberOf(repository.replica, device);
+  if (member === null) return {};
+  return {
+    renewal: renewalByRecovery(repository, configuration) ?? `${renewalCommand(member)} && wn sync`,
+  };
 }
 
 export function whyVoteless({ diskFull }: MemberStatusResult): string {

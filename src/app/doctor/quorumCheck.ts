@@ -15,6 +15,7 @@ import {
 import { anchorLagText } from '../anchors/holdings.js';
 import { decideAgainHint } from '../group/sshVoter.js';
 import { ConsensusClient } from '../group/client.js';
+import { RENEWAL_BY_RECOVERY_TEXT } from '../group/voterRenewal.js';
 import { LOST_VOTE_TEXT } from '../group/membership.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
@@ -71,8 +72,12 @@ async function checkVoters(
     await statusAfterElection(context, here, timeoutMs);
   // The status may only just have found the fork, after the list of findings was made.
   if (forked) return [fromList(forkFinding())];
-  if (needsRecovery)
-    return [problem('most voters have lost their right to vote', 'wn anchors recover')];
+  if (needsRecovery) {
+    const renewal = members.find((member) => member.renewal !== undefined)?.renewal;
+    const repair =
+      renewal === undefined ? 'wn anchors recover' : `${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
+    return [problem('most voters have lost their right to vote', repair)];
+  }
   const away = members.find(({ ssh, state }) => ssh === true && state === 'unreachable');
   if (away !== undefined) {
     const repair = `repair the login to ${away.address}; if that copy was lost, restored or made again, ${decideAgainHint({ url: away.address })}`;

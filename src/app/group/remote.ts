@@ -46,6 +46,7 @@ import {
   type ContactOptions,
   type DialerTiers,
 } from './contacts.js';
+import { RENEWAL_BY_RECOVERY_TEXT, renewalByRecovery } from './voterRenewal.js';
 import type { LedgerCopy, RecordSource } from './ledgerCopy.js';
 import {
   isOnlyGroupMember,
@@ -373,7 +374,7 @@ export class RemoteDecider implements Decider {
     const ledger = await this.copy.open();
     const { configuration } = ledger.state;
     if (lacksMajorityWithout(configuration, membersWithoutVoteRight(replica, configuration))) {
-      return votersWithoutRight(error);
+      return votersWithoutRight(error, renewalByRecovery(this.copy.repository, configuration));
     }
     const { repository } = this.copy;
     const server = isRefused ? undefined : undecided.find((one) => isSshRemote(repository, one));
@@ -433,12 +434,16 @@ function onlyOriginalDecides(cause: WnError, mayBeSlow: boolean): WnError {
   );
 }
 
-function votersWithoutRight(cause: WnError): WnError {
+function votersWithoutRight(cause: WnError, renewal: string | null): WnError {
+  const next =
+    renewal === null
+      ? 'if they are gone for good, let this device decide: wn anchors recover'
+      : `an expired voter can’t decide on its own renewal; ${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
   return new WnError(
     'no_quorum',
     'most voters have no valid right any more, and no majority answers',
     {
-      hint: 'nothing was changed; if they are gone for good, let this device decide: wn anchors recover',
+      hint: `nothing was changed; ${next}`,
       cause,
     },
   );

@@ -21,7 +21,13 @@ import { allCapsOfDevice, type Ending } from '../rights/revoke.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { refreshRoster, type DecisionOptions } from './decide.js';
-import { endInRoster, type MemberEnding, type RosterEndingResult } from './endings.js';
+import {
+  endInRoster,
+  type MemberEnding,
+  type RosterEndingOptions,
+  type RosterEndingResult,
+} from './endings.js';
+import { confirmEndOfGivenRights } from './givenRights.js';
 import { leftoversOf, type Leftovers } from './leftovers.js';
 import { memberResult, type MemberResult } from './list.js';
 import { checkedMemberName, pinMember } from './names.js';
@@ -31,6 +37,8 @@ import { changedTerms, type TermsOptions } from './terms.js';
 export interface MemberChangeOptions extends TermsOptions, DecisionOptions {
   readonly name: string | undefined;
   readonly endOldSecrets: boolean;
+  /** Don’t ask at a terminal. */
+  readonly yes?: boolean | undefined;
 }
 
 export interface MemberChangeResult extends RosterEndingResult, Leftovers {
@@ -64,7 +72,8 @@ export async function changeMember(
   }
   const isNarrowed = (select().rights ?? []).length > 0;
   const leftovers = isNarrowed ? leftoversOf(repository, member, member.keys) : null;
-  const { result, plan } = await endInRoster(context, repository, select, options);
+  const confirm = confirmationFor(context, replica, member, options);
+  const { result, plan } = await endInRoster(context, repository, select, { ...options, confirm });
   if (result.stillListed)
     throw new WnError('no_quorum', 'the old secrets have ended, but nothing else was changed', {
       hint: 'run the command again when the group can decide: wn anchors status',
@@ -86,6 +95,20 @@ export async function changeMember(
     before,
     member: after,
     changed: true,
+  };
+}
+
+/** Users expect that a demotion ends the rights which a member has given, but not that a new end does. */
+function confirmationFor(
+  context: Context,
+  replica: Replica,
+  { number, name, kind, terms }: RosterMember,
+  { yes, dryRun }: MemberChangeOptions,
+): NonNullable<RosterEndingOptions['confirm']> {
+  const asks = context.interactive && yes !== true && dryRun !== true;
+  return async ({ revoked: ending }, { after }) => {
+    if (kind === 'ci' || outranks(terms.role, after.member(number)!.terms.role)) return;
+    await confirmEndOfGivenRights(context, replica, name, { ending, asks });
   };
 }
 

@@ -49,6 +49,8 @@ export interface RosterEndingOptions extends DecisionOptions {
   readonly force?: boolean | undefined;
   /** Also end the copies on servers whose rights rest on the ended ones. */
   readonly withInvited?: boolean | undefined;
+  /** Runs before anything changes, also in a dry run. Throws to prevent the change. */
+  readonly confirm?: (ending: EndingPreview, plan: RosterPreview) => Promise<void>;
 }
 
 export interface MemberEnding {
@@ -103,13 +105,14 @@ export async function endInRoster(
   if (!force) await checkGroupStays(replica, before, staying);
   const losing = await votersLosingRight(replica, before, staying);
   const previewed = await previewEnding(repository, combined, ending, fetch.before);
+  await options.confirm?.(previewed, plan);
   const shown = {
     ...recoveryKeyEnding(replica, plan),
     ...lastingDecisions(replica, plan.after, keys, since),
     ...withKeptServers(replica, previewed, servers),
     ...(dryRun && (await previewRepairs(replica, combined.voided))),
     revoked: byHolder(previewed.revoked),
-    ...(fetch.unreached.length > 0 && { unreached: fetch.unreached }),
+    ...nonEmpty({ unreached: mayVoidWork(plan, [...caps, ...rights]) ? fetch.unreached : [] }),
     hasRemotes: replica.config.remotes.length > 0,
   };
   const { voided } = replica.history;
@@ -150,6 +153,11 @@ export async function endInRoster(
     ...nonEmpty({ sentTo, cutOff, unsent: gone.has(replica.device) ? [] : unsent }),
   };
   return { plan, result };
+}
+
+/** False for a change that ends no right, such as a renewal or a new name. */
+function mayVoidWork({ after }: RosterPreview, ending: readonly SignedCap[]): boolean {
+  return after.needsCut || ending.length > 0;
 }
 
 function recoveryKeyEnding(

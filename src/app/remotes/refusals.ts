@@ -6,6 +6,7 @@ import type { Remote } from '../../repo/config/api.js';
 import { howMemberGetsRight, memberOfDevice } from '../../repo/rights/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { Repository } from '../workspace/repository.js';
+import { expiredMemberOf, mayVote, renewalCommand } from '../results/expiredMember.js';
 import { widestCapOf } from '../results/capabilities.js';
 import { mergeIntoOtherHint } from './twoWorkspaces.js';
 import { parseAddressOfKind } from './connect/address.js';
@@ -81,6 +82,23 @@ export function remoteLacksRightError(
   device: DeviceId | null,
   cause: WnError | null,
 ): WnError {
+  return new WnError('denied', REMOTE_LACKS_RIGHT_TEXT, {
+    hint: expiredMemberHint(replica, device) ?? endedRightHint(replica, name, device),
+    details: cause?.details ?? {},
+    cause,
+  });
+}
+
+function expiredMemberHint(replica: Replica, device: DeviceId | null): string | null {
+  const member = device === null ? null : expiredMemberOf(replica, device);
+  if (member === null) return null;
+  const ifVoter = mayVote(member)
+    ? '; if too few voters are left to decide that, wn anchors status has the steps'
+    : '';
+  return `the membership of ${member.name} has expired; to renew it, an admin runs: ${renewalCommand(member)}, then wn sync${ifVoter}`;
+}
+
+function endedRightHint(replica: Replica, name: string, device: DeviceId | null): string {
   const { roster } = replica.authority;
   const key = device === null ? null : roster.key(device);
   const member = key && roster.member(key.member);
@@ -91,16 +109,10 @@ export function remoteLacksRightError(
   const renew = member
     ? `wn member set ${member.name} --expires 90d`
     : 'wn invite, and there wn join TICKET or wn anchor allow TICKET';
-  const hint =
-    device !== null && wasDeviceRevoked(replica, device)
-      ? `its right was revoked; to remove it: wn remote remove ${name}${letIn}`
-      : 'to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; ' +
+  return device !== null && wasDeviceRevoked(replica, device)
+    ? `its right was revoked; to remove it: wn remote remove ${name}${letIn}`
+    : 'to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; ' +
         `to renew its right, run here ${renew}`;
-  return new WnError('denied', REMOTE_LACKS_RIGHT_TEXT, {
-    hint,
-    details: cause?.details ?? {},
-    cause,
-  });
 }
 
 /** An anchor that has left the group may no longer host the workspace, and then refuses everybody. */
@@ -109,7 +121,10 @@ export function hasLeftGroup({ replica, location }: Repository, { url }: Remote)
   return address !== null && wasDeviceRevoked(replica, address.device);
 }
 
-/** True if the device's right was revoked. False if it is valid, has expired or never existed. */
+/**
+ * True if the device's right was revoked. False if it is valid, has expired or never existed. Also
+ * true once a shortened membership has expired, because the roster has ended the longer right.
+ */
 export function wasDeviceRevoked(replica: Replica, device: DeviceId): boolean {
   const { authority } = replica;
   const last = widestCapOf(replica, device);

@@ -24,7 +24,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   static override readonly flags = { timeout: timeoutFlag };
   static override readonly examples = ['wn anchors status'];
   static override readonly result =
-    '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?}';
+    '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?}';
 
   #remotes: readonly Remote[] = [];
 

@@ -32,6 +32,8 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     'role allows stays, even if it hasn’t been sent yet. A change of role, rights, folder or end ' +
     'also ends the member’s open invitations. Tickets and grants that give its devices more than ' +
     'the role end, too, even if the role stays.\n\n' +
+    'An earlier end, a smaller folder or fewer rights at once end the tickets and grants that the ' +
+    'member has given. Unless you demote the member, wn warns of that, and asks at a terminal.\n\n' +
     'To make an owner, or to demote another one, more than half of the owners run the same command. ' +
     'Until then it exits with 4, and names those who can still agree. An owner can step down alone.';
   static override readonly args = { member: memberArgument };
@@ -45,6 +47,7 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
       description: 'End all secrets of a CI system but the newest.',
     }),
     'dry-run': endingFlags['dry-run'],
+    yes: Flags.boolean({ char: 'y', description: 'Don’t ask.' }),
     ...decisionFlags,
   };
   static override readonly examples = [
@@ -58,7 +61,7 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
 
   protected async execute(): Promise<Outcome<MemberChangeResult>> {
     const { context, flags } = this;
-    const { name, 'end-old-secrets': endOldSecrets } = flags;
+    const { name, 'end-old-secrets': endOldSecrets, yes } = flags;
     const repository = await this.repository();
     const terms = termsOptionsOf(repository, flags);
     if (!endOldSecrets && name === undefined && !namesTerms(terms)) {
@@ -66,7 +69,7 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
         hint: 'give --role, --name, --expires, --path, --act or --end-old-secrets',
       });
     }
-    const options = { ...terms, ...decisionOptionsOf(flags), name, endOldSecrets };
+    const options = { ...terms, ...decisionOptionsOf(flags), name, endOldSecrets, yes };
     const result = await changeMember(context, repository, this.args.member, options);
     if (result.votesUntil !== undefined)
       await warnEvenIfQuiet(context, voteEndWarning(result.member.name, result.votesUntil));
@@ -98,7 +101,8 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
 function voteEndWarning(name: string, until: string): string {
   return (
     `warning: ${name} votes on strong commits, and with this change its vote ends ${shortTime(until)}; ` +
-    `the group may then lack a majority; to keep the vote: wn member set ${name} --expires 0; ` +
+    `syncs with ${name} stop then, too; if the group then lacks a majority, a renewal needs wn anchors recover; ` +
+    `to keep the vote: wn member set ${name} --expires 0; ` +
     'or let others decide before then: wn anchors add ADDRESS, then wn anchors remove NAME'
   );
 }

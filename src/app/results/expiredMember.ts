@@ -1,0 +1,28 @@
+/** Distinguishes an expired membership from a revoked right, and names the command that renews it. */
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
+import type { RosterMember } from '../../caps/roster/records.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Replica } from '../../repo/replica.js';
+
+/** The device's member, if a renewal would give the device its right back. */
+export function expiredMemberOf(
+  { authority, ports }: Replica,
+  device: DeviceId,
+): RosterMember | null {
+  const { roster } = authority;
+  const key = roster.key(device);
+  if (key?.endedMs !== null) return null;
+  const member = roster.member(key.member);
+  const isRevoked = roster.capsOf(key).every((signed) => authority.isRevoked([signed], null));
+  return !isRevoked && (member?.terms.exp ?? Infinity) <= ports.clock.wallMs() ? member : null;
+}
+
+export function mayVote({ terms }: RosterMember): boolean {
+  return hasRights(terms.act, RIGHT_BITS.vote);
+}
+
+/** A voter gets no end, because the group would otherwise lose its vote again. */
+export function renewalCommand(member: RosterMember): string {
+  return `wn member set ${shellQuoteIfNeeded(member.name)} --expires ${mayVote(member) ? '0' : '90d'}`;
+}
