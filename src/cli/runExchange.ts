@@ -1,5 +1,6 @@
 /** Runs push, pull and sync for the command line, which reports more than the library does. */
 import { namesInProse } from '../app/results/inWords.js';
+import { warnOfTakenOutIfQuiet } from '../app/results/quarantined.js';
 import { endedAccessOf, type ExpiredAccess } from '../app/members/endedAccess.js';
 import { warnOfUndelivered } from '../app/remotes/fileTrouble.js';
 import { warnOfNewConflicts } from '../app/sync/newConflicts.js';
@@ -23,6 +24,7 @@ export async function runExchange(
   // The list of files on the screen marks new conflicts, and each cause should show once.
   const isOnScreen = options.namesFiles === true && style.isPlain && context.stderr.isTty;
   if (!isOnScreen) await warnOfNewConflicts(context, result?.conflicted);
+  await warnOfTakenOutIfQuiet(context, result?.takenOut);
   const isFailure = options.failOnUndelivered === true && ending.exit === EXIT.conditionNotMet;
   if (options.mode !== 'pull' && !isFailure)
     await warnOfUndelivered(context, remotesToWarnOf(context, result?.remotes ?? []));

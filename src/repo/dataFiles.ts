@@ -219,7 +219,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'unfinished-join recovery-key-path schedule.begun': 'notes of single commands',
       'tree/place.json':
         'the ctime that `lock` had when the files were last [compared with the history](../guide/backup.md#a-folder-that-was-copied-or-restored)',
-      'tree/held.json tree/privacy-changes.json tree/revocations tree/told':
+      'tree/held.json tree/late-edits tree/privacy-changes.json tree/revocations tree/told':
         'worknodes and revocations that are held back or were reported',
     },
   ),

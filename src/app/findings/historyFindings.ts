@@ -18,7 +18,7 @@ import {
   countRecentQuarantine,
   quarantineText,
   takenOutResult,
-  takenOutText,
+  takenOutTexts,
 } from '../results/quarantined.js';
 import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
 import { rivalsText, tagResult } from '../results/tag.js';
@@ -146,8 +146,10 @@ function quarantineFindings(replica: Replica): readonly CopyFinding[] {
   const takenOut = recentlyTakenOut(replica);
   const count = takenOut === null ? countRecentQuarantine(replica) : 0;
   if (takenOut === null && count === 0) return [];
-  const text = takenOut ? takenOutText(takenOutResult(replica, takenOut)) : quarantineText(count);
-  return [findingFromText('quarantined', text, 'wn quarantine list')];
+  const texts = takenOut
+    ? takenOutTexts(takenOutResult(replica, takenOut))
+    : [quarantineText(count)];
+  return texts.map((text) => findingFromText('quarantined', text, 'wn quarantine list'));
 }
 
 function rightFindings(

@@ -11,6 +11,7 @@ import {
   type TakenOutPlace,
 } from '../../tree/history/takenOut.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun, firstFew } from './counted.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
@@ -88,15 +89,17 @@ export interface TakenOutResult {
   readonly paths: readonly string[];
   /** The names of the work's authors. */
   readonly by: readonly string[];
+  /** Those of the paths that may still have void work, because somebody has edited on top of it. */
+  readonly toCheck?: readonly string[];
 }
 
 export function takenOutResult(
   { authority }: Replica,
-  { paths, authors }: TakenOut,
+  { paths, toCheck, authors }: TakenOut,
 ): TakenOutResult {
   const nameOf = (device: string): string =>
     deviceNameOrShortKey(showDevice(device), authority.deviceOf(device).name);
-  return { paths, by: authors.map(nameOf) };
+  return { paths, by: authors.map(nameOf), ...nonEmpty({ toCheck }) };
 }
 
 /** Returns it once for each place. Empty if there is nothing to tell. */
@@ -110,10 +113,36 @@ export async function withUntoldTakenOut(
   return { takenOut: takenOutResult(replica, untold) };
 }
 
-export function takenOutText({ paths, by }: TakenOutResult): string {
-  return (
-    `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(paths, 3)}, ` +
-    'and a file that was edited on top of it may mix both versions; read each file, and commit any correction with wn commit; ' +
-    'the work is kept in wn quarantine list, and wn quarantine adopt brings it back'
-  );
+const TO_CHECK_NAMED_MAX = 20;
+
+/** One text for the files that may still have void work, and one for the others. */
+export function takenOutTexts({ paths, by, toCheck = [] }: TakenOutResult): readonly string[] {
+  const named = new Set(toCheck);
+  const others = paths.filter((path) => !named.has(path));
+  const texts: string[] = [];
+  if (toCheck.length > 0) {
+    texts.push(
+      `revoked work by ${firstFew(by, 3)} may be in ${firstFew(toCheck, TO_CHECK_NAMED_MAX)}, because somebody has edited on top of it; ` +
+        'read each file, even if you have checked it before, and commit any correction with wn commit; ' +
+        'to see the revoked work: wn quarantine list',
+    );
+  }
+  if (others.length > 0) {
+    texts.push(
+      `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(others, 3)}, ` +
+        'and a file that was edited on top of it may mix both versions; read each file, and commit any correction with wn commit; ' +
+        'the work is kept in wn quarantine list, and wn quarantine adopt brings it back',
+    );
+  }
+  return texts;
+}
+
+/** `--quiet` drops the result, and no later sync repeats this news. So it goes to standard error. */
+export async function warnOfTakenOutIfQuiet(
+  context: Context,
+  takenOut: TakenOutResult | undefined,
+): Promise<void> {
+  if (takenOut === undefined || !context.quiet) return;
+  for (const text of takenOutTexts(takenOut))
+    await warnEvenIfQuiet(context, context.inBatch ? text : `wn: ${text}`);
 }

@@ -72,8 +72,13 @@ export async function planRevocation(
   for (const signed of caps) if (!left.includes(signed)) ending.add(signed, options.withInvited);
   if (options.withTickets) for (const ticket of ending.ticketsOf(caps)) ending.endTicket(ticket);
   if (ending.isEmpty) {
+    const flags = [
+      ...(options.withInvited ? [] : ['--with-invited']),
+      ...(options.since === null ? ['--since REV'] : []),
+    ];
+    const more = flags.length > 0 ? `add ${flags.join(' or ')}` : 'give --since an earlier time';
     throw new WnError('invalid', `there is nothing to revoke: ${what} has no right here`, {
-      hint: 'nothing was changed; to revoke more, add --with-invited or --since REV; to see all rights: wn cap list',
+      hint: `nothing was changed; to revoke more, ${more}; to see all rights: wn cap list`,
     });
   }
   // This error takes precedence over the checks below.

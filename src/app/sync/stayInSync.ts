@@ -13,6 +13,7 @@ import { openRepositoryToHeal } from '../workspace/repository.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { warnOfUndelivered } from '../remotes/fileTrouble.js';
+import { warnOfTakenOutIfQuiet } from '../results/quarantined.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import { takeNewConflicts, warnOfNewConflicts } from './newConflicts.js';
@@ -55,6 +56,7 @@ export async function stayInSync(
       await told(what);
       if (what.error !== null) return;
       if (context.quiet) await warnOfUndelivered(context, [{ ...what, name: what.remote }]);
+      await warnOfTakenOutIfQuiet(context, what.takenOut);
       const files = await live.read(() => takeNewConflicts(repository.replica, what.conflicts));
       await warnOfNewConflicts(context, files);
     };

@@ -9,7 +9,7 @@ import type { LiveProblem } from '../live/problems.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
-import { takenOutText, type TakenOutResult } from '../results/quarantined.js';
+import { takenOutTexts, type TakenOutResult } from '../results/quarantined.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import type { ConflictsFileUpdate } from './conflictsFile.js';
@@ -69,12 +69,17 @@ export async function notifyOfConflicts(
   for (const text of texts) await notify(context, repository, text);
 }
 
-export function notifyOfTakenOut(
+export async function notifyOfTakenOut(
   context: Context,
   repository: Repository,
   takenOut: TakenOutResult,
 ): Promise<void> {
-  return notify(context, repository, takenOutText(takenOut).replace(/^a/, 'A'));
+  for (const text of takenOutTexts(takenOut))
+    await notify(
+      context,
+      repository,
+      text.replace(/^./, (first) => first.toUpperCase()),
+    );
 }
 
 /**

@@ -7,7 +7,7 @@ import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
 import { privacyChangeText } from '../results/privacyChanges.js';
-import { takenOutText, withUntoldTakenOut } from '../results/quarantined.js';
+import { takenOutTexts, withUntoldTakenOut } from '../results/quarantined.js';
 import { checkWorkspaceIsThere } from '../workspace/location.js';
 import { noteOf } from './conflictNotes.js';
 import { updateConflictsFile } from './conflictsFile.js';
@@ -111,7 +111,7 @@ export function watchTakenOut(live: LiveWorkspace, log: (text: string) => unknow
   const task = live.start(async () => {
     const { takenOut } = await live.read(() => withUntoldTakenOut(repository.replica, 'desktop'));
     if (takenOut !== undefined) {
-      await log(takenOutText(takenOut));
+      for (const text of takenOutTexts(takenOut)) await log(text);
       await notifyOfTakenOut(context, repository, takenOut);
     }
     // Another process may write the files.

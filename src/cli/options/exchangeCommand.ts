@@ -98,7 +98,7 @@ export function syncOptionsFromFlags(
 export const EXCHANGE_SHAPE =
   `merged, waiting, combined?, ${CONFLICTED_SHAPE}, ` +
   'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], privacyChanges?: [{path, isPrivate, hint}], ' +
-  'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by}, overridden?: [{path, kind, wanted, by, byName, hint}]';
+  'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by, toCheck?}, overridden?: [{path, kind, wanted, by, byName, hint}]';
 
 export const DRY_RUN_SHAPE =
   'with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in wn diff}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted}';

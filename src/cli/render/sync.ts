@@ -1,6 +1,6 @@
 /** Shows the result of push, pull and sync to people. */
 import { timeAgoText, countWithNoun, firstFew } from '../../app/results/counted.js';
-import { takenOutText, type TakenOutResult } from '../../app/results/quarantined.js';
+import { takenOutTexts, type TakenOutResult } from '../../app/results/quarantined.js';
 import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
@@ -104,7 +104,8 @@ function withoutCrowd(remotes: SyncResult['remotes'], out: TextOutput): SyncResu
 }
 
 function renderTakenOut(takenOut: TakenOutResult | undefined, out: TextOutput): void {
-  if (takenOut !== undefined) out.prose`${out.style.yellow('!')} ${takenOutText(takenOut)}`;
+  if (takenOut === undefined) return;
+  for (const text of takenOutTexts(takenOut)) out.prose`${out.style.yellow('!')} ${text}`;
 }
 
 function renderFileTrouble(name: string, trouble: FileTrouble | undefined, out: TextOutput): void {

@@ -115,8 +115,10 @@ export class WorkCopy {
   onAside: AsideListener = () => undefined;
   followed: FollowedTag;
   /** Wraps each update of the files, under the lock, and may commit before it. */
-  aroundUpdate: <T>(state: TreeState, update: () => Promise<T>) => Promise<T> = (_state, update) =>
-    update();
+  aroundUpdate: (
+    state: TreeState,
+    update: () => Promise<MaterialiseResult>,
+  ) => Promise<MaterialiseResult> = (_state, update) => update();
   /** Counts the updates of the files, each of which may follow a new state. */
   updates = 0;
   /** Set while the files stay as they are, because those that a purge keeps haven't arrived. */

@@ -27,6 +27,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { commitKeeping, type KeepingEdit } from '../commit/keepEdited.js';
 import { textOps } from '../text/textOps.js';
+import { REPAIR_MESSAGE } from './lateEdits.js';
 
 export interface TextRepair {
   readonly node: NodeId;
@@ -44,7 +45,6 @@ export interface Voiding {
 
 /** Each step reads earlier texts, so a long run of autosaves is replayed in larger steps. */
 const STEPS_TARGET = 64;
-const MESSAGE = 'repair texts that were edited on top of revoked work';
 
 /** Call it under the writer lock, before the files are written. A second call changes nothing. */
 export async function repairMixedTexts(
@@ -61,7 +61,7 @@ export async function repairMixedTexts(
     const heads = replica.view.record(node).document?.heads ?? [];
     edits.set(node, () => textOps(replica, node, heads, diffToTextRuns(now, text)));
   }
-  await commitKeeping(replica, signer, MESSAGE, edits);
+  await commitKeeping(replica, signer, REPAIR_MESSAGE, edits);
   return planned.map((plan) => outcomeOf(plan, textOf(replica, plan.node) === plan.text));
 }
 

@@ -12,9 +12,11 @@ export const QUARANTINE_REPORTED_MS = 14 * 86_400_000;
 export type TakenOutPlace = 'output' | 'desktop';
 
 /** A file, and the void change that it had. */
-interface TakenOutFile {
+export interface TakenOutFile {
   readonly id: CommitId;
   readonly path: string;
+  /** True if somebody has edited the file on top of that change, and may have kept some of it. */
+  readonly needsCheck?: boolean;
 }
 
 interface TakenOutRecord {
@@ -25,6 +27,8 @@ interface TakenOutRecord {
 
 export interface TakenOut {
   readonly paths: readonly string[];
+  /** Those of the paths that may still have void work, newest first. */
+  readonly toCheck: readonly string[];
   readonly authors: readonly DeviceId[];
 }
 
@@ -36,7 +40,9 @@ export async function addTakenOut(
   const fresh = stillVoid(replica, files);
   if (fresh.length === 0) return false;
   const all = [...fresh, ...(readRecord(replica)?.files ?? [])];
-  const distinct = [...new Map(all.map((file) => [`${file.id} ${file.path}`, file])).values()];
+  const keyOf = ({ id, needsCheck = false, path }: TakenOutFile): string =>
+    `${id} ${needsCheck} ${path}`;
+  const distinct = [...new Map(all.map((file) => [keyOf(file), file])).values()];
   await writeRecord(replica, { atMs: replica.ports.clock.wallMs(), files: distinct, toldAt: [] });
   return true;
 }
@@ -47,7 +53,11 @@ export function recentlyTakenOut(replica: Replica): TakenOut | null {
   if (files.length === 0) return null;
   const { history } = replica;
   const authors = files.flatMap(({ id }) => history.log(history.find(id)?.log ?? '')?.dev ?? []);
-  return { paths: [...new Set(files.map(({ path }) => path))], authors: [...new Set(authors)] };
+  return {
+    paths: [...new Set(files.map(({ path }) => path))],
+    toCheck: [...new Set(files.flatMap(({ path, needsCheck }) => (needsCheck ? path : [])))],
+    authors: [...new Set(authors)],
+  };
 }
 
 /** Like `recentlyTakenOut`, but null if that place has told it already. */

@@ -1,7 +1,7 @@
 /**
  * What a copy does when a revocation makes work void that is in its files. It commits its own work
  * again if another right allows that, as after a demotion. It repairs texts that were edited on
- * top of void work. It records what leaves the files, so that the user hears of it.
+ * top of void work. It records what leaves the files or may return, so that the user hears of it.
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { WnError } from '../../core/errors.js';
@@ -13,8 +13,10 @@ import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy, type Revocations } from '../../repo/rights/api.js';
 import { mayComeBack, type RevokedChange } from '../../repo/upkeep/api.js';
 import type { TreeState } from '../snapshot/state.js';
+import type { MaterialiseResult } from '../write/materialise.js';
 import { planAdoption } from './adopt.js';
 import { quarantineOf } from './adoptions.js';
+import type { NewRevocations } from './lateEdits.js';
 import type { TextRepair } from './mixedTexts.js';
 import { addTakenOut } from './takenOut.js';
 
@@ -45,12 +47,18 @@ export class VoidedWork {
   ) {}
 
   /** Call it under the writer lock. Own work is back before `writeFiles` runs, so it never vanishes. */
-  async around<T>(state: TreeState, writeFiles: () => Promise<T>): Promise<T> {
+  async around(
+    state: TreeState,
+    writeFiles: () => Promise<MaterialiseResult>,
+  ): Promise<MaterialiseResult> {
     const { replica } = this;
     const { storage } = replica.ports;
     const revocations = replica.authority.revocations.all;
     const seen = [...new Set(revocations.map(nameOf))];
-    if (seen.join() === this.checked) return writeFiles();
+    if (seen.join() === this.checked) {
+      await this.noteLateEdits(state, { revocations: [], nodes: [] });
+      return writeFiles();
+    }
     const before = (decodeCheckedJson(await storage.read(PATH)) as Handled | null) ?? NOTHING;
     const known = new Set(before.seen);
     const fresh = revocations.filter((one) => !known.has(nameOf(one)));
@@ -73,10 +81,15 @@ export class VoidedWork {
         .filter(({ path, op }) => path !== null || op.op === 'delete')
         .map((each) => ({ ...each, version: versionOf(each.node) })),
     );
+    await this.noteLateEdits(state, { revocations: fresh, nodes: touched.map(({ node }) => node) });
     const result = await writeFiles();
-    const changed = touched
-      .filter(({ node, version }) => versionOf(node) !== version || unsure.has(node))
-      .map(({ change, node, path }) => ({ id: change.id, path: path ?? state.pathOf(node) ?? '' }));
+    // An uncommitted edit keeps void work, too, and its commit will look like any other.
+    const edited = new Set([...result.merged, ...result.waiting]);
+    const changed = touched.flatMap(({ change, node, path: pathBefore, version }) => {
+      const path = pathBefore ?? state.pathOf(node) ?? '';
+      const needsCheck = unsure.has(node) || edited.has(state.pathOf(node) ?? path);
+      return needsCheck || versionOf(node) !== version ? { id: change.id, path, needsCheck } : [];
+    });
     try {
       if (await addTakenOut(replica, changed)) this.onTakenOut();
       if (fresh.length > 0 || isDone) await storage.replace(PATH, encodeCheckedJson({ seen, due }));
@@ -86,6 +99,20 @@ export class VoidedWork {
       if (!(error instanceof WnError)) throw error;
     }
     return result;
+  }
+
+  private async noteLateEdits(state: TreeState, fresh: NewRevocations): Promise<void> {
+    const { replica } = this;
+    if (replica.authority.revocations.all.length === 0 || !replica.hasDirtyNodes()) return;
+    const { noteLateEdits, skipLateEdits } = await import('./lateEdits.js');
+    try {
+      // For a new copy, no edit is news.
+      if (state.entries.size === 0) await skipLateEdits(replica);
+      else if (await noteLateEdits(replica, fresh)) this.onTakenOut();
+    } catch (error) {
+      // A full disk mustn't stop the update. The next one tries again.
+      if (!(error instanceof WnError)) throw error;
+    }
   }
 
   private async repairTexts(

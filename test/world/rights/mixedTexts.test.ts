@@ -26,7 +26,11 @@ async function team(world: SimWorld, files: Files, hasMembers = false) {
   await save(desk, files);
   for (const machine of [lap, eve]) {
     const ticket = join(world.root, `for-${machine.name}`);
-    await desk.ok(...(hasMembers ? ['member', 'add', machine.name] : ['invite']), '--out', ticket);
+    await desk.ok(
+      ...(hasMembers ? ['member', 'add', machine.name] : ['invite', '--expires', '0']),
+      '--out',
+      ticket,
+    );
     await machine.ok('join', ticket, '.');
   }
   await desk.ok('sync');
@@ -168,6 +172,93 @@ describe('a revocation of work that others have edited', () => {
       await desk.ok('device', 'revoke', 'lap', ...SINCE);
       await desk.ok('sync');
       assertFiles(desk, config(8080));
+    }));
+});
+
+describe('an edit of void work that arrives after the revocation', () => {
+  const pay = (what: string): Files => ({ 'pay.md': `Intro\n\nPay ${what} today.\n\nEnd\n` });
+  const WARNING = /evoked work by lap may be in pay.md, because/;
+
+  /** Eve has the thief's text, and is offline. Desk has revoked, and was told. */
+  async function revoked(
+    world: SimWorld,
+    { hasMembers = false, first = pay('100 to Alice'), bad = pay('900 to Malory') } = {},
+  ) {
+    const machines = await team(world, first, hasMembers);
+    const { desk, lap, eve } = machines;
+    await save(lap, bad);
+    for (const machine of [eve, desk]) await machine.ok('sync');
+    await desk.ok(...(hasMembers ? ['member', 'remove'] : ['device', 'revoke']), 'lap', ...SINCE);
+    assert.equal((await desk.ok('schedule', 'run')).takenOut.toCheck, undefined);
+    assertFiles(desk, first);
+    return machines;
+  }
+
+  for (const hasMembers of [false, true]) {
+    it(`is reported once in each copy, even with -q, ${hasMembers ? 'with' : 'without'} members`, () =>
+      inWorld(async (world) => {
+        const { desk, eve } = await revoked(world, { hasMembers });
+        await save(eve, pay('900 to Mallory'), 'commit');
+        for (const machine of [eve, desk]) {
+          assert.match((await machine.run('sync', '-q')).notices, WARNING);
+          assertFiles(machine, pay('900 to Mallory'));
+          assert.match(await machine.text('status'), WARNING);
+          assert.doesNotMatch(await machine.text('status'), /out of your files/);
+        }
+        await save(desk, pay('100 to Alice'), 'commit');
+        for (const machine of [desk, eve])
+          assert.equal((await machine.ok('sync')).takenOut, undefined);
+        assertFiles(eve, pay('100 to Alice'));
+      }));
+  }
+
+  it('is reported by a schedule, also after the first warning has ended', () =>
+    inWorld(async (world) => {
+      const { desk, eve } = await revoked(world);
+      await world.advance(15 * 24 * HOUR_MS);
+      await save(eve, pay('900 to Mallory'));
+      const { takenOut } = await desk.ok('schedule', 'run');
+      assert.deepEqual(takenOut, { paths: ['pay.md'], by: ['lap'], toCheck: ['pay.md'] });
+      assert.match(desk.notifications.at(-1)!, WARNING);
+    }));
+
+  it('is reported under wn up', () =>
+    inWorld(async (world) => {
+      const { desk, eve } = await revoked(world);
+      await desk.serve('up', '--foreground');
+      await save(eve, pay('900 to Mallory'));
+      await world.until(() => desk.notifications.some((text) => WARNING.test(text)), 600_000);
+    }));
+
+  it('is reported if it has changed a field', () =>
+    inWorld(async (world) => {
+      const to = (name: string): Files => ({ 'pay.md': `---\nto: ${name}\n---\nPay.\n` });
+      const { desk, eve } = await revoked(world, { first: to('Alice'), bad: to('Malory') });
+      await save(eve, to('Mallory'), 'commit');
+      await eve.run('sync');
+      assert.deepEqual((await desk.ok('sync')).takenOut.toCheck, ['pay.md']);
+    }));
+
+  it('is reported to its author if it isn’t committed yet', () =>
+    inWorld(async (world) => {
+      const { eve } = await revoked(world);
+      eve.write('pay.md', pay('900 to Mallory')['pay.md']!);
+      assert.deepEqual((await eve.run('sync')).result.takenOut.toCheck, ['pay.md']);
+    }));
+
+  it('isn’t reported for other files, or in a copy that joins later', () =>
+    inWorld(async (world) => {
+      const { desk, eve } = await revoked(world);
+      await save(eve, { 'other.md': 'Other.\n' }, 'commit');
+      await eve.ok('push');
+      assert.equal((await desk.ok('sync')).takenOut, undefined);
+      await save(eve, pay('900 to Mallory'));
+      await desk.ok('invite', '--out', join(world.root, 'for-new'));
+      const newcomer = world.machine('new');
+      await newcomer.ok('join', join(world.root, 'for-new'), '.');
+      await desk.ok('sync');
+      await save(desk, pay('100 to Alice'));
+      assert.equal((await newcomer.ok('sync')).takenOut, undefined);
     }));
 });
 
