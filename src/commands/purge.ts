@@ -96,6 +96,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       'If this is a password or a key, change it first: somebody may have a copy.',
       `This erases ${what}, on all devices and for good.`,
       ...firstOf(preview.paths).map((path) => `  ${path}`),
+      ...(preview.paths.length === 0 && preview.commits > 1 ? [QUOTES_LINE] : []),
       ...(this.flags.keep ? ['The present content goes on as new files.'] : []),
       ...(preview.outdated ? [outdatedText(preview.outdated)] : []),
       ...(this.flags.ignore ? ['The files stay on disk, and no longer sync.'] : []),
@@ -118,8 +119,11 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   }
 }
 
+const QUOTES_LINE = 'That includes undos and adoptions that quote the message.';
+
 function describe({ paths, commits }: PurgePreview): string {
-  if (paths.length === 0) return 'the message of 1 commit';
+  if (paths.length === 0)
+    return commits === 1 ? 'the message of 1 commit' : `the messages of ${commits} commits`;
   return `${countWithNoun(paths.length, 'path')} from ${countWithNoun(commits, 'commit')}`;
 }
 

@@ -1,7 +1,7 @@
 /** The question before an undo or redo that deletes most files. */
 import type { Replica } from '../../repo/replica.js';
 import type { UndoOptions } from '../../tree/history/undo.js';
-import { commitMessageOf } from '../../tree/history/undoMessage.js';
+import { shownMessageOf } from '../../tree/history/quotedMessages.js';
 import { confirmDeletion } from '../workspace/confirmDeletion.js';
 import type { Context } from '../workspace/context.js';
 
@@ -17,7 +17,7 @@ export function undoConfirmation(
   if (yes || !context.interactive) return {};
   return {
     confirm: (ref, ops) => {
-      const [subject = ''] = commitMessageOf(replica, ref).split('\n');
+      const [subject = ''] = (shownMessageOf(replica, ref) ?? '').split('\n');
       const isNamed = subject !== '' && subject.length <= SUBJECT_CHARS_MAX;
       return confirmDeletion(context, replica, {
         action:

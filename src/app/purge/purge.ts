@@ -7,6 +7,7 @@ import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
 import { LEAVES_FILES, ownOrderPath } from '../../tree/commit/purgedFiles.js';
+import { quarantineOf } from '../../tree/history/adoptions.js';
 import { ConsensusClient } from '../group/client.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
@@ -22,11 +23,11 @@ import { lastOrderIndex, mayPurge, planOrders, sendOrders } from '../strong/purg
 import {
   findCopies,
   findNodes,
-  selectMessage,
   selectNodes,
   type SelectedFiles,
   type TextCopies,
 } from './select.js';
+import { recordAdoptionsAgain, selectMessage } from './messages.js';
 import { purgeStatus, type PurgeStatus } from './status.js';
 import { changedTags, pathsByNode, recordKeptFiles } from './tags.js';
 import { isNoRoomThere } from '../../sync/session/refusal.js';
@@ -117,6 +118,7 @@ async function orderAndErase(
   const selected = 'paths' in request ? selectFiles(keep) : shown;
   const copies = findCopies(replica, selected);
   const lastPaths = pathsByNode(replica, selected.nodes);
+  const adopted = selected.messages.length > 0 ? quarantineOf(replica).adopted : [];
   const ledger = await group.ledger();
   const kept = selected.keeps ? selected.paths.filter((path) => replica.view.entry(path)) : [];
   const { orders, last } = await own.transact(async () => ({
@@ -134,6 +136,7 @@ async function orderAndErase(
     })
     .catch(explainLostRace);
   await own.updateFiles();
+  await recordAdoptionsAgain(repository, adopted);
   if (kept.length > 0)
     await own.commit({ message: 'keep after a purge', under: kept, force: true, skipsCheck: true });
   if (selected.keeps) await recordKeptFiles(own, salt, lastPaths);

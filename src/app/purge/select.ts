@@ -9,7 +9,6 @@ import type { View } from '../../repo/view.js';
 import { FormerPaths, placementsOf } from '../../tree/history/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { resolveRevision } from '../results/revision.js';
 import type { Repository } from '../workspace/repository.js';
 import type { PurgeSelection } from '../strong/purgeOrders.js';
 
@@ -18,6 +17,8 @@ export interface SelectedFiles extends PurgeSelection {
   readonly paths: readonly string[];
   /** The commits that have changed them, ordinary and strong. */
   readonly commits: number;
+  /** For the message of an undo or adoption: the commit that it quotes, by its printed id. */
+  readonly quoted?: readonly string[];
 }
 
 /** Everything that is at or below `path`, or was there when it was deleted. Throws. */
@@ -101,28 +102,6 @@ function nothingAt(replica: Replica, path: string): WnError {
   });
 }
 
-/** The message of the commit that `revision` names. Throws. */
-export async function selectMessage(replica: Replica, revision: string): Promise<SelectedFiles> {
-  const { commit: at, strong } = await resolveRevision(
-    replica,
-    revision,
-    replica.ports.clock.wallMs(),
-  );
-  const commit = at && replica.history.commit(at);
-  const groups = commit ? replica.fold.groups.of(commit) : [];
-  const messages = (commit?.header.groups ?? [])
-    .filter((ref, index) => ref.form === 'plain' && groups[index]?.msg != null)
-    .map((ref) => groupKey(commit!.header.dev, ref))
-    .filter((key) => !replica.purges.scope.messages.has(key));
-  if (messages.length === 0) {
-    const where = strong ? '; the message of a strong commit is in the commit after it' : '';
-    throw new WnError('not_found', `${revision} names no commit with a message`, {
-      hint: `nothing was changed; see wn log${where}`,
-    });
-  }
-  return { nodes: [], names: [], keeps: false, messages, paths: [], commits: 1 };
-}
-
 /** Other places that have some of the text. */
 export interface TextCopies {
   readonly files: readonly string[];
@@ -172,9 +151,10 @@ export function findCopies(replica: Replica, selected: SelectedFiles): TextCopie
   const files = [...view.walk()].filter(
     ({ node, type }) => type === 'file' && !nodes.has(node) && isCopy(node),
   );
+  const similar = messages.filter(({ text }) => hasCopy(text)).map(({ id }) => id);
   return {
     files: files.map(({ path }) => path),
-    messages: messages.filter(({ text }) => hasCopy(text)).map(({ id }) => id),
+    messages: [...new Set([...(selected.quoted ?? []), ...similar])],
   };
 }
 

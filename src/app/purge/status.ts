@@ -22,6 +22,7 @@ import { erasureReportOf, newestPurge, takePurgeNotices } from '../workspace/aft
 import { purgeLeftovers } from '../workspace/purgeLeftovers.js';
 import { hasLateContent } from '../strong/latePurges.js';
 import { mayPurge } from '../strong/purgeOrders.js';
+import { stillQuotedMessages } from './messages.js';
 import { mayHaveRunners } from './runners.js';
 
 export interface PurgeStatus {
@@ -152,6 +153,7 @@ async function leftHere(repository: Repository, isLate: boolean): Promise<readon
   const next = mayPurge(replica)
     ? 'run: wn sync'
     : 'run wn sync, then the same on a device that may purge';
+  const where = mayPurge(replica) ? '' : ' on a device that may purge';
   const waits = replica.purges.isDue('logs') && replica.knownDamage.lacksCommits;
   const losses = waits ? dataLosses(replica).filter(({ kind }) => kind === 'commits') : [];
   if (losses.length > 0)
@@ -159,5 +161,9 @@ async function leftHere(repository: Repository, isLate: boolean): Promise<readon
   return [
     ...(isLate ? [`hidden content of purged files, such as changes that came late; ${next}`] : []),
     ...(await purgeLeftovers(repository)).map(({ text }) => text),
+    ...stillQuotedMessages(replica).map(
+      (id) =>
+        `a purged message, which an undo or adoption quotes; run${where}: wn purge --message ${id}`,
+    ),
   ];
 }

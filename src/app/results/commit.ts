@@ -3,6 +3,7 @@ import { showHlc, showTime } from '../../core/model/hlc.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
+import { shownMessageOf } from '../../tree/history/quotedMessages.js';
 import { authorOfLog, type DeviceAndMember } from './authorship.js';
 import { isUnlisted, opResults, type OpResult } from './operations.js';
 
@@ -89,6 +90,6 @@ export function depsOf({ history }: Replica, ref: CommitRef): readonly CommitId[
 }
 
 /** Null if the commit has no message or this device can't read it. */
-export function messageOf({ history, fold }: Replica, ref: CommitRef): string | null {
-  return fold.groups.messagesOf(history.commit(ref))[0] ?? null;
+export function messageOf(replica: Replica, ref: CommitRef): string | null {
+  return shownMessageOf(replica, ref);
 }

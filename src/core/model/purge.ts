@@ -33,7 +33,7 @@ import { marksPlaceholderId, namePlaceholderId, type StrongEffect } from './stro
 export const PURGE_NODES_MAX = 8_000;
 /** Replaces the names of purged worknodes. */
 export const PURGED_NAME = 'purged';
-const PURGED_MESSAGE = '(purged)';
+export const PURGED_MESSAGE = '(purged)';
 
 /** No file can have this name. Orders are values of its placeholder in the root. */
 export const PURGE_PLACEHOLDER_NAME = '//purge';

@@ -121,7 +121,7 @@ export function planAdoption(
   return {
     adopted,
     left,
-    message: adoptionMessage(replica, adopted),
+    message: adoptionMessage(adopted),
     fill: (draft) => fill(draft, adopting, adopted),
     notAdopted: adopting.notUndone,
   };

@@ -10,12 +10,8 @@ import {
 } from '../../repo/history/api.js';
 import { revokedChanges, type RevokedChange } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  commitMessageOf,
-  shortCommitId,
-  undoTargetPrefix,
-  withoutUndoPrefixes,
-} from './undoMessage.js';
+import { ADOPTION_PREFIX, withoutUndoPrefixes } from './quotedMessages.js';
+import { commitMessageOf, shortCommitId, undoTargetPrefix } from './undoMessage.js';
 
 export interface Quarantine {
   /** Newest first. */
@@ -40,7 +36,7 @@ export function quarantineOf(replica: Replica): Quarantine {
     const isVoid = undone.has(shortCommitId(commit.record.id));
     const undoes = undoTargetPrefix(replica, commit);
     if (undoes !== null && !isVoid) undone.add(undoes);
-    const named = MESSAGE.exec(withoutUndoPrefixes(commitMessageOf(replica, commit)))?.[1];
+    const named = ADOPTION_PREFIX.exec(withoutUndoPrefixes(commitMessageOf(replica, commit)))?.[1];
     if (named === undefined) continue;
     standIns.push(...commitsOfChange(replica.history, commit));
     if (undoes !== null || isVoid) continue;
@@ -55,15 +51,11 @@ export function quarantineOf(replica: Replica): Quarantine {
   };
 }
 
-const ID = '[0-9a-hjkmnp-tv-z]{10}';
-const RUN = `${ID}(?:\\.\\.${ID})?`;
-const MESSAGE = new RegExp(`^adopt (${RUN}(?: ${RUN})*)(?:: |$)`);
-
 /**
  * The message of an adopting commit. It lists the adopted changes, consecutive ones as
  * `FIRST..LAST`.
  */
-export function adoptionMessage(replica: Replica, changes: readonly RevokedChange[]): string {
+export function adoptionMessage(changes: readonly RevokedChange[]): string {
   const runs: { readonly first: RevokedChange; last: RevokedChange }[] = [];
   const inOrder = changes.toSorted((a, b) =>
     a.log === b.log ? a.first - b.first : a.log < b.log ? -1 : 1,
@@ -78,13 +70,7 @@ export function adoptionMessage(replica: Replica, changes: readonly RevokedChang
       ? shortCommitId(first.id)
       : `${shortCommitId(first.id)}..${shortCommitId(last.id)}`,
   );
-  const [only, ...others] = changes;
-  const about = only === undefined || others.length > 0 ? '' : aboutOf(replica, only);
-  return `adopt ${names.join(' ')}${about === '' ? '' : `: ${about}`}`;
-}
-
-function aboutOf(replica: Replica, { log, last }: RevokedChange): string {
-  return commitMessageOf(replica, { log, seq: last }).split('\n', 1)[0] ?? '';
+  return `adopt ${names.join(' ')}`;
 }
 
 function namedBy(changes: readonly RevokedChange[], run: string): readonly RevokedChange[] {

@@ -2,7 +2,8 @@
  * The message of an undo names the commits that it takes back. It is the only record of an undo, so
  * all versions of wn must be able to read its beginning.
  *
- *   undo ID: the message of that commit
+ *   undo ID                              `quotedMessages.ts` adds the message of that commit
+ *   undo ID: adopt CHANGES               if that commit is an adoption, or an undo of one
  *   undo LAST: 12 autosaves from FIRST
  *   undo LAST: 30 commits of NAME        followed by a line FIRST..LAST for each log
  */
@@ -11,10 +12,10 @@ import { showId, type CommitId } from '../../core/model/ids.js';
 import { commitByPrefix, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isAutosave, type CommitRange } from './autosaveRuns.js';
+import { ADOPTION_PREFIX, withoutUndoPrefixes } from './quotedMessages.js';
 
 const NAME_CHARS = 10;
 const MESSAGE = /^undo ([0-9a-hjkmnp-tv-z]{10})(?:: |$)/;
-const PREFIXES = /^(?:undo [0-9a-hjkmnp-tv-z]{10}(?:: |$))+/;
 const RUN_MESSAGE = /^undo \w{10}: \d+ autosaves from (\w{10})$/;
 const RANGE_LINE = /^([0-9a-hjkmnp-tv-z]{10})\.\.([0-9a-hjkmnp-tv-z]{10})$/gm;
 
@@ -40,9 +41,8 @@ export function undoMessage(
   const saves = lastParts(replica, run);
   if (saves.length > 1)
     return `${name}: ${saves.length} autosaves from ${nameOf(replica, saves[0]!)}`;
-  const [first = ''] = commitMessageOf(replica, ref).split('\n');
-  const about = withoutUndoPrefixes(first);
-  return about === '' ? name : `${name}: ${about}`;
+  const adopted = ADOPTION_PREFIX.exec(withoutUndoPrefixes(commitMessageOf(replica, ref)))?.[1];
+  return adopted === undefined ? name : `${name}: adopt ${adopted}`;
 }
 
 /** `commits` are in the order of their times. */
@@ -60,10 +60,6 @@ export function periodUndoMessage(
   return `undo ${nameOf(replica, commits.at(-1)!)}: ${what}\n\n${ranges.join('\n')}`;
 }
 
-export function withoutUndoPrefixes(message: string): string {
-  return message.replace(PREFIXES, '');
-}
-
 /** The commits that a commit takes back. Empty if it isn't an undo. */
 export function commitsUndoneBy(replica: Replica, undoing: CommitRef): readonly CommitRange[] {
   const { history } = replica;
@@ -79,7 +75,7 @@ export function commitsUndoneBy(replica: Replica, undoing: CommitRef): readonly 
   const listed = [...message.matchAll(RANGE_LINE)];
   if (listed.length > 0)
     return listed.flatMap(([, first, last]) => between(first!, commitByPrefix(history, last!)));
-  // A redo repeats the end of a run's message, but names the undo.
+  // In earlier versions, a redo repeats the end of a run's message, but names the undo.
   const firstSave = RUN_MESSAGE.exec(message)?.[1];
   return between(firstSave && isAutosave(replica, target) ? firstSave : named!, target);
 }
