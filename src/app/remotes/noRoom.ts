@@ -12,6 +12,7 @@ import type { PeerRoom } from '../../sync/session/roomNotices.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { parentPath } from '../../tree/paths/names.js';
 import { firstFew } from '../results/counted.js';
+import { mayPurge } from '../strong/purgeOrders.js';
 import type { Repository } from '../workspace/repository.js';
 import { NO_ROOM, ROOM_CURES } from './noRoomText.js';
 
@@ -48,7 +49,9 @@ export function withUnsentTexts(
     .map(([node, bytes]) => ({ node, bytes, path: lastKnownPath(view, node), isOnlyOld: false }))
     .sort(largestFirst);
   if (files.length === 0) return error;
-  const ways = [ROOM_CURES.unknown, ...purgeHints(repository, files)];
+  // No other device can purge commits that it doesn't have.
+  const purges = mayPurge(repository.replica) ? purgeHints(repository, files) : [];
+  const ways = [ROOM_CURES.unknown, ...purges];
   return new WnError(error.code, `${error.message}; it ${NO_ROOM} ${namesOf(files)}`, {
     hint: `your work is safe in this copy; ${ways.join('; or ')}`,
     details: error.details,
@@ -83,20 +86,22 @@ function largestFirst(a: DeclinedFile, b: DeclinedFile): number {
 }
 
 function purgeHints(repository: Repository, files: readonly DeclinedFile[]): readonly string[] {
+  const isAllowed = mayPurge(repository.replica);
+  const who = isAllowed ? '' : 'since this device may not purge, have an owner sync and then ';
   const argumentsFor = (paths: readonly string[]): string =>
     paths
       .slice(0, PATHS_IN_COMMAND_MAX)
-      .map((path) => pathAsShellArgument(repository.pathFromCurrentFolder(path)))
+      .map((path) => pathAsShellArgument(isAllowed ? repository.pathFromCurrentFolder(path) : path))
       .join(' ');
   const current = files.filter(({ isOnlyOld }) => !isOnlyOld);
   if (current.length > 0) {
     const paths = argumentsFor(withWholeFolders(repository.replica, current));
     return [
-      `erase those files from the history, and keep them on this disk: wn purge ${paths} --ignore`,
+      `${who}erase those files from the history, and keep them on this disk: wn purge ${paths} --ignore`,
     ];
   }
   const paths = argumentsFor(files.map(({ path }) => path));
-  return files.length === 0 ? [] : [`erase those old versions: wn purge ${paths} --keep`];
+  return files.length === 0 ? [] : [`${who}erase those old versions: wn purge ${paths} --keep`];
 }
 
 /** Names a folder in place of its files if it has no others, not even deleted ones. */

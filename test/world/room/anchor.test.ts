@@ -91,6 +91,19 @@ describe('an anchor with too little room', () => {
       await cat.ok('purge', 'photo.jpg', '--yes');
     }));
 
+  it('sends a device that may not purge to an owner, whose purge ends the refusal', () =>
+    inWorld(async (world) => {
+      const { ann } = await twoWorkspaces(world, { quota: '3MB' });
+      const ben = await invite(world, ann, 'ben');
+      ben.write('videos/1.mp4', noise('videos/1.mp4', 4 * MB));
+      const said = await outputOf(ben, 3, 'sync', '-m', 'video');
+      assert.match(said, /may not purge, have an owner sync .*: wn purge videos --ignore/);
+      await ann.run('sync');
+      await ann.ok('purge', 'videos', '--ignore', '--yes');
+      await ben.ok('sync');
+      assert.ok(hasNoise(ben, 'videos/1.mp4', 4 * MB));
+    }));
+
   it('takes an edit of a large file by the size of the edit, and names old versions as such', () =>
     inWorld(async (world) => {
       const { ann } = await twoWorkspaces(world, { quota: '14MB' });
