@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
+import { PURGED_EDITS_FOLDER } from '../../tree/commit/purgedFiles.js';
 import { ASIDE_FOLDER } from '../../tree/write/editsInTheWay.js';
 import { countWithNoun, firstFew } from '../results/counted.js';
 import type { Publisher } from '../workspace/arrivals.js';
@@ -11,7 +12,7 @@ import { finding, repairOf, type CopyFinding } from './finding.js';
 
 /** `scans` allows a look at each published file. */
 export function deliveryFindings(
-  { location, work, arrivals }: Repository,
+  { location, replica, work, arrivals }: Repository,
   scans: boolean,
 ): CopyFinding[] {
   const { publisher } = arrivals;
@@ -36,7 +37,21 @@ export function deliveryFindings(
     const repair = `take what you need, then delete that folder: rm -r ${pathAsShellArgument(folder)}`;
     found.push(finding('edits_aside', { message, repair }));
   }
+  if (!replica.purges.isEmpty)
+    found.push(...purgedEditFindings(join(location.data, PURGED_EDITS_FOLDER)));
   return found;
+}
+
+/** Counts files, because the user may delete them and leave their folders. */
+function purgedEditFindings(folder: string): CopyFinding[] {
+  const entries = ignoringSystemErrors(() =>
+    readdirSync(folder, { recursive: true, withFileTypes: true }),
+  );
+  const files = entries?.filter((entry) => !entry.isDirectory()).length ?? 0;
+  if (files === 0) return [];
+  const message = `your edits of ${countWithNoun(files, 'purged file')} are in ${folder}`;
+  const repair = `take what you need, then delete that folder: rm -r ${pathAsShellArgument(folder)}`;
+  return [finding('edits_aside', { subject: folder, message, repair })];
 }
 
 function findingsBehindLink(publisher: Publisher): CopyFinding[] {

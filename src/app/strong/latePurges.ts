@@ -9,7 +9,7 @@ import { hasUnerasedCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { ConsensusClient } from '../group/client.js';
-import type { Context } from '../workspace/context.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 import { lastOrderIndex, mayPurge, planOrders, sendOrders } from './purgeOrders.js';
@@ -62,6 +62,9 @@ export async function purgeNotesAfterExchange(
   const group = mode === 'sync' && new ConsensusClient(context, repository);
   const result = group && (await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug));
   const notices = await takePurgeNotices(repository.replica);
+  // Each notice is given once, and `--quiet` prints no result.
+  if (context.quiet && !context.json)
+    for (const text of notices) await warnEvenIfQuiet(context, text);
   if (!(result instanceof WnError)) return notices;
   const failure = `edits of a purged file have arrived; they are hidden, and the next wn sync tries again to erase them: ${result.message}`;
   return [...notices, failure];

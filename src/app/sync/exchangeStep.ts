@@ -1,6 +1,8 @@
 /** The second step of a sync: exchanges with the remotes, twice if the first round made commits here. */
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import type { Remote } from '../../repo/config/api.js';
+import { UNREPORTED_ERASURE } from '../../repo/purge/api.js';
+import type { Replica } from '../../repo/replica.js';
 import { isDeviceMarkOutdated } from '../../repo/trustedCommands.js';
 import type { UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { SyncMode } from '../../sync/session/frames.js';
@@ -75,16 +77,38 @@ export async function exchangeInRounds(
     await leaveStartingPointsIfDue(context, repository, succeeded(repository, last.ends), budget);
   await renewDeviceMark(repository);
   const received = await noteLastSync(replica, held);
+  const exchanged = await withDamageReport(context, repository, { ...last, notes });
+  const { arrivalFailure, hasReported } = await settleArrivals(repository);
+  const isReportUnsent = hasReported && mode !== 'pull';
   return {
     remotes,
     lan,
-    exchanged: await withDamageReport(context, repository, { ...last, notes }),
+    exchanged: isReportUnsent
+      ? await exchangeAgain(context, repository, { ...options, mode: 'push' }, exchanged)
+      : exchanged,
     committed: regained ?? committed,
     held,
     received,
-    arrivalFailure:
-      (await repository.arrivals.settle().catch(rethrowIfBug)) ?? repository.arrivals.offError,
+    arrivalFailure,
   };
+}
+
+/** Null unless this device still owes a report on a purge, or has reported leftovers. */
+function lastErasureReport({ purges, ports }: Replica): string | null {
+  const report = purges.isEmpty ? null : ports.storage.readSync(UNREPORTED_ERASURE);
+  return report && Buffer.from(report).toString();
+}
+
+/** The report on a purge waits for the published folder and the hook, so it may only be made here. */
+async function settleArrivals({
+  replica,
+  own,
+  arrivals,
+}: Repository): Promise<{ arrivalFailure: WnError | null; hasReported: boolean }> {
+  const before = lastErasureReport(replica);
+  const arrivalFailure = (await arrivals.settle().catch(rethrowIfBug)) ?? arrivals.offError;
+  if (lastErasureReport(replica) !== null) await own.updateFiles().catch(rethrowIfBug);
+  return { arrivalFailure, hasReported: lastErasureReport(replica) !== before };
 }
 
 /** So that hooks which an earlier version has stored go on running in the next container. */
@@ -101,13 +125,15 @@ function watchForSecondRound(
   const keptBefore = newestKeepingCommit(replica);
   const recommitsBefore = voided.recommits;
   const purgesBefore = replica.purges.all.length;
+  const reportBefore = lastErasureReport(replica);
   return (hasCommitted) => {
     if (mode === 'pull') return null;
     // Remotes may have kept the same file. A later delete stands only if it has seen their commits.
     if (newestKeepingCommit(replica) !== keptBefore) return mode;
     if (voided.recommits > recommitsBefore) return 'push';
     // The remotes lack this device's report of a purge, or its order for the second round.
-    return hasCommitted || replica.purges.all.length > purgesBefore ? 'push' : null;
+    const hasReported = lastErasureReport(replica) !== reportBefore;
+    return hasCommitted || hasReported || replica.purges.all.length > purgesBefore ? 'push' : null;
   };
 }
 

@@ -24,6 +24,9 @@ export interface PurgedFiles {
   readonly ignored: number;
 }
 
+/** Has this device's edits of purged files, until the user deletes them. */
+export const PURGED_EDITS_FOLDER = 'purges/edits';
+
 /** Exists in the copy that has ordered the purge with this salt, until its files are done. */
 export function ownOrderPath(salt: string): Path {
   return `purges/own/${salt}`;
@@ -51,7 +54,7 @@ export async function releasePurgedFiles(
     .filter(({ type }) => type !== 'folder')
     .map((entry) => {
       const order = orderOf.get(entry.node)!;
-      const aside = `purges/edits/${showId(entry.node).slice(0, 10)}/${baseName(entry.path)}`;
+      const aside = `${PURGED_EDITS_FOLDER}/${showId(entry.node).slice(0, 10)}/${baseName(entry.path)}`;
       return { ...entry, aside, fate: fateOf(input, entry, order, isUnsynced(entry)) };
     });
   const having = (fate: Fate) => files.filter((file) => file.fate === fate);

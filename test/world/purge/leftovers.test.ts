@@ -79,6 +79,32 @@ describe('what a purge leaves in a copy', () => {
       assert.deepEqual(secretsIn(world, /SECRET-name/), []);
     }));
 
+  it('is reported by the sync that brings the purge, although a hook runs last', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await startPair(world);
+      await ben.ok('config', 'hooks.arrived', 'true');
+      await ann.ok('purge', 'conf/db.conf', '--yes');
+      for (const each of [ben, ann]) await each.ok('sync');
+      assert.equal((await ann.ok('purge', '--status')).devices[0].erased, true);
+    }));
+
+  for (const command of [['sync'], ['schedule', 'run']]) {
+    it(`is named by wn ${command.join(' ')} -q once, and by wn status until it is gone: an edit`, () =>
+      inWorld(async (world) => {
+        const [ann, ben] = await startPair(world);
+        ben.write('conf/db.conf', 'password=SECRET-word\nport=2\n');
+        await ann.ok('purge', 'conf/db.conf', '--keep', '--yes');
+        const warnings = async () => (await ben.run(...command, '-q')).notices;
+        const [, file] = /has purged a file that you had changed.*: (.*)/.exec(await warnings())!;
+        assert.doesNotMatch(await warnings(), /has purged/);
+        assert.match(await ben.text('status'), /your edits of 1 purged file are in /);
+        rmSync(file!);
+        assert.doesNotMatch(await ben.text('status'), /purged/);
+        for (const each of [ben, ann]) await each.ok('sync');
+        assert.equal((await ann.ok('purge', '--status')).devices[0].erased, true);
+      }));
+  }
+
   it('counts again after its report: a late edit that has reached it', () =>
     inWorld(async (world) => {
       const [ann, ben] = await startPair(world);
