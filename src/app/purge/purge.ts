@@ -17,9 +17,10 @@ import { throughUpLinks } from '../remotes/linked.js';
 import { explainDamage, pullLostCommits } from '../sync/healStep.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
+import { mayPurge } from '../workspace/mayPurge.js';
 import type { Repository } from '../workspace/repository.js';
 import { purgeLateContent } from '../strong/latePurges.js';
-import { lastOrderIndex, mayPurge, planOrders, sendOrders } from '../strong/purgeOrders.js';
+import { lastOrderIndex, planOrders, sendOrders } from '../strong/purgeOrders.js';
 import {
   findCopies,
   findNodes,

@@ -21,7 +21,7 @@ import type { Repository } from '../workspace/repository.js';
 import { erasureReportOf, newestPurge, takePurgeNotices } from '../workspace/afterPurge.js';
 import { purgeLeftovers } from '../workspace/purgeLeftovers.js';
 import { hasLateContent } from '../strong/latePurges.js';
-import { mayPurge } from '../strong/purgeOrders.js';
+import { mayPurge } from '../workspace/mayPurge.js';
 import { stillQuotedMessages } from './messages.js';
 import { mayHaveRunners } from './runners.js';
 

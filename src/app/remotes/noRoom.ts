@@ -12,7 +12,7 @@ import type { PeerRoom } from '../../sync/session/roomNotices.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { parentPath } from '../../tree/paths/names.js';
 import { firstFew } from '../results/counted.js';
-import { mayPurge } from '../strong/purgeOrders.js';
+import { mayPurge } from '../workspace/mayPurge.js';
 import type { Repository } from '../workspace/repository.js';
 import { NO_ROOM, ROOM_CURES } from './noRoomText.js';
 

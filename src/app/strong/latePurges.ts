@@ -11,8 +11,9 @@ import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { ConsensusClient } from '../group/client.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openLedger } from '../workspace/ledger.js';
+import { mayPurge } from '../workspace/mayPurge.js';
 import type { Repository } from '../workspace/repository.js';
-import { lastOrderIndex, mayPurge, planOrders, sendOrders } from './purgeOrders.js';
+import { lastOrderIndex, planOrders, sendOrders } from './purgeOrders.js';
 import { takePurgeNotices } from '../workspace/afterPurge.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 

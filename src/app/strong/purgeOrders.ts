@@ -33,7 +33,7 @@ import { listingsOfCommit, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce, type Placeholder } from '../group/requests/requests.js';
-import { genesisControlGroup, workspaceWideCapFilter } from '../group/requests/rights.js';
+import { genesisControlGroup } from '../group/requests/rights.js';
 import { sendStrongRequest, type StrongRequestOptions } from '../group/send.js';
 import { listingOfEntry } from '../workspace/purgeLedger.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
@@ -53,13 +53,6 @@ const BYTES = { node: 17, listing: 69, action: 64, step: 58 };
 const PRECAUTIONS_MAX = 50;
 /** An anchor answers no request while it carries out the order before. */
 const LATER_ORDER_TIMEOUT_MS = 60_000;
-
-const NEEDED_RIGHTS = RIGHT_BITS.purge | RIGHT_BITS.strong | RIGHT_BITS.write | RIGHT_BITS.delete;
-
-export function mayPurge(replica: Replica): boolean {
-  const isEnough = workspaceWideCapFilter(replica, NEEDED_RIGHTS);
-  return replica.author.held.some(({ cap }) => isEnough(cap) && cap.fields === null);
-}
 
 /** What a user wants to erase. */
 export interface PurgeSelection extends Pick<PurgeTargets, 'nodes' | 'messages' | 'keeps'> {
