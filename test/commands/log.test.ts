@@ -24,7 +24,7 @@ describe('wn log', function () {
   after(() => dispose());
 
   it('lists commits of all devices, newest first, with who, when and what', async () => {
-    const log = await desk.ok('log');
+    const log = await desk.forScript('log');
     assert.deepEqual(
       messages(log)
         .slice(0, 3)
@@ -39,7 +39,7 @@ describe('wn log', function () {
     );
     assert.match(newest.device, /^did:key:z/);
     assert.equal(typeof newest.seq, 'number');
-    assert.deepEqual(await lap.ok('log'), log, 'the same on the other device');
+    assert.deepEqual(await lap.forScript('log'), log, 'the same on the other device');
   });
 
   it('shows the first line of a message only, escaped', async () => {
