@@ -1,8 +1,8 @@
 /** Other engines of durable jobs, each with a job of three recorded steps. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createRequire } from 'node:module';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { freePort } from '../test/system/support/freePort.js';
 
 export interface JobPeer {
   /** Submits so many jobs and waits until all have ended. Returns the milliseconds. */
@@ -136,14 +136,6 @@ async function post(url: string, body?: object): Promise<void> {
   const answer = await fetch(url, { method: 'POST', ...sent });
   const text = await answer.text();
   if (!answer.ok) throw new Error(`${url}: ${answer.status} ${text}`);
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as { readonly port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 async function listening(port: number): Promise<void> {
