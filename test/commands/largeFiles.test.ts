@@ -148,7 +148,7 @@ describe('large files', () => {
       await addStorage();
       const lap = await joined(source === 'folder' ? desk.folder : `file:${box}`);
       const context = lap.context();
-      const chunks = new ChunksForFile(context, await openCurrentRepository(context)).oldVersions();
+      const chunks = new ChunksForFile(context, await openCurrentRepository(context)).notStored();
       assert.equal((await chunks.next()).done, false);
       await chunks.return(undefined);
       await closeRepositorySession(context);

@@ -49,7 +49,7 @@ export interface BackupResult extends WithOldVersionsLeftOut {
   readonly bytes: number;
   readonly commits: number;
   /**
-   * Number of file chunks that this copy lacks, and therefore the backup, too. Counts up to
+   * Number of file chunks that both this copy and the backup lack. Counts up to
    * `MISSING_COUNTED_MAX`.
    */
   readonly missing: number;
@@ -68,9 +68,9 @@ export async function backUp(context: Context, name: string): Promise<Outcome<Ba
       hint: 'nothing was written; name a file outside of it, best on another disk',
     });
   }
-  return writeWholeHistory<BackupResult>(context, repository, async (fetched) => {
-    const missing = replica.wanted.list(MISSING_COUNTED_MAX).length;
-    const bytes = await writeStreamAtomically(file, writeBackup(replica, fetched));
+  return writeWholeHistory<BackupResult>(context, repository, async (chunks) => {
+    const bytes = await writeStreamAtomically(file, writeBackup(replica, chunks.notStored()));
+    const missing = Math.min(chunks.missing, MISSING_COUNTED_MAX);
     return { file, bytes, commits: replica.history.commitCount(), missing };
   });
 }

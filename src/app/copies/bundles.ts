@@ -58,7 +58,8 @@ export async function writeBundleFile(
     const parts = writeBundle(new ReplicaStore(replica), memory?.have ?? [], fetched);
     return { file, bytes: await writeStreamAtomically(file, parts) };
   };
-  if (remote === null) return writeWholeHistory(context, repository, write);
+  if (remote === null)
+    return writeWholeHistory(context, repository, (chunks) => write(chunks.notStored()));
   const result = await write();
   return (await partlyIfDamaged(repository, result)) ?? partlyIfIncomplete(replica, result);
 }

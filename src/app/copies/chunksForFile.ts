@@ -1,6 +1,7 @@
 /**
  * Fetches the contents that a backup or bundle needs and this copy lacks. Old versions go straight
  * into the file: stored here, they would fill the disk that `wn gc --old-versions` has just freed.
+ * So does any other content that the copy has no room for.
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { hashHex } from '../../core/model/crypto.js';
@@ -10,7 +11,7 @@ import {
   type BlobRef,
   type ChunkRequest,
 } from '../../repo/blobs/api.js';
-import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
+import { chunkPlanOf, oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import type { Chunk } from '../../sync/session/store.js';
 import { failuresText, fetchChunks, pullChunks } from '../remotes/oldVersions.js';
 import type { Context } from '../workspace/context.js';
@@ -18,8 +19,10 @@ import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 
 export class ChunksForFile {
-  /** The number of old versions that the file lacks. Known once `oldVersions` has ended. */
+  /** The number of old versions that the file lacks. Known once `notStored` has ended. */
   oldVersionsLeftOut = 0;
+  /** The number of chunks that this copy wants and the file lacks. Known at the same time. */
+  missing = 0;
   /** The last error of each remote, by its name. */
   private readonly failures = new Map<string, WnError>();
   private readonly inFile = new Set<string>();
@@ -29,24 +32,36 @@ export class ChunksForFile {
     private readonly repository: Repository,
   ) {}
 
-  /** Stores the chunks that any sync would bring, and changes no file. */
+  /** Stores the chunks that any sync would bring, if all fit. Changes no file. */
   async fetchWanted(): Promise<void> {
-    const { wanted, blobs } = this.repository.replica;
-    const hashes = wanted.list(Infinity);
+    const { replica } = this.repository;
+    const { wanted, blobs } = replica;
+    const hashes = chunkPlanOf(replica) === null ? wanted.list(Infinity) : [];
     await this.fetch({ hashes: () => hashes.filter((hash) => !blobs.holds(hash)) });
+    this.missing = wanted.list(Infinity).length;
   }
 
-  /** Yields the chunks of old versions as they arrive. The transfer waits for the reader. */
-  async *oldVersions(): AsyncGenerator<Chunk> {
-    const refs = await oldVersionsNotHere(this.repository.replica);
-    if (refs.length === 0) return;
+  /** Yields the chunks that this copy doesn't store. The transfer waits for the reader. */
+  async *notStored(): AsyncGenerator<Chunk> {
+    const { replica } = this.repository;
+    const refs = await oldVersionsNotHere(replica);
+    const hasNoRoom = chunkPlanOf(replica) !== null;
+    const lacking = (): Iterable<string> =>
+      this.lacking(refs, hasNoRoom ? replica.wanted.own() : []);
+    if (refs.length > 0 || hasNoRoom) yield* this.stream(lacking);
+    this.oldVersionsLeftOut = refs.filter((ref) => !this.isComplete(ref)).length;
+    // If nothing was missing before, only commits that came too late for the file can want chunks.
+    if (this.missing > 0) this.missing = new Set(this.lacking([], replica.wanted.own())).size;
+  }
+
+  private async *stream(hashes: () => Iterable<string>): AsyncGenerator<Chunk> {
     const pipe = new TransformStream<Chunk, Chunk>();
     const writer = pipe.writable.getWriter();
     let isRead = true;
     const write = (chunk: Chunk): Promise<void> =>
       writer.write(chunk).catch(() => Promise.reject(interruptedError()));
     const fetching = this.fetch({
-      hashes: () => (isRead ? this.lacking(refs) : []),
+      hashes: () => (isRead ? hashes() : []),
       divert: (chunks) => this.divert(chunks, write),
     })
       .then(
@@ -61,7 +76,6 @@ export class ChunksForFile {
       isRead = false;
       await fetching;
     }
-    this.oldVersionsLeftOut = refs.filter((ref) => !this.isComplete(ref)).length;
   }
 
   /** Says why contents are missing, and what to do. */
@@ -88,7 +102,10 @@ export class ChunksForFile {
     if (context.interruption.signal.aborted) throw interruptedError();
   }
 
-  /** Leaves to the copy what it wants itself, lists of chunks, and false chunks, which it refuses. */
+  /**
+   * Leaves to the copy lists of chunks, and false chunks, which it refuses. A chunk that the copy wants
+   * comes a second time only if the copy has found room and asked for it.
+   */
   private async divert(
     chunks: readonly Chunk[],
     write: (chunk: Chunk) => Promise<void>,
@@ -97,20 +114,23 @@ export class ChunksForFile {
     const left: Chunk[] = [];
     for (const chunk of chunks) {
       const { hash, bytes } = chunk;
-      if (wanted.has(hash) || decodeChunkList(bytes) || hashHex('wn/blob/1', bytes) !== hash) {
+      if (decodeChunkList(bytes) || hashHex('wn/blob/1', bytes) !== hash) {
         left.push(chunk);
       } else if (!this.inFile.has(hash)) {
         await write(chunk);
         this.inFile.add(hash);
+      } else if (wanted.has(hash)) {
+        left.push(chunk);
       }
     }
     return left;
   }
 
-  private *lacking(refs: readonly BlobRef[]): Generator<string> {
+  /** The chunks of these blobs, and those among `more`, that neither the file nor the copy has. */
+  private *lacking(refs: readonly BlobRef[], more: Iterable<string> = []): Generator<string> {
     const { blobs } = this.repository.replica;
-    for (const hash of chunkHashesOfBlobs(blobs, refs))
-      if (!this.inFile.has(hash) && !blobs.holds(hash)) yield hash;
+    for (const hashes of [chunkHashesOfBlobs(blobs, refs), more])
+      for (const hash of hashes) if (!this.inFile.has(hash) && !blobs.holds(hash)) yield hash;
   }
 
   private isComplete(ref: BlobRef): boolean {

@@ -1,6 +1,5 @@
 /** Makes a backup or a bundle whole, or gives it the exit code 3. */
 import { EXIT } from '../../core/errors.js';
-import type { Chunk } from '../../sync/session/store.js';
 import { ChunksForFile } from './chunksForFile.js';
 import { type WithOldVersionsLeftOut, omittedContentsText } from '../results/oldVersions.js';
 import { partlyIfIncomplete } from '../results/refusedCommits.js';
@@ -14,12 +13,12 @@ import { checkForDamage } from '../workspace/healing.js';
 
 /**
  * Fetches the contents that this copy lacks, except in omitted folders. Runs `write` in any
- * case, which must put all of `fetched` into the file.
+ * case, which must put all of `chunks.notStored()` into the file.
  */
 export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   context: Context,
   repository: Repository,
-  write: (fetched: AsyncIterable<Chunk>) => Promise<Result>,
+  write: (chunks: ChunksForFile) => Promise<Result>,
 ): Promise<Outcome<Result>> {
   const { replica } = repository;
   checkOwnSignature(replica, replica.author.log);
@@ -28,10 +27,9 @@ export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   await chunks.fetchWanted();
   // Counted first, because chunks that arrive during the write may miss the file.
   const omitted = await omittedContentsText(replica);
-  const hasWanted = replica.wanted.list(1).length === 0;
-  const written = await write(chunks.oldVersions());
-  const { oldVersionsLeftOut } = chunks;
-  const isWhole = hasWanted && oldVersionsLeftOut === 0;
+  const written = await write(chunks);
+  const { oldVersionsLeftOut, missing } = chunks;
+  const isWhole = missing === 0 && oldVersionsLeftOut === 0;
   const result = { ...written, ...(oldVersionsLeftOut > 0 && { oldVersionsLeftOut }) };
   const damaged = await partlyIfDamaged(repository, result);
   if (damaged !== null) return damaged;

@@ -57,6 +57,29 @@ describe('a backup of a copy without old versions', () => {
           assert.ok(readFileSync(join(to, 'film.mp4')).equals(VERSIONS[at]!));
         }
       }));
+
+    it(`takes them from a ${source} after a pull that had no room for them`, () =>
+      inWorld(async (world) => {
+        const { ben, disk, commits, unplug } = await smallLaptop(world, source);
+        disk.fill(8 * MB);
+        const exit = source === 'storage' ? 1 : 3;
+        assert.match(await outputOf(ben, exit, 'pull', '--old-versions'), /disk is (too )?full/);
+        const file = join(world.root, 'backup');
+        const before = disk.freeBytes;
+        assert.equal((await ben.ok('backup', file)).missing, 0);
+        assert.ok(before - disk.freeBytes < 200_000);
+        unplug();
+        assert.match(
+          await outputOf(ben, 3, 'backup', `${file}2`),
+          /missing here and in the backup/,
+        );
+        const trial = world.machine('trial');
+        await trial.ok('restore-backup', file, '.');
+        assert.match(await trial.text('fsck', '--full'), /^whole/);
+        const to = join(world.root, 'first');
+        await trial.ok('restore', 'film.mp4', '--at', commits[0]!, '--to', to);
+        assert.ok(readFileSync(join(to, 'film.mp4')).equals(VERSIONS[0]!));
+      }));
   }
 
   it('fails the manual’s check if it lacks them', () =>
