@@ -28,6 +28,11 @@ export function stateOfIndex(tables: Tables): 'whole' | 'partial' | 'rebuilding'
   return tables.has(key.meta('partial')) ? 'partial' : 'whole';
 }
 
+/** True from before another process changes the logs, until this replica has the rebuilt index. */
+export function isBeingRebuilt({ tables }: ReplicaState): boolean {
+  return tables.isWiped || storedIndexVersion(tables) === INDEX_VERSION_REBUILDING;
+}
+
 /** Needs the writer lock. No other process opens the new index until `writeBootId`. */
 export async function openEmptyIndex(ports: ReplicaStatePorts): Promise<KeyValue> {
   await removeBootId(ports);

@@ -6,11 +6,11 @@
 import type { CapLookup } from '../caps/attenuate.js';
 import { capLookupFromChain } from '../caps/ticket.js';
 import { getOrInsert } from '../core/collections.js';
-import { isDamagedIndexError } from '../core/errors.js';
+import { hasCode } from '../core/errors.js';
 import { Listeners } from '../core/listeners.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { sleep } from '../core/retry.js';
-import { tryCatchUp } from '../repo/openIndex.js';
+import { isBeingRebuilt, tryCatchUp } from '../repo/openIndex.js';
 import { foldReadyPendingCommits, mayFoldPendingCommits } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
 import type { CheckpointStore } from './checkpointStore.js';
@@ -31,6 +31,9 @@ import type { Bandwidth } from './tokenBucket.js';
 const FORWARD_MS = 100;
 /** Each round costs a packet for each follower. So with many of them, more commits share a round. */
 const FORWARD_MS_PER_LISTENER = 1;
+
+/** A purge in another process holds the lock until it has built the new index. */
+const REBUILD_WAIT_MS = 600_000;
 
 /** Notifying more at once would delay a voter's heartbeats. */
 const LISTENERS_PER_TURN = 128;
@@ -170,17 +173,29 @@ export class SharedReplica {
     return this.lock.write(work);
   }
 
-  /** Runs a read that doesn't belong to a session. */
+  /**
+   * Runs a read that doesn't belong to a session. `work` runs again if it meets damage, so it must
+   * keep no state from a run that has failed.
+   */
   async read<T>(work: () => T): Promise<T> {
     // Catches up first, or `work` could see files that another process wrote without their commits.
     await this.catchUp();
     try {
-      return work();
+      const result = work();
+      return result instanceof Promise ? ((await result) as T) : result;
     } catch (error) {
-      if (!isDamagedIndexError(error)) throw error;
+      if (!hasCode(error, 'damage')) throw error;
     }
     await this.catchUp();
+    // A purge in another process replaces the logs before the index, which looks like damage.
+    if (isBeingRebuilt(this.replica)) await this.followRebuild();
     return work();
+  }
+
+  /** Waits until another process has rebuilt the index, and goes on with the new one. */
+  async followRebuild(): Promise<void> {
+    await this.write(() => this.replica.repairIndex(REBUILD_WAIT_MS));
+    await this.lock.reading();
   }
 
   /** Resolves between two writes, with the changes of other processes and a usable index. */

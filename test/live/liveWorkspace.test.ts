@@ -112,6 +112,25 @@ describe('a live workspace', () => {
     assert.equal(calls, 1);
   });
 
+  it('finds no damage, and misses no change, if another process purges during a read', async () => {
+    const { desk, live, finish, commitElsewhere } = await open();
+    const { replica } = live.repository;
+    let meanwhile = (): Promise<unknown> => Promise.resolve();
+    const changes = live.changes(async ({ frontier }) => {
+      await meanwhile();
+      const events = [...commitEventsSince(replica, frontier)];
+      return events.flatMap(({ node }) => replica.view.pathOf(node) ?? []);
+    });
+    assert.deepEqual((await changes.next()).value, []);
+    await commitElsewhere('b.md');
+    meanwhile = () => {
+      meanwhile = () => Promise.resolve();
+      return desk.ok('purge', 'a.md', '--yes');
+    };
+    assert.deepEqual((await finish(changes.next())).value, ['b.md']);
+    await changes.return(undefined);
+  });
+
   it('neither polls nor watches after its last subscriber has left', async () => {
     const { live, clock, indexWatch } = await open();
     const [first, second] = [live.subscribe(() => undefined), live.subscribe(() => undefined)];

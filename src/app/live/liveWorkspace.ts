@@ -44,8 +44,6 @@ const POLL_GAP_MS = 5;
 const CHANGES_GAP_MS = 100;
 /** Pause before files are updated again after a failure. */
 const FILES_RETRY_MS = 2_000;
-/** A purge in another process holds the lock until it has built the new index. */
-const FOLLOW_INDEX_MS = 600_000;
 /** Pause before work that has met a damaged index runs again. */
 const AFTER_REPAIR_MS = 100;
 const INDEX_FOLDER = 'index';
@@ -117,8 +115,10 @@ export class LiveWorkspace {
       await this.poll();
       // A worker or a board can wait for a folder that is gone, but must notice another index.
       const { replica, location } = repository;
-      if (replica.index.isWiped && existsSync(location.data))
-        await this.commit(() => replica.repairIndex(FOLLOW_INDEX_MS));
+      if (replica.index.isWiped && existsSync(location.data)) {
+        await this.shared.followRebuild();
+        this.shared.announce();
+      }
       if (this.subscribers === 0) return undefined;
       if (!this.isNotified) return POLL_MS;
       return this.indexWatch?.missesOpenFiles === true ? POLL_OPEN_INDEX_MS : POLL_NOTIFIED_MS;
@@ -206,11 +206,13 @@ export class LiveWorkspace {
     let position = since;
     try {
       while (!ended.aborted) {
-        yield await this.read(() => {
-          const previous = position;
-          position = currentReplicaPosition(replica);
-          return select(previous ?? position);
+        let reached: ReplicaPosition | undefined;
+        const selected = await this.read(() => {
+          reached = currentReplicaPosition(replica);
+          return select(position ?? reached);
         });
+        position = reached;
+        yield selected;
         await wakeUp.sleep(Math.max(0, maxWaitMs()));
       }
       if (this.failure !== null) throw this.failure.error;

@@ -157,7 +157,10 @@ async function fetchTasks(
 
 /** Picks the events that the user has asked for. */
 class EventSelector {
-  /** The files that matched the query at the last call. */
+  /**
+   * The files that matched the query at the last call. The first call returns all matches, so that
+   * none is missed between an earlier search and `wn watch`.
+   */
   private matched: ReadonlySet<NodeId> = new Set();
 
   constructor(
@@ -171,7 +174,7 @@ class EventSelector {
     const { replica } = this.live.repository;
     const path = this.path();
     // Before the first `await`, so that matches and events come from the same state.
-    const matches = path === null ? this.newMatches() : [];
+    const matches = path === null ? this.matches() : [];
     const events = [...(await fileEventsSince(replica, before))]
       .sort((a, b) => (a.hlc < b.hlc ? -1 : 1))
       .map((event) => toWatchEvent(replica, event));
@@ -180,7 +183,10 @@ class EventSelector {
         matchesPathFilter(event.path, path === '' ? undefined : [path]),
       );
     }
-    return matches.map(({ path, id }) => {
+    // Only now, because a call that has failed is repeated.
+    const fresh = matches.filter(({ entry }) => !this.matched.has(entry.node));
+    this.matched = new Set(matches.map(({ entry }) => entry.node));
+    return fresh.map(({ path, id }) => {
       const cause = events.findLast((event) => event.id === id);
       return cause ?? { path, id, change: 'found', by: null, byName: null, time: null };
     });
@@ -192,18 +198,11 @@ class EventSelector {
     return this.words[0] ? leadingPath(this.live.repository, this.words) : '';
   }
 
-  /**
-   * Files that didn't match at the last call. The first call returns all matches, so that none is
-   * missed between an earlier search and `wn watch`.
-   */
-  private newMatches(): readonly Pick<WatchEvent, 'path' | 'id'>[] {
+  private matches(): ReturnType<typeof search>['found'] {
     const { context, repository } = this.live;
-    const items = search(repository, this.words, context.clock.wallMs()).found.filter(
+    return search(repository, this.words, context.clock.wallMs()).found.filter(
       (item) => !this.free || item.free,
     );
-    const before = this.matched;
-    this.matched = new Set(items.map(({ entry }) => entry.node));
-    return items.filter(({ entry }) => !before.has(entry.node));
   }
 }
 

@@ -90,8 +90,8 @@ export class GroupView {
     const [atMs, logs] = [replica.ports.clock.monotonicMs(), replica.history.allLogs().length];
     const isFresh = logs === this.read.logs && atMs - this.read.atMs < MEMBERS_FRESH_MS;
     if (since !== null && isFresh && !rightsChangedSince(replica, since)) return false;
-    this.read = { ...this.read, atMs, logs };
     this.members = this.membersOf(replica);
+    this.read = { ...this.read, atMs, logs };
     return true;
   }
 
