@@ -14,7 +14,11 @@ import {
   BATCH_LOCK_HELD_MS_MAX,
   BATCH_LINE_BYTES_MAX,
 } from '../core/limits.js';
-import { closeRepositorySession, type UnprintedTicket } from '../app/workspace/context.js';
+import {
+  closeRepositorySession,
+  withoutQuestions,
+  type UnprintedTicket,
+} from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { toWnError } from '../app/workspace/failure.js';
 import {
@@ -58,11 +62,10 @@ export async function runBatch(
   input: AsyncIterable<Uint8Array>,
 ): Promise<ExitCode> {
   const lineContext: CommandContext = {
-    ...context,
+    ...withoutQuestions(context),
     env: { ...context.env }, // reading the process's own environment calls out of JavaScript
     json: true,
     inBatch: true,
-    interactive: false,
     stdout: NULL_SINK,
   };
   // Runs all lines even if the reader of the output leaves (`| head -1`), because they are meant to

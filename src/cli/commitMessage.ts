@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { Context } from '../app/workspace/context.js';
 import { WnError } from '../core/errors.js';
+import { withTerminal } from '../core/terminal.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
 import { spawnShell } from '../node/system/childProcess.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
@@ -46,7 +47,7 @@ export async function editMessage(
     // Editors know this name, and highlight the file as a commit message.
     const file = join(folder, 'COMMIT_EDITMSG');
     writeFileSync(file, `${draft}\n${instructions(changes)}`);
-    const exit = await runEditor(context, editor, file);
+    const exit = await withTerminal(context, 'program', () => runEditor(context, editor, file));
     if (exit === NOT_FOUND && !chosen) return undefined;
     const text = exit === 0 ? decodeSettingsFile(readFileSync(file)) : '';
     const message = cleaned(text.replace(/^#.*\r?\n?/gm, ''));
@@ -70,12 +71,7 @@ function instructions(changes: readonly UncommittedChange[]): string {
   return lines.map((line) => `# ${line.replace(/[\r\n\u2028\u2029]/g, ' ')}\n`).join('');
 }
 
-function runEditor(
-  { cwd, env, progress }: Context,
-  editor: string,
-  file: string,
-): Promise<number | null> {
-  progress?.clear?.();
+function runEditor({ cwd, env }: Context, editor: string, file: string): Promise<number | null> {
   const child = spawnShell(`${editor} "${file}"`, {}, { cwd, env, stdio: 'inherit' });
   return new Promise((done) => child.once('error', () => done(NOT_FOUND)).once('close', done));
 }

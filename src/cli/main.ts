@@ -47,14 +47,14 @@ export async function main(
   const earlyLogin = isExchange(argv, table) ? startEarlySshLogin(argv) : null;
   const context = await processContext(table, argv, earlyLogin);
   let prepared: PreparedCommand | undefined;
-  listenToSignals(context.interruption, ['SIGINT', 'SIGTERM', 'SIGHUP']);
+  listenToSignals(context, ['SIGINT', 'SIGTERM', 'SIGHUP']);
   let ending: CommandEnding;
   try {
     prepared = await find(argv, context);
     context.interruption.commandGraceMs = prepared.class.graceMs;
     context.progress.stopsSynchronousWork = !isEndless(prepared.class, argv);
     context.progress.makesCopy = prepared.id === 'clone' || prepared.id === 'join';
-    if (prepared.id === 'claim') listenAsClaim(context.interruption);
+    if (prepared.id === 'claim') listenAsClaim(context);
     ending = await untilInterrupted(prepared.command.run(), context.interruption);
   } catch (error) {
     ending = endingOfError(toWnError(error));
@@ -132,9 +132,10 @@ async function untilInterrupted(
 const CALLER_CHECK_MS = 100;
 
 /** A CI system may cancel a job by killing only its shell. The claim must then end with that shell. */
-function listenAsClaim(interruption: ProcessInterruption): void {
+function listenAsClaim(context: ProcessContext): void {
+  const { interruption } = context;
   // A claim must be released. For other commands, Ctrl-\ stays the way to end them at once.
-  listenToSignals(interruption, ['SIGQUIT']);
+  listenToSignals(context, ['SIGQUIT']);
   // With a second listener, the first ignores SIGHUP.
   if (SYSTEM.programs.isUnderNohup()) process.on('SIGHUP', () => undefined);
   const wasCallerKilled = SYSTEM.programs.watchCallers();
@@ -153,10 +154,11 @@ function listenAsClaim(interruption: ProcessInterruption): void {
  * or if the process still runs when its time is over.
  */
 function listenToSignals(
-  interruption: ProcessInterruption,
+  { interruption, terminal }: ProcessContext,
   signals: readonly (InterruptReason & NodeJS.Signals)[],
 ): void {
   const onSignal = (signal: InterruptReason & NodeJS.Signals): void => {
+    if (terminal?.borrower === 'program' && (signal === 'SIGINT' || signal === 'SIGQUIT')) return;
     // For an anchor, which has a listener of its own, SIGHUP means to reload its configuration.
     if (signal === 'SIGHUP' && process.listenerCount(signal) > 1) return;
     // Closing a terminal can send several SIGHUPs, and a service manager sends one with SIGTERM.

@@ -1,7 +1,7 @@
 /** Shows long text in the user's pager: `$WN_PAGER`, `$PAGER`, or `less -FRX`. */
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import type { CommandContext } from './context.js';
-import { deliverPendingSigint } from '../node/breakOnSigint.js';
+import { withTerminal } from '../core/terminal.js';
 import { SYSTEM } from '../node/system/current.js';
 import { spawn, spawnShell } from '../node/system/childProcess.js';
 
@@ -22,8 +22,12 @@ export async function showInPager(
   content: Chunk | AsyncIterable<Chunk>,
 ): Promise<void> {
   const chunks = typeof content === 'string' || content instanceof Uint8Array ? [content] : content;
-  const pager = context.stdout.isTty && context.interactive ? startPager(context) : null;
-  if (pager !== null && (await feedPager(pager, chunks))) return;
+  const page = async (): Promise<boolean> => {
+    const pager = startPager(context);
+    return pager !== null && feedPager(pager, chunks);
+  };
+  if (context.stdout.isTty && context.interactive && (await withTerminal(context, 'program', page)))
+    return;
   for await (const chunk of chunks) await context.stdout.write(chunk);
 }
 
@@ -48,8 +52,6 @@ async function feedPager(
   const closed = new Promise((resolve) => child.once('error', resolve).once('close', resolve));
   const { pid, stdin } = child;
   if (pid === undefined || stdin === null) return false;
-  // While the pager runs, Ctrl-C belongs to it, as in Git. There it ends a search, not the program.
-  const listeners = replaceSigintListeners([() => undefined]);
   // The user may close the pager (`q`) before it has read everything, which is no error.
   stdin.on('error', () => undefined);
   try {
@@ -61,17 +63,5 @@ async function feedPager(
   } finally {
     stdin.end();
     await closed;
-    replaceSigintListeners(listeners);
   }
-}
-
-/** Returns the former listeners. They go last, because without a listener Ctrl-C kills the process. */
-function replaceSigintListeners(
-  listeners: readonly NodeJS.SignalsListener[],
-): NodeJS.SignalsListener[] {
-  deliverPendingSigint();
-  const former = process.listeners('SIGINT');
-  for (const listener of listeners) process.on('SIGINT', listener);
-  for (const listener of former) process.off('SIGINT', listener);
-  return former;
 }

@@ -12,8 +12,9 @@ import { colourStyle, PLAIN_STYLE } from './output.js';
 import { CommandProgress } from './progress.js';
 import { askSecret, confirm } from './prompt.js';
 import type { CommandTable } from './table.js';
+import { ProcessTerminal } from './terminal.js';
 import { descriptorSink } from './sink.js';
-import { isInteractive, isTerminal } from '../node/tty.js';
+import { canAsk, isInteractive, isTerminal } from '../node/tty.js';
 import { hasFlag } from '../core/text/shellWords.js';
 
 export interface ProcessContext extends CommandContext {
@@ -52,6 +53,8 @@ export async function processContext(
     progress,
     style: coloured ? await colourStyle() : PLAIN_STYLE,
     interactive: isInteractive(argv, env),
+    canAsk: canAsk(argv, env),
+    terminal: new ProcessTerminal(progress),
     prompter: { secret: askSecret, confirm },
     unlockedKeys: new Map(),
     ...realWorld,

@@ -35,6 +35,7 @@ export class CommandProgress implements ProgressPort {
   /** True for a command that fills a new copy. It takes a little more memory to save time. */
   makesCopy = false;
   #drawnMs = -Infinity;
+  #isHidden = false;
   /** Stopped work may have left a cache half changed, so no scan may follow it. */
   #wasStopped = false;
   /** Set while a bar is on the screen. */
@@ -56,7 +57,7 @@ export class CommandProgress implements ProgressPort {
   }
 
   #draw(line: () => string): void {
-    if (this.terminal === null) return;
+    if (this.terminal === null || this.#isHidden) return;
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
@@ -93,6 +94,13 @@ export class CommandProgress implements ProgressPort {
     this.#cancelTimer();
     this.#cancelTimer = null;
     this.#write('');
+  }
+
+  /** Removes the bar, and draws none until the returned function is called. */
+  hide(): () => void {
+    this.clear();
+    this.#isHidden = true;
+    return () => void (this.#isHidden = false);
   }
 
   /** Returns a sink that removes the bar before each write, so that no text lands in it. */

@@ -2,6 +2,7 @@
 import { createInterface, type Interface, type ReadLineOptions } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { WnError } from '../core/errors.js';
+import { withTerminal } from '../core/terminal.js';
 import type { Context, ConfirmationQuestion } from '../app/workspace/context.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 
@@ -18,11 +19,12 @@ export async function ask(context: Context, question: ConfirmationQuestion): Pro
       hint: `nobody can be asked here; give ${question.flag}`,
     });
   }
-  context.progress?.clear?.();
-  const terminal = openTerminal({ output: process.stderr });
-  const { signal } = context.interruption;
-  const line = terminal.question(`${escapeTerminal(question.text)} `, { signal });
-  return line.finally(() => terminal.close());
+  return withTerminal(context, 'question', () => {
+    const terminal = openTerminal({ output: process.stderr });
+    const { signal } = context.interruption;
+    const line = terminal.question(`${escapeTerminal(question.text)} `, { signal });
+    return line.finally(() => terminal.close());
+  });
 }
 
 /** Reads one line without showing it. Only call this with a terminal. */

@@ -8,8 +8,6 @@ export interface ProgressPort {
   show(label: string, done: number, total?: number): void;
   /** Shows how many bytes of a transfer are done. Shows nothing while they are few. */
   showBytes?(label: string, bytes: number): void;
-  /** Removes what is shown, before a prompt or another program uses the terminal. */
-  clear?(): void;
   /**
    * Shows the numbers and lets the event loop turn. Throws `interrupted` after Ctrl-C, so call it
    * only where a crash would lose nothing.

@@ -393,6 +393,7 @@ export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal)
     lockTimeoutMs: LOCK_TIMEOUT_MS,
     stderr: { isTty: false, columns: 80, write: () => Promise.resolve() },
     interactive: false,
+    canAsk: false,
     prompter: { secret: refuseQuestion, confirm: refuseQuestion },
     unlockedKeys: new Map(),
     ...realWorld,

@@ -2,7 +2,7 @@
 import { fromJsonSchema, McpServer, type CallToolResult } from '@modelcontextprotocol/server';
 import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import type { LeaseOptions } from '../app/claims/claims.js';
-import { withInterruptSignal, type Context } from '../app/workspace/context.js';
+import { withInterruptSignal, withoutQuestions, type Context } from '../app/workspace/context.js';
 import { toWnError } from '../app/workspace/failure.js';
 import { withoutForeignToken } from '../app/claims/foreignToken.js';
 import { ReleaseWatchdog } from '../app/claims/releaseWatchdog.js';
@@ -20,8 +20,7 @@ export async function serveMcp(
 ): Promise<void> {
   // A signal must not interrupt the releases. Nobody can be asked, since the agent owns the input.
   const unattended = {
-    ...withInterruptSignal(context, new AbortController().signal),
-    interactive: false,
+    ...withoutQuestions(withInterruptSignal(context, new AbortController().signal)),
     json: true,
   };
   const watchdog = new ReleaseWatchdog(context, terms.timeoutMs);

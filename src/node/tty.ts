@@ -1,6 +1,7 @@
-/** Checks whether the standard streams are terminals, and so whether a user can be prompted. */
-import { fstatSync, statSync } from 'node:fs';
+/** Checks whether this process has a terminal, and so whether a user can be prompted. */
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { hasFlag } from '../core/text/shellWords.js';
+import { SYSTEM } from './system/current.js';
 
 /** Whether a descriptor is a terminal. `node:tty` is asked, and loaded, only if it may be one. */
 export function isTerminal(fd: 0 | 1 | 2): boolean {
@@ -17,4 +18,20 @@ export function isTerminal(fd: 0 | 1 | 2): boolean {
 /** Somebody is at a terminal and may be asked. */
 export function isInteractive(argv: readonly string[], env: NodeJS.ProcessEnv): boolean {
   return !hasFlag(argv, '--json') && env['CI'] !== 'true' && isTerminal(1) && isTerminal(0);
+}
+
+/** True even if all standard streams are redirected. */
+export function hasControllingTerminal(): boolean {
+  try {
+    closeSync(openSync(SYSTEM.programs.terminalFiles.input, 'r+'));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Whether a secret may be asked for. A background job that read the terminal would be stopped. */
+export function canAsk(argv: readonly string[], env: NodeJS.ProcessEnv): boolean {
+  if (!['', '0', 'false'].includes(env['CI']?.toLowerCase() ?? '')) return false;
+  return hasControllingTerminal() ? !SYSTEM.programs.isBackgroundJob() : isInteractive(argv, env);
 }

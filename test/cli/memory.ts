@@ -47,6 +47,7 @@ export function memoryContext(overrides: Partial<MemoryContext> = {}): MemoryCon
     stderr: memorySink(),
     style: PLAIN_STYLE,
     interactive: false,
+    canAsk: overrides.interactive ?? false,
     prompter: { secret: nobody, confirm: nobody },
     unlockedKeys: new Map(),
     clock: { wallMs: () => 0, monotonicMs: () => 0, after: () => () => undefined },

@@ -21,7 +21,7 @@ import {
 } from '../remotes/decidingStorage.js';
 import { impatient, slotSealingInputs } from '../remotes/overStorage.js';
 import { SecondAddress, secondAddressFolder } from '../remotes/secondAddress.js';
-import type { Context } from '../workspace/context.js';
+import { withoutQuestions, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { adminOf } from './votingRight.js';
 
@@ -76,7 +76,7 @@ export async function declareTicketAddresses(
   urls: readonly string[],
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
-  const unattended = { ...context, interactive: false };
+  const unattended = withoutQuestions(context);
   for (const url of urls) {
     const pair = AddressPair.of(unattended, repository, url, STRONG_TIMEOUT_MS);
     if (pair === null) continue;

@@ -17,7 +17,7 @@ import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
 import { greetWithoutWaiting } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
-import type { Context } from '../workspace/context.js';
+import { withoutQuestions, type Context } from '../workspace/context.js';
 import { openFolderRemote } from '../remotes/overFolder.js';
 import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import { linkedRemotes } from '../remotes/connect/upLinks.js';
@@ -168,7 +168,7 @@ async function connect(
 ): Promise<Contact> {
   const { replica } = here;
   const { ports } = replica;
-  const unattended = { ...context, interactive: false };
+  const unattended = withoutQuestions(context);
   const stream = await endpoint.openSession(unattended, replica, { connectMs: timeoutMs, signal });
   const store = new ReplicaStore(replica);
   const greeting = greetWithoutWaiting('group', store, stream.channel, ports, { timeoutMs });

@@ -9,7 +9,7 @@ import { countMissingCommits, loadRemoteState } from '../remotes/remotes.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { sleep } from '../../core/retry.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
-import { withInterruptSignal } from '../workspace/context.js';
+import { withInterruptSignal, withoutQuestions } from '../workspace/context.js';
 import { rethrowIfBug } from '../../core/errors.js';
 
 /** The delay before a change is looked at, so that connected remotes get it first. */
@@ -62,7 +62,7 @@ export class RemotePoller {
     const context = withInterruptSignal(live.context, live.signal);
     const { replica, location } = repository;
     const endpoint = endpointOf(remote, location.root);
-    const unattended = { ...context, interactive: false };
+    const unattended = withoutQuestions(context);
     const options = { shared, backOffAfterRefusedLogin: true, urgency: 'overtakes' } as const;
     const now = () => ({ ms: context.clock.monotonicMs(), commits: replica.history.commitCount() });
     for (let last = now(); endpoint.storage !== null;) {

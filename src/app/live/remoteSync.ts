@@ -9,7 +9,7 @@ import type { Remote } from '../../repo/config/api.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
-import { withInterruptSignal, type Context } from '../workspace/context.js';
+import { withInterruptSignal, withoutQuestions, type Context } from '../workspace/context.js';
 import { RemoteSupervisor, type FollowOptions } from './follow.js';
 import type { FollowListener } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
@@ -94,7 +94,7 @@ export class BackgroundRemoteSync {
       budget: new UpkeepBudget('server'),
     } as const;
     // A prompt for a password would come back at each poll.
-    const unattended = { ...context, interactive: false };
+    const unattended = withoutQuestions(context);
     const result = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(
       rethrowIfBug,
     );

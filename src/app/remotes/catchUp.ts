@@ -6,7 +6,7 @@
 import { isMajorityOf } from '../../consensus/strong/configuration.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { meansAllLanMembers } from './connect/address.js';
-import { withInterruptSignal, type Context } from '../workspace/context.js';
+import { withInterruptSignal, withoutQuestions, type Context } from '../workspace/context.js';
 import { unlockKeyAtTerminal, type Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { decidingRemoteOf } from './decidingStorage.js';
@@ -126,7 +126,7 @@ async function exchangeUnattended(
   // Only a new interruption aborts the exchange. A program that was already told to stop must still
   // push its remaining commits.
   signal.addEventListener('abort', end);
-  const unattended = { ...withInterruptSignal(context, ending.signal), interactive: false };
+  const unattended = withoutQuestions(withInterruptSignal(context, ending.signal));
   const options = {
     backOffAfterRefusedLogin: true,
     withFailover: true,

@@ -1,7 +1,7 @@
 /** Schedules and the service of `wn up` have no terminal, so a protected key needs a command or a file. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { isDeviceKeyProtected } from '../../node/home.js';
-import type { Context } from '../workspace/context.js';
+import { withoutQuestions, type Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { deviceKey, deviceKeyFolder } from '../workspace/repository.js';
 import { startVariables, userVariables, type Env } from './systemJob.js';
@@ -15,7 +15,7 @@ export async function keyFailureInBackground(
 ): Promise<WnError | null> {
   if (!isDeviceKeyProtected(deviceKeyFolder(context, location))) return null;
   const env = { ...userVariables(context.env), ...startVariables(context.env), ...stored };
-  const background = { ...context, env, interactive: false, unlockedKeys: new Map() };
+  const background = { ...withoutQuestions(context), env, unlockedKeys: new Map() };
   const key = await deviceKey(background, location).catch(rethrowIfBug);
   return key instanceof WnError ? key : null;
 }

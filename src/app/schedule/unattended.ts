@@ -7,7 +7,7 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SCHEDULE_RUN_OVERDUE_MS } from '../../core/limits.js';
 import type { Clock, Storage } from '../../core/ports.js';
 import { randomBelow, sleep } from '../../core/retry.js';
-import type { Context } from '../workspace/context.js';
+import { withoutQuestions, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
@@ -91,7 +91,7 @@ async function runUnlessRunning(
       skipsConflictsFile: true,
       reportsConflicts: true,
     };
-    return await syncAndShowTrouble({ ...context, interactive: false }, options);
+    return await syncAndShowTrouble(withoutQuestions(context), options);
   } finally {
     release();
   }

@@ -17,7 +17,7 @@ import { updateFilesAfterReceive } from '../remotes/overFolder.js';
 import { POLL_MIN_MS } from '../remotes/pace.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { collectMail } from '../remotes/mailbox.js';
-import type { Context } from '../workspace/context.js';
+import { withoutQuestions, type Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { openRepositoryAt } from '../workspace/repository.js';
 import { errorReporter, type ErrorReporter } from './log.js';
@@ -130,7 +130,7 @@ async function confirmOffers(live: LiveWorkspace, onError: ErrorReporter): Promi
   const { context, repository, shared } = live;
   if (repository.replica.strong.hasUnconfirmed) {
     const settings = { shared, backOffAfterRefusedLogin: true };
-    const exchange = new ExchangeContext({ ...context, interactive: false }, repository, settings);
+    const exchange = new ExchangeContext(withoutQuestions(context), repository, settings);
     await confirmOfferedEntries(exchange);
     for (const warning of exchange.warnings) onError(new WnError('unreachable', warning));
     onReceived(live);

@@ -21,7 +21,7 @@ import {
   watchProblems,
   watchTakenOut,
 } from '../trouble/watchTrouble.js';
-import { withInterruptSignal, type Context } from '../workspace/context.js';
+import { withInterruptSignal, withoutQuestions, type Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { checkWorkspaceIsThere, type RepositoryLocation } from '../workspace/location.js';
 import { deviceKey, openRepositoryAt, type Repository } from '../workspace/repository.js';
@@ -69,8 +69,8 @@ export class UpWorkspace {
   ): Promise<UpWorkspace> {
     // Each workspace finds its own key and settings, and commits under no claim of the user's shell.
     const env = { ...given.env, WN_DIR: location.root, WN_TOKEN: undefined };
-    const own = { cwd: location.root, env, interactive: false, shared: { session: undefined } };
-    const context = { ...given, ...own };
+    const own = { cwd: location.root, env, shared: { session: undefined } };
+    const context = { ...withoutQuestions(given), ...own };
     const repository = await openRepositoryAt(context, location);
     let workspace: UpWorkspace | undefined;
     try {

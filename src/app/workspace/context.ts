@@ -9,6 +9,7 @@ import type { DeviceKeyPair } from '../../node/opensshKey.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
 import type { World } from '../../node/world/world.js';
 import type { ProgressPort } from '../../core/progress.js';
+import type { TerminalAccess } from '../../core/terminal.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { wrapMessage } from '../../core/text/wrapMessage.js';
@@ -76,7 +77,7 @@ export interface ConfirmationQuestion {
   readonly flag: string;
 }
 
-export interface Context extends World {
+export interface Context extends World, TerminalAccess {
   /** The absolute path of the current folder, after `-C` was applied. */
   readonly cwd: string;
   readonly env: Environment;
@@ -157,6 +158,11 @@ export function withInterruptSignal(context: Context, signal: AbortSignal): Cont
     ignoreClosedOutput: () => undefined,
   };
   return { ...context, interruption };
+}
+
+/** Returns a context in which nobody is asked for anything, neither a decision nor a secret. */
+export function withoutQuestions<Given extends Context>(context: Given): Given {
+  return { ...context, interactive: false, canAsk: false };
 }
 
 /** A stream for text that a person or a program reads. */

@@ -8,7 +8,7 @@ import { startPairing, type OpenPairing, type PairedDevice } from '../../app/pai
 import { showRelayLocation } from '../../app/remotes/connect/address.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
 import { rightsForOwnDevice } from '../../app/rights/delegation.js';
-import { withInterruptSignal } from '../../app/workspace/context.js';
+import { withInterruptSignal, withoutQuestions } from '../../app/workspace/context.js';
 import { toWnError } from '../../app/workspace/failure.js';
 import type { PairingRights, PairingStatus } from './types.js';
 
@@ -65,7 +65,7 @@ export class BoardPairing {
   ): Promise<OpenPairing> {
     const { location, replica } = this.live.repository;
     // Nobody at the page would see a question in the terminal.
-    const context = withInterruptSignal({ ...this.live.context, interactive: false }, signal);
+    const context = withInterruptSignal(withoutQuestions(this.live.context), signal);
     return startPairing(context, location, {
       member: rights === 'own' ? ownPersonName(replica) : null,
       act: rights === 'own' ? rightsForOwnDevice(replica) : rights,

@@ -3,6 +3,7 @@
  * jobs. If there is no such anchor, or it is too old for that, the worker follows the log and
  * chooses jobs by itself.
  */
+import { withoutQuestions } from '../../app/workspace/context.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
@@ -182,7 +183,7 @@ export class LeaderLink {
     const { context, repository, signal } = this.live;
     const member = { address: anchor.remote.url, device: anchor.device };
     const options = { connectMs: CONNECT_MS, signal: AbortSignal.any([signal]) };
-    const unattended = { ...context, interactive: false };
+    const unattended = withoutQuestions(context);
     const channel = await connectToMember(unattended, repository.replica, member, 'jobs', options);
     const connection = new LeaderConnection(channel, context.clock, anchor, this.queue);
     const forgetSignal = whenAborted(signal, () => connection.close());

@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { tryOr } from '../../core/errors.js';
-import { isUnderNohup, watchCallers } from './linuxCallers.js';
+import { isBackgroundJob, isUnderNohup, watchCallers } from './linuxCallers.js';
 import { usersOfGroup } from './linuxGroups.js';
 import { inventsInodes, networkFileSystemName } from './linuxMounts.js';
 import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
@@ -25,7 +25,14 @@ export const LINUX: OperatingSystem = {
     whyNoSocket: (path) => whyTooLongForSocket(path, 107),
   },
   machine: { ...POSIX.machine, plugId: removableDiskSequence },
-  programs: { ...POSIX.programs, hasLiveProcess, isRunning, isUnderNohup, watchCallers },
+  programs: {
+    ...POSIX.programs,
+    isBackgroundJob,
+    hasLiveProcess,
+    isRunning,
+    isUnderNohup,
+    watchCallers,
+  },
 };
 
 /**

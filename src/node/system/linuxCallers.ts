@@ -24,6 +24,13 @@ export function isUnderNohup(): boolean {
   return POSIX.programs.isUnderNohup() && !inherited.includes(`_=${process.env['_']}`);
 }
 
+/** Compares the fields `pgrp` and `tpgid` of proc_pid_stat(5). */
+export function isBackgroundJob(): boolean {
+  const [, group, foreground] =
+    /^.*\) \S \d+ (\d+) \S+ \S+ (\d+)/s.exec(readSystemFile('/proc/self/stat')) ?? [];
+  return group !== foreground;
+}
+
 /** At a terminal, GNU's nohup replaces the input by one that can't be read. */
 function hasInputOfNohup(): boolean {
   const [, flags = '0'] = /^flags:\s*(\d+)/m.exec(readSystemFile('/proc/self/fdinfo/0')) ?? [];

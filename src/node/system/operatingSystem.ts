@@ -112,6 +112,10 @@ export interface ProgramRules {
   signal(pid: number, signal: NodeJS.Signals | 0): void;
   /** Whether a process group that still takes signals has a process that isn't a zombie. */
   hasLiveProcess(group: number): boolean;
+  /** The files of the controlling terminal. */
+  readonly terminalFiles: { readonly input: string; readonly output: string };
+  /** Whether another job has the controlling terminal, as after `wn … &`. False if unknown. */
+  isBackgroundJob(): boolean;
   /** Whether `nohup` has started this process, or the script that runs it. False if unknown. */
   isUnderNohup(): boolean;
   /**

@@ -79,6 +79,8 @@ export const POSIX: OperatingSystem = {
     signal: (pid, signal) => void process.kill(pid, signal),
     hasLiveProcess: () => true,
     isRunning: () => null,
+    terminalFiles: { input: '/dev/tty', output: '/dev/tty' },
+    isBackgroundJob: () => false,
     // bash and zsh set this variable to the program that they start.
     isUnderNohup: () => process.env['_']?.endsWith('/nohup') === true,
     watchCallers: () => null,

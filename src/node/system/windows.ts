@@ -71,6 +71,8 @@ export const WINDOWS: OperatingSystem = {
     signal: endProcessTree,
     hasLiveProcess: () => true,
     isRunning: () => null,
+    terminalFiles: { input: '\\\\.\\CONIN$', output: '\\\\.\\CONOUT$' },
+    isBackgroundJob: () => false,
     isUnderNohup: () => false,
     watchCallers: () => null,
     watchdogCommand: () => null,
