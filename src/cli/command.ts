@@ -114,9 +114,12 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
 
   /**
    * Whether a terminal asks for the passphrase of the key before the command starts. By default it
-   * does for endless commands and those with `--timeout`. Others ask when they first sign.
+   * does for endless commands and those with `--timeout`, and with `--strong` it always does. Others
+   * ask when they first sign.
    */
   static readonly unlocksKeyFirst: boolean | undefined = undefined;
+  /** False if other programs start the command. They may be using the terminal themselves. */
+  static readonly asksInPipes: boolean = true;
 
   protected args!: Interfaces.InferredArgs<Class['args']>;
   protected flags!: Interfaces.InferredFlags<Class['flags'] & typeof globalFlags>;
@@ -166,8 +169,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     try {
       const parsed = this.#parse();
       this.#take(parsed instanceof Promise ? await parsed : parsed);
-      if (this.context.interactive && this.#unlocksKeyFirst())
-        await unlockKeyAtTerminal(this.context);
+      if (this.context.canAsk && this.#unlocksKeyFirst()) await unlockKeyAtTerminal(this.context);
       const returned = await this.execute();
       ending = returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
       const warning = cutPageWarning(ending.result);
@@ -190,7 +192,9 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     const { unlocksKeyFirst, endless } = this.constructor as unknown as CommandClass;
     const flags: Readonly<Record<string, unknown>> = this.flags;
     const isEndless = typeof endless === 'string' ? flags[endless] === true : endless;
-    return unlocksKeyFirst ?? (isEndless || 'timeout' in flags);
+    // A job with a ticket has a key of its own.
+    if (flags['ticket'] !== undefined) return false;
+    return flags['strong'] === true || (unlocksKeyFirst ?? (isEndless || 'timeout' in flags));
   }
 
   #withValueChecked(ending: CommandEnding<Result>, keyPath: string): CommandEnding<Result> {
@@ -278,9 +282,9 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     this.parsed = true;
     this.args = args as typeof this.args;
     this.flags = flags as typeof this.flags;
-    const { allowsMissingFolder } = this.constructor as unknown as CommandClass;
+    const { allowsMissingFolder, asksInPipes } = this.constructor as unknown as CommandClass;
     this.context = withGlobalFlags(
-      this.context,
+      asksInPipes || this.context.interactive ? this.context : { ...this.context, canAsk: false },
       flags as unknown as GlobalFlags,
       allowsMissingFolder,
     );

@@ -5,9 +5,9 @@ import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { Context } from '../app/workspace/context.js';
 import { WnError } from '../core/errors.js';
-import { withTerminal } from '../core/terminal.js';
+import { isExitByKey, withTerminal } from '../core/terminal.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
-import { spawnShell } from '../node/system/childProcess.js';
+import { outlivingKeys, spawnShell } from '../node/system/childProcess.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 
 const CHANGES_SHOWN = 50;
@@ -47,7 +47,8 @@ export async function editMessage(
     // Editors know this name, and highlight the file as a commit message.
     const file = join(folder, 'COMMIT_EDITMSG');
     writeFileSync(file, `${draft}\n${instructions(changes)}`);
-    const exit = await withTerminal(context, 'program', () => runEditor(context, editor, file));
+    const run = () => runEditor(context, editor, file);
+    const exit = await withTerminal(context, 'program', run, isExitByKey);
     if (exit === NOT_FOUND && !chosen) return undefined;
     const text = exit === 0 ? decodeSettingsFile(readFileSync(file)) : '';
     const message = cleaned(text.replace(/^#.*\r?\n?/gm, ''));
@@ -72,6 +73,10 @@ function instructions(changes: readonly UncommittedChange[]): string {
 }
 
 function runEditor({ cwd, env }: Context, editor: string, file: string): Promise<number | null> {
-  const child = spawnShell(`${editor} "${file}"`, {}, { cwd, env, stdio: 'inherit' });
+  const child = spawnShell(
+    outlivingKeys(`${editor} "${file}"`),
+    {},
+    { cwd, env, stdio: 'inherit' },
+  );
   return new Promise((done) => child.once('error', () => done(NOT_FOUND)).once('close', done));
 }

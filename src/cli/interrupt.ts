@@ -19,6 +19,7 @@ export class ProcessInterruption implements Interruption {
   #reason: InterruptReason | undefined;
   #tell: () => void = () => undefined;
   #goesOnUnread = false;
+  #diverted: ((reason: InterruptReason) => void) | null = null;
   readonly #cleanups = new Map<() => void | Promise<void>, number>();
   /** Resolves at the first interruption. */
   readonly happened = new Promise<void>((resolve) => (this.#tell = resolve));
@@ -47,12 +48,23 @@ export class ProcessInterruption implements Interruption {
 
   /** True for a command that finishes its work after an interruption, as a worker does. */
   get hasLongGrace(): boolean {
-    return this.graceMs > GRACE_MS;
+    return this.graceMs > GRACE_MS || this.#diverted !== null;
   }
 
   onInterrupt(cleanup: () => void | Promise<void>, graceMs = 0): () => void {
     this.#cleanups.set(cleanup, graceMs);
     return () => void this.#cleanups.delete(cleanup);
+  }
+
+  divert(receive: (reason: InterruptReason) => void): () => void {
+    let first: InterruptReason | undefined;
+    const diverted = (reason: InterruptReason): void => ((first ??= reason), receive(reason));
+    this.#diverted = diverted;
+    return () => {
+      if (this.#diverted !== diverted) return;
+      this.#diverted = null;
+      if (first !== undefined) this.interrupt(first);
+    };
   }
 
   ignoreClosedOutput(): void {
@@ -61,6 +73,7 @@ export class ProcessInterruption implements Interruption {
 
   interrupt(reason: InterruptReason): void {
     if (reason === 'EPIPE' && this.#goesOnUnread) return;
+    if (this.#diverted !== null) return this.#diverted(reason);
     this.#reason ??= reason;
     this.#controller?.abort(reason);
     this.#tell();

@@ -5,10 +5,9 @@
  */
 import { EXIT } from '../core/errors.js';
 import { startEarlySshLogin } from '../app/remotes/connect/earlyLogin.js';
-import { closeRepositorySession, type InterruptReason } from '../app/workspace/context.js';
+import { closeRepositorySession } from '../app/workspace/context.js';
 import { prepareExit, untilDiskAnswers } from '../node/beforeExit.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
-import { SYSTEM } from '../node/system/current.js';
 import type { CommandContext } from './context.js';
 import { interruptedError, toWnError } from '../app/workspace/failure.js';
 import type { ProcessInterruption } from './interrupt.js';
@@ -20,17 +19,12 @@ import { showInPager } from './pager.js';
 import { printCommandOutcome, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
 import { isEndless, prepareCommand, rerouteHelp, type PreparedCommand } from './run.js';
+import { SignalListener } from './signals.js';
 import {
   hasUnprintedTickets,
   printOrRevokeTickets,
   revokeUnprintedTickets,
 } from './unprintedTickets.js';
-
-/**
- * The time for the remaining clean-up after an interrupted command's own time is over, in
- * milliseconds.
- */
-const CLEAN_UP_MS = 2_000;
 
 /** Finds the command of a line. Throws `usage`. */
 type Find = (
@@ -47,14 +41,14 @@ export async function main(
   const earlyLogin = isExchange(argv, table) ? startEarlySshLogin(argv) : null;
   const context = await processContext(table, argv, earlyLogin);
   let prepared: PreparedCommand | undefined;
-  listenToSignals(context, ['SIGINT', 'SIGTERM', 'SIGHUP']);
+  const signals = new SignalListener(context);
   let ending: CommandEnding;
   try {
     prepared = await find(argv, context);
     context.interruption.commandGraceMs = prepared.class.graceMs;
     context.progress.stopsSynchronousWork = !isEndless(prepared.class, argv);
     context.progress.makesCopy = prepared.id === 'clone' || prepared.id === 'join';
-    if (prepared.id === 'claim') listenAsClaim(context);
+    if (prepared.id === 'claim') signals.listenAsClaim();
     ending = await untilInterrupted(prepared.command.run(), context.interruption);
   } catch (error) {
     ending = endingOfError(toWnError(error));
@@ -127,51 +121,4 @@ async function untilInterrupted(
       }),
   );
   return Promise.race([running, expired]);
-}
-
-const CALLER_CHECK_MS = 100;
-
-/** A CI system may cancel a job by killing only its shell. The claim must then end with that shell. */
-function listenAsClaim(context: ProcessContext): void {
-  const { interruption } = context;
-  // A claim must be released. For other commands, Ctrl-\ stays the way to end them at once.
-  listenToSignals(context, ['SIGQUIT']);
-  // With a second listener, the first ignores SIGHUP.
-  if (SYSTEM.programs.isUnderNohup()) process.on('SIGHUP', () => undefined);
-  const wasCallerKilled = SYSTEM.programs.watchCallers();
-  if (wasCallerKilled === null) return;
-  let isOrphan = wasCallerKilled();
-  const timer = setInterval(() => {
-    if (interruption.reason !== undefined) clearInterval(timer);
-    // One check later, so that a signal to the whole job doesn't count as the second one.
-    else if (isOrphan) process.emit('SIGTERM', 'SIGTERM');
-    else isOrphan = wasCallerKilled();
-  }, CALLER_CHECK_MS).unref();
-}
-
-/**
- * The first signal asks the command to end. The signal's default action follows at a second signal,
- * or if the process still runs when its time is over.
- */
-function listenToSignals(
-  { interruption, terminal }: ProcessContext,
-  signals: readonly (InterruptReason & NodeJS.Signals)[],
-): void {
-  const onSignal = (signal: InterruptReason & NodeJS.Signals): void => {
-    if (terminal?.borrower === 'program' && (signal === 'SIGINT' || signal === 'SIGQUIT')) return;
-    // For an anchor, which has a listener of its own, SIGHUP means to reload its configuration.
-    if (signal === 'SIGHUP' && process.listenerCount(signal) > 1) return;
-    // Closing a terminal can send several SIGHUPs, and a service manager sends one with SIGTERM.
-    if (signal === 'SIGHUP' && interruption.reason !== undefined) return;
-    if (interruption.reason !== undefined) return die(signal);
-    process.exitCode = EXIT.interrupted;
-    interruption.interrupt(signal);
-    setTimeout(() => die(signal), interruption.graceMs + CLEAN_UP_MS).unref();
-  };
-  const die = (signal: NodeJS.Signals): void => {
-    process.removeAllListeners(signal);
-    // Runs clean-ups first, so that child processes don't outlive this one.
-    void interruption.cleanUp().then(() => process.kill(process.pid, signal));
-  };
-  for (const signal of signals) process.on(signal, () => onSignal(signal));
 }

@@ -3,7 +3,7 @@ import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import type { CommandContext } from './context.js';
 import { withTerminal } from '../core/terminal.js';
 import { SYSTEM } from '../node/system/current.js';
-import { spawn, spawnShell } from '../node/system/childProcess.js';
+import { outlivingKeys, spawn, spawnShell } from '../node/system/childProcess.js';
 
 /** The defaults that Git sets, too. These pagers need them to show colours. */
 const PAGER_DEFAULTS = { LESS: 'FRX', LV: '-c' };
@@ -39,7 +39,7 @@ function startPager({ env, cwd }: CommandContext): ChildProcess | null {
     cwd,
     env: { ...PAGER_DEFAULTS, ...env },
   };
-  if (SHELL_SYNTAX.test(line)) return spawnShell(line, {}, options);
+  if (SHELL_SYNTAX.test(line)) return spawnShell(outlivingKeys(line), {}, options);
   const [program, ...args] = SYSTEM.programs.splitCommand(line);
   return program === undefined || program === 'cat' ? null : spawn(program, args, options);
 }

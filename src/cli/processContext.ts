@@ -57,6 +57,7 @@ export async function processContext(
     terminal: new ProcessTerminal(progress),
     prompter: { secret: askSecret, confirm },
     unlockedKeys: new Map(),
+    gitLogins: new Map(),
     ...realWorld,
     interruption,
     earlyLogin,

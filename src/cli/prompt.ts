@@ -1,10 +1,14 @@
 /** Asks the user at the terminal. Without one, throws an error that names the flag to use. */
+import { closeSync, writeSync } from 'node:fs';
 import { createInterface, type Interface, type ReadLineOptions } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { WnError } from '../core/errors.js';
 import { withTerminal } from '../core/terminal.js';
 import type { Context, ConfirmationQuestion } from '../app/workspace/context.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
+import { interruptedError } from '../app/workspace/failure.js';
+import { SYSTEM } from '../node/system/current.js';
+import { hasControllingTerminal, openTerminalFile } from '../node/tty.js';
 
 /** Throws `usage` without a terminal. An empty answer means no. */
 export async function confirm(context: Context, question: ConfirmationQuestion): Promise<boolean> {
@@ -27,23 +31,52 @@ export async function ask(context: Context, question: ConfirmationQuestion): Pro
   });
 }
 
-/** Reads one line without showing it. Only call this with a terminal. */
-export async function askSecret(context: Context, text: string): Promise<string> {
-  const output = new Writable({ write: (_bytes, _encoding, done) => done() });
-  // Prints the prompt only once echo is off. Otherwise the terminal would show the first keys.
-  const terminal = openTerminal({ output, terminal: true });
-  try {
-    await context.stderr.write(`${escapeTerminal(text)} `);
-    return await terminal.question('', { signal: context.interruption.signal });
-  } finally {
-    terminal.close();
-    await context.stderr.write('\n');
-  }
+/** Reads one line without showing it. Only call this if `canAskNow`. Throws `interrupted` at Ctrl-D. */
+export function askSecret(context: Context, text: string): Promise<string> {
+  return withTerminal(context, 'question', async () => {
+    const { input, write, close } = secretStreams(context);
+    const output = new Writable({ write: (_bytes, _encoding, done) => done() });
+    // Prints the prompt only once echo is off. Otherwise the terminal would show the first keys.
+    const terminal = openTerminal({ input, output, terminal: true });
+    const closed = new Promise<null>((resolve) => terminal.once('close', () => resolve(null)));
+    try {
+      await write(`${escapeTerminal(text)} `);
+      const { signal } = context.interruption;
+      const answer = await Promise.race([terminal.question('', { signal }), closed]);
+      if (answer === null) throw interruptedError();
+      return answer;
+    } finally {
+      terminal.close();
+      await write('\n').finally(close);
+    }
+  });
 }
 
-function openTerminal(options: Pick<ReadLineOptions, 'output' | 'terminal'>): Interface {
+interface SecretStreams {
+  readonly input: NodeJS.ReadableStream;
+  readonly write: (text: string) => Promise<void>;
+  readonly close: () => void;
+}
+
+/** The controlling terminal, since standard input may carry data, and standard error may go to a file. */
+function secretStreams({ interactive, stderr }: Context): SecretStreams {
+  const inputFd = interactive && stderr.isTty ? null : openTerminalFile('input');
+  const outputFd = inputFd === null ? null : openTerminalFile('output');
+  if (inputFd === null || outputFd === null)
+    return { input: process.stdin, write: (text) => stderr.write(text), close: () => undefined };
+  const input = new (process.getBuiltinModule('node:tty').ReadStream)(inputFd);
+  return {
+    input,
+    write: async (text) => void writeSync(outputFd, text),
+    close: () => (input.destroy(), closeSync(outputFd)),
+  };
+}
+
+function openTerminal(options: Partial<ReadLineOptions>): Interface {
   const terminal = createInterface({ input: process.stdin, ...options });
-  // In line mode, Ctrl-C goes to readline instead of the process.
-  terminal.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
+  // In line mode, Ctrl-C goes to readline. The terminal would have signalled the whole job, so that
+  // a script stops, too.
+  const job = SYSTEM.programs.hasProcessGroups && hasControllingTerminal() ? 0 : process.pid;
+  terminal.on('SIGINT', () => process.kill(job, 'SIGINT'));
   return terminal;
 }

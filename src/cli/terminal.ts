@@ -3,6 +3,8 @@ import type { TerminalBorrower, TerminalPort } from '../core/terminal.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
 import type { CommandProgress } from './progress.js';
 
+const KEY_SIGNALS = ['SIGINT', 'SIGQUIT'] as const;
+
 export class ProcessTerminal implements TerminalPort {
   borrower: TerminalBorrower | null = null;
   /** Resolves when the last borrower in the queue has given the terminal back. */
@@ -10,7 +12,7 @@ export class ProcessTerminal implements TerminalPort {
 
   constructor(private readonly progress: Pick<CommandProgress, 'hide'>) {}
 
-  async lend(borrower: TerminalBorrower): Promise<() => void> {
+  async lend(borrower: TerminalBorrower): Promise<(passesKeyOn?: boolean) => void> {
     const earlier = this.#free;
     let letNextIn: () => void;
     this.#free = new Promise((resolve) => (letNextIn = resolve));
@@ -19,18 +21,21 @@ export class ProcessTerminal implements TerminalPort {
     deliverPendingSigint();
     this.borrower = borrower;
     const showProgress = this.progress.hide();
-    // `listenToSignals` looks at the borrower. Most commands have no listener for Ctrl-\.
-    const ignore = (): void => undefined;
-    if (borrower === 'program') process.on('SIGQUIT', ignore);
+    // `SignalListener` ignores the keys while a program has the terminal.
+    let wasKeyPressed = false;
+    const noteKey = (): void => void (wasKeyPressed = true);
+    const keys = borrower === 'program' ? KEY_SIGNALS : [];
+    for (const signal of keys) process.on(signal, noteKey);
     let isLent = true;
-    return () => {
+    return (passesKeyOn = false) => {
       if (!isLent) return;
       isLent = false;
       deliverPendingSigint();
-      process.off('SIGQUIT', ignore);
+      for (const signal of keys) process.off(signal, noteKey);
       this.borrower = null;
       showProgress();
       letNextIn();
+      if (passesKeyOn && wasKeyPressed) process.emit('SIGINT', 'SIGINT');
     };
   }
 }

@@ -6,6 +6,7 @@ import { stdinChunks } from '../app/workspace/input.js';
 export default class Batch extends ServerCommand<typeof Batch> {
   static override readonly summary = 'Run many commands in one process';
   static override readonly purpose = 'care';
+  static override readonly asksInPipes = false;
   static override readonly description =
     'Reads one command per line from standard input. Quotes work as in a shell, but no other ' +
     'shell syntax does. A line can also be a JSON array of strings. Blank lines and lines that ' +

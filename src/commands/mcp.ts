@@ -6,6 +6,7 @@ import { serveMcp } from '../mcp/server.js';
 export default class Mcp extends ServerCommand<typeof Mcp> {
   static override readonly summary = 'Serve the tasks to a coding agent';
   static override readonly purpose = 'tasks';
+  static override readonly asksInPipes = false;
   static override readonly description =
     'A server of the Model Context Protocol on standard input and output. The agent starts it, ' +
     'and gets seven tools: list, show, add, claim, note, finish and release.\n\n' +

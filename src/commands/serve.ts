@@ -5,6 +5,7 @@ import { serveOnPort, serveStdio, serveLan, serveRelayed } from '../app/servers/
 export default class Serve extends ServerCommand<typeof Serve> {
   static override readonly summary = 'Let other members sync with this copy';
   static override readonly purpose = 'sync';
+  static override readonly asksInPipes = false;
   static override readonly description =
     'Choose how the others reach this copy:\n\n' +
     '  --listen HOST:PORT  directly, at an address of this machine\n' +

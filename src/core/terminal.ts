@@ -10,14 +10,21 @@
  */
 export type TerminalBorrower = 'question' | 'program' | 'claimed command';
 
+/**
+ * Signals within this time count as one. `timeout` signals a program and then its process group, and
+ * `npm` and `sudo` pass on a signal that the program has got already.
+ */
+export const SIGNAL_REPEAT_MS = 750;
+
 export interface TerminalPort {
   /** Null while the terminal is free. */
   readonly borrower: TerminalBorrower | null;
   /**
    * Waits for all earlier borrowers, so a borrower must not call it again. Returns the function that
-   * gives the terminal back, which may be called twice.
+   * gives the terminal back, which may be called twice. With `passesKeyOn`, a Ctrl-C or Ctrl-\ that a
+   * program has got meanwhile now interrupts wn.
    */
-  lend(borrower: TerminalBorrower): Promise<() => void>;
+  lend(borrower: TerminalBorrower): Promise<(passesKeyOn?: boolean) => void>;
 }
 
 /** The part of a context that says whether and where the user can be asked. */
@@ -31,14 +38,18 @@ export interface TerminalAccess {
   readonly terminal?: TerminalPort | undefined;
 }
 
+/** `wasStopped` says by the result whether a program has ended because of a key. */
 export async function withTerminal<T>(
   { terminal }: Pick<TerminalAccess, 'terminal'>,
   borrower: TerminalBorrower,
   work: () => Promise<T>,
+  wasStopped?: (result: T) => boolean,
 ): Promise<T> {
   const giveBack = await terminal?.lend(borrower);
   try {
-    return await work();
+    const result = await work();
+    giveBack?.(wasStopped?.(result));
+    return result;
   } finally {
     giveBack?.();
   }
@@ -47,4 +58,9 @@ export async function withTerminal<T>(
 /** False while a program has the terminal. It may run for hours, or wait for the one who asks. */
 export function canAskNow({ canAsk, terminal }: TerminalAccess): boolean {
   return canAsk && (terminal?.borrower ?? 'question') === 'question';
+}
+
+/** Whether a shell reports this exit code for a program that Ctrl-C or Ctrl-\ has ended. */
+export function isExitByKey(exit: number | null): boolean {
+  return exit === 130 || exit === 131;
 }

@@ -258,7 +258,11 @@ export function cleanDeviceName(name: string): string {
 }
 
 /** Reads a bounded text file if `check` accepts its stat; null if there is none. */
-export function readHomeFile(file: string, check?: (stat: fs.Stats) => void): string | null {
+function readHomeFile(file: string, check?: (stat: fs.Stats) => void): string | null {
+  return readHomeBytes(file, check)?.toString('utf8') ?? null;
+}
+
+export function readHomeBytes(file: string, check?: (stat: fs.Stats) => void): Buffer | null {
   let fd: number;
   try {
     fd = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
@@ -269,7 +273,7 @@ export function readHomeFile(file: string, check?: (stat: fs.Stats) => void): st
   try {
     const stat = fs.fstatSync(fd);
     check?.(stat);
-    if (stat.isFile() && stat.size <= HOME_FILE_BYTES_MAX) return fs.readFileSync(fd, 'utf8');
+    if (stat.isFile() && stat.size <= HOME_FILE_BYTES_MAX) return fs.readFileSync(fd);
     throw new WnError('invalid', `'${file}' is not a file of at most ${HOME_FILE_BYTES_MAX} bytes`);
   } finally {
     fs.closeSync(fd);

@@ -1,22 +1,27 @@
 /** Reads the passphrase of a device's key from a file, or from the output of the user's command. */
-import { existsSync } from 'node:fs';
+import { closeSync, existsSync } from 'node:fs';
 import { WnError } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX } from '../core/limits.js';
 import type { Environment } from '../core/ports.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
-import { readHomeFile, userHomeFolder } from './home.js';
+import { readHomeBytes, userHomeFolder } from './home.js';
 import { spawnShell } from './system/childProcess.js';
+import { openTerminalFile } from './tty.js';
 
 const STDERR_CHARS_MAX = 300;
 
 /** Only the first line counts, since editors and commands add a line feed that nobody typed. */
-export function passphraseIn(text: string): string {
-  return text.replace(/^\ufeff/, '').split(/\r?\n/, 1)[0] ?? '';
+export function passphraseIn(bytes: Uint8Array): string {
+  return (
+    decodeSettingsFile(bytes)
+      .replace(/^\ufeff/, '')
+      .split(/\r?\n/, 1)[0] ?? ''
+  );
 }
 
 export function readPassphraseFile(file: string): string {
-  const text = readHomeFile(file);
-  if (text !== null) return passphraseIn(text);
+  const bytes = readHomeBytes(file);
+  if (bytes !== null) return passphraseIn(bytes);
   throw new WnError('not_found', `there is no passphrase file '${file}'`, {
     hint: 'correct WN_PASSPHRASE_FILE or unset it',
   });
@@ -26,7 +31,7 @@ export interface PassphraseCommand {
   readonly line: string;
   readonly env: Environment;
   /** True if the command may ask the user at the terminal, as `pass` and `op` do. */
-  readonly hasTerminal: boolean;
+  readonly mayAsk: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -34,11 +39,13 @@ export interface PassphraseCommand {
 export function runPassphraseCommand({
   line,
   env,
-  hasTerminal,
+  mayAsk,
   signal,
 }: PassphraseCommand): Promise<{ readonly passphrase: string } | { readonly why: string }> {
   // Not in the workspace, where other members could put a program.
   const home = userHomeFolder(env);
+  // Never wn's own input, which may carry data.
+  const [input, errorsTo] = mayAsk ? [openTerminalFile('input'), openTerminalFile('output')] : [];
   const child = spawnShell(
     line,
     {},
@@ -46,11 +53,12 @@ export function runPassphraseCommand({
       cwd: existsSync(home) ? home : '/',
       // A `wn` in the command must not start the command again.
       env: { ...env, WN_PASSPHRASE_COMMAND: '' },
-      stdio: hasTerminal ? ['inherit', 'pipe', 'inherit'] : ['ignore', 'pipe', 'pipe'],
+      stdio: [input ?? 'ignore', 'pipe', errorsTo ?? 'pipe'],
       windowsHide: true,
       signal,
     },
   );
+  for (const fd of [input, errorsTo]) if (fd != null) closeSync(fd);
   let [output, errors] = [Buffer.alloc(0), ''];
   return new Promise((resolve) => {
     const fail = (why: string): void => {
@@ -70,7 +78,7 @@ export function runPassphraseCommand({
     });
     child.once('error', () => fail(signal.aborted ? 'doesn’t end' : 'can’t be started'));
     child.once('close', (code, killedBy) => {
-      const passphrase = passphraseIn(decodeSettingsFile(output));
+      const passphrase = passphraseIn(output);
       if (code !== 0) fail(`has ended with ${killedBy ?? `exit code ${code}`}`);
       else if (passphrase === '') fail('prints nothing');
       else resolve({ passphrase });

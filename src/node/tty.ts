@@ -22,11 +22,17 @@ export function isInteractive(argv: readonly string[], env: NodeJS.ProcessEnv): 
 
 /** True even if all standard streams are redirected. */
 export function hasControllingTerminal(): boolean {
+  const fd = openTerminalFile('input');
+  if (fd !== null) closeSync(fd);
+  return fd !== null;
+}
+
+/** A descriptor of the controlling terminal, which the caller closes. Null if there is none. */
+export function openTerminalFile(side: 'input' | 'output'): number | null {
   try {
-    closeSync(openSync(SYSTEM.programs.terminalFiles.input, 'r+'));
-    return true;
+    return openSync(SYSTEM.programs.terminalFiles[side], 'r+');
   } catch {
-    return false;
+    return null;
   }
 }
 

@@ -9,6 +9,8 @@ import { ProcessInterruption } from '../../src/cli/interrupt.js';
 import { showsProgress } from '../../src/cli/processContext.js';
 import { CommandProgress } from '../../src/cli/progress.js';
 import { ask, askSecret, confirm } from '../../src/cli/prompt.js';
+import { ProcessTerminal } from '../../src/cli/terminal.js';
+import { canAskNow, withTerminal } from '../../src/core/terminal.js';
 import { memoryContext, memorySink } from './memory.js';
 import { needs } from '../support/needs.js';
 
@@ -25,7 +27,10 @@ describe('a question', () => {
     const write = async (): Promise<void> => {
       isReading.push(process.stdin.listenerCount('keypress') > 0);
     };
-    const context = memoryContext({ stderr: memorySink({ write }) });
+    const context = memoryContext({
+      interactive: true,
+      stderr: memorySink({ isTty: true, write }),
+    });
     context.interruption.interrupt('SIGINT');
     await assert.rejects(askSecret(context, 'Passphrase:'), { name: 'AbortError' });
     assert.deepEqual(isReading, [true, false]);
@@ -48,6 +53,28 @@ describe('progress', () => {
     const half = `reading [${'='.repeat(12)}${' '.repeat(12)}] 50% 1/2`.slice(0, 39);
     const whole = `reading [${'='.repeat(24)}] 100% 2/2`.slice(0, 39);
     assert.deepEqual(terminal.text.split('\r\u001b[2K'), ['', half, whole, 'done']);
+  });
+
+  it('waits while the terminal is lent, to one borrower after the other', async () => {
+    let nowMs = 0;
+    const screen = memorySink({ isTty: true });
+    const timed = { ...clock, monotonicMs: () => (nowMs += 200) };
+    const progress = new CommandProgress(screen, timed, new ProcessInterruption());
+    const access = { canAsk: true, terminal: new ProcessTerminal(progress) };
+    progress.show('reading', 1);
+    const giveBack = await access.terminal.lend('claimed command');
+    const second = withTerminal(access, 'question', async () => {
+      progress.show('reading', 3);
+      await screen.write(`asks: ${canAskNow(access)}`);
+    });
+    progress.show('reading', 2);
+    await new Promise(setImmediate);
+    await screen.write(`runs: ${canAskNow(access)}, `);
+    giveBack();
+    await second;
+    progress.show('reading', 4);
+    const shown = ['', 'reading 1', 'runs: false, asks: true', 'reading 4'];
+    assert.deepEqual(screen.text.split('\r\u001b[2K'), shown);
   });
 
   it('shows the bytes of a transfer once they are many', () => {

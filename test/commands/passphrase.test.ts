@@ -91,6 +91,17 @@ describe('a key with a passphrase', () => {
     await desk.ok('id');
   });
 
+  it('comes from a file in the encodings that editors and PowerShell save', async () => {
+    const file = join(desk.root, 'pass.txt');
+    const wide = Buffer.from('\ufeffsésame 1\r\n', 'utf16le');
+    const narrow = [Buffer.from('\ufeffsésame 1\r\n'), Buffer.from('sésame 1\r\n', 'latin1')];
+    for (const bytes of [wide, Buffer.from(wide).swap16(), ...narrow]) {
+      fs.writeFileSync(file, bytes);
+      const context = desk.context({ env: { WN_HOME: desk.home, WN_PASSPHRASE_FILE: file } });
+      await assert.doesNotReject(deviceKey(context), bytes.toString('hex'));
+    }
+  });
+
   it('says why a command failed, without its output, and asks at a terminal instead', async () => {
     const cases = [
       [

@@ -31,6 +31,12 @@ export interface ClaimWithLease extends LeaseOptions {
    * ends for this process before it ends for the group.
    */
   readonly sinceMs: number;
+  /** The time that the claim's command gets between SIGTERM and SIGKILL. */
+  readonly killAfterMs?: number | undefined;
+}
+
+export function killAfterMsOf({ killAfterMs }: ClaimWithLease): number {
+  return killAfterMs ?? CLAIM_COMMAND_STOP_GRACE_MS;
 }
 
 /** What a keeper asks of the group about its claim. */
@@ -80,12 +86,12 @@ export class LeaseKeeper {
    * Releases the claim after the command has ended. Throws `fenced` if the claim was lost while the
    * command ran.
    */
-  async end(): Promise<void> {
+  async end(isInterrupted = this.context.interruption.reason !== undefined): Promise<void> {
     const { state } = this;
     this.stopTimers('ended');
     await this.renewing;
     if (state === 'lost') throw this.lost();
-    if (state === 'held') await this.giveUp();
+    if (state === 'held') await this.giveUp(isInterrupted);
   }
 
   /** Lets the claim expire, as if this process had died. */
@@ -99,7 +105,7 @@ export class LeaseKeeper {
   }
 
   private get stopMs(): number {
-    return Math.min(CLAIM_COMMAND_STOP_GRACE_MS, this.held.leaseMs * STOP_SHARE);
+    return Math.min(killAfterMsOf(this.held), this.held.leaseMs * STOP_SHARE);
   }
 
   private get leftMs(): number {
@@ -173,9 +179,8 @@ export class LeaseKeeper {
     this.scheduleRenewal();
   }
 
-  private async giveUp(): Promise<void> {
+  private async giveUp(isInterrupted: boolean): Promise<void> {
     const { claimed, timeoutMs } = this.held;
-    const isInterrupted = this.context.interruption.reason !== undefined;
     const waitMs = isInterrupted ? Math.min(timeoutMs, STRONG_TIMEOUT_MS) : timeoutMs;
     try {
       await this.kept.giveUp(waitMs);

@@ -1,7 +1,6 @@
 /** `wn id --passphrase`: sets, changes or removes the passphrase of the device's key. */
 import { rethrowIfBug, withHint, WnError } from '../../core/errors.js';
 import { HOME_FILE_BYTES_MAX } from '../../core/limits.js';
-import { decodeSettingsFile } from '../../core/text/encodings.js';
 import {
   isDeviceKeyProtected,
   lastingHomeFolder,
@@ -44,23 +43,23 @@ export async function changePassphrase(
 }
 
 async function newPassphrase(context: Context): Promise<string> {
-  const { interactive, prompter } = context;
-  // With --json, the terminal would show what the user types.
-  if (!interactive && isTerminal(0)) {
-    throw new WnError('usage', 'wn can’t ask for a passphrase with --json or CI=true', {
+  const { prompter } = context;
+  const isTyped = context.interactive || isTerminal(0);
+  // Read as standard input, the passphrase would show on the screen.
+  if (isTyped && !context.canAsk) {
+    throw new WnError('usage', 'wn doesn’t ask for a passphrase in CI or in the background', {
       hint: 'nothing was changed; give the new passphrase on standard input',
     });
   }
-  const passphrase = interactive
+  const passphrase = isTyped
     ? await prompter.secret(context, 'New passphrase:')
-    : passphraseIn(decodeSettingsFile(await readStdin(context, HOME_FILE_BYTES_MAX)));
+    : passphraseIn(await readStdin(context, HOME_FILE_BYTES_MAX));
   if (passphrase === '') {
     throw new WnError('usage', 'the new passphrase is empty', {
       hint: 'nothing was changed; type one, or give it on standard input; to remove the passphrase: wn id --no-passphrase',
     });
   }
-  if (!interactive || passphrase === (await prompter.secret(context, 'Repeat it:')))
-    return passphrase;
+  if (!isTyped || passphrase === (await prompter.secret(context, 'Repeat it:'))) return passphrase;
   throw new WnError('usage', 'the two passphrases differ', {
     hint: 'nothing was changed; try again: wn id --passphrase',
   });

@@ -5,6 +5,9 @@
 import { onAbort } from '../../core/listeners.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
+import { isExitByKey, withTerminal } from '../../core/terminal.js';
+import { outlivingKeys } from '../../node/system/childProcess.js';
+import { SYSTEM } from '../../node/system/current.js';
 import { GitConfig, isTrue } from '../../node/storage/git/gitConfig.js';
 import { GuardedCommand } from '../workspace/guardedCommand.js';
 import type { Context } from '../workspace/context.js';
@@ -14,13 +17,19 @@ export type MergeToolFiles = Readonly<Record<'BASE' | 'LOCAL' | 'REMOTE' | 'MERG
 
 const UNKNOWN_TOOL_EXIT = 97;
 
-/** As an alias, it runs in Git's shell, which Windows has, too. All names come as variables. */
+/** All names come as variables. Git runs the user's own command in a subshell, which has no traps. */
 const SCRIPT = [
   'TOOL_MODE=merge',
   '. "$(git --exec-path)/git-mergetool--lib"',
   `setup_tool "$WN_MERGE_TOOL" || exit ${UNKNOWN_TOOL_EXIT}`,
+  `merge_tool_cmd="${outlivingKeys('$merge_tool_cmd')}"`,
   'run_merge_tool "$WN_MERGE_TOOL" "$WN_HAS_BASE"',
 ].join('; ');
+
+/** Ctrl-C would end `git`, and the tool with it. But on Windows, only an alias finds Git's shell. */
+const COMMAND = SYSTEM.programs.hasProcessGroups
+  ? ['/bin/sh', '-c', outlivingKeys(`PATH="$(git --exec-path):$PATH"; ${SCRIPT}`)]
+  : ['git', '-c', `alias.wn-mergetool=!${SCRIPT}`, 'wn-mergetool'];
 
 export class MergeTool {
   private constructor(
@@ -54,23 +63,23 @@ export class MergeTool {
   }
 
   /** Returns the tool's exit code. Throws `usage` if Git doesn't know the tool. */
-  async run(files: MergeToolFiles, hasBase: boolean): Promise<number> {
+  run(files: MergeToolFiles, hasBase: boolean): Promise<number> {
+    return withTerminal(this.context, 'program', () => this.start(files, hasBase), isExitByKey);
+  }
+
+  private async start(files: MergeToolFiles, hasBase: boolean): Promise<number> {
     const { context, name } = this;
     const { place } = this.config;
     const count = Number(place.env['GIT_CONFIG_COUNT']);
-    const running = new GuardedCommand(
-      { ...context, ...place },
-      ['git', '-c', `alias.wn-mergetool=!${SCRIPT}`, 'wn-mergetool'],
-      {
-        ...files,
-        WN_MERGE_TOOL: name,
-        WN_HAS_BASE: String(hasBase),
-        // Otherwise Git would hide the exit code, and ask the user instead.
-        GIT_CONFIG_COUNT: String(count + 1),
-        [`GIT_CONFIG_KEY_${count}`]: `mergetool.${name}.trustExitCode`,
-        [`GIT_CONFIG_VALUE_${count}`]: 'true',
-      },
-    );
+    const running = new GuardedCommand({ ...context, ...place }, COMMAND, {
+      ...files,
+      WN_MERGE_TOOL: name,
+      WN_HAS_BASE: String(hasBase),
+      // Otherwise Git would hide the exit code, and ask the user instead.
+      GIT_CONFIG_COUNT: String(count + 1),
+      [`GIT_CONFIG_KEY_${count}`]: `mergetool.${name}.trustExitCode`,
+      [`GIT_CONFIG_VALUE_${count}`]: 'true',
+    });
     const stop = (): void => running.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
     const exit: number = await running.ended().finally(onAbort(context.interruption.signal, stop));
     if (exit !== UNKNOWN_TOOL_EXIT) return exit;

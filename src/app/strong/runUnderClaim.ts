@@ -1,6 +1,5 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
 import { join } from 'node:path';
-import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { orNull, WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
@@ -22,14 +21,14 @@ import {
   uncommittedWorkText,
 } from '../claims/handIn.js';
 import { checkHoldersFiles } from '../claims/holdersFiles.js';
-import { LeaseKeeper, type ClaimWithLease, type KeptClaim } from '../claims/keeper.js';
+import { CommandStop } from '../claims/commandStop.js';
+import {
+  killAfterMsOf,
+  LeaseKeeper,
+  type ClaimWithLease,
+  type KeptClaim,
+} from '../claims/keeper.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
-
-/**
- * The longest time that an interrupted `wn` needs: to end the command, finish a renewal, confirm the
- * claim for a commit, and release it.
- */
-const GRACE_MS = CLAIM_COMMAND_STOP_GRACE_MS + 3 * STRONG_TIMEOUT_MS;
 
 /**
  * Returns the command's own exit code. However the command ends, its commits are sent before the
@@ -84,25 +83,26 @@ export async function runWhileKept(
   held: ClaimWithLease,
   { command, variables, afterRelease }: CommandUnderClaim,
 ): Promise<{ readonly exit: ExitCode; readonly releaseFault: WnError | null }> {
-  const { interruption } = context;
-  const { signal } = interruption;
+  const { signal } = context.interruption;
+  const giveTerminalBack = await context.terminal?.lend('claimed command');
   const keeper = new LeaseKeeper(context, kept, held, (inMs) => running.stop('SIGTERM', inMs));
   if (signal.aborted || keeper.isLate) {
+    giveTerminalBack?.();
     await keeper.end();
     throw signal.aborted ? interruptedError() : tooLateToRun(held);
   }
-  const running = new GuardedCommand(context, command, variables);
-  const forget = interruption.onInterrupt(() => running.kill(), GRACE_MS);
-  const forwardSignal = (): void =>
-    running.stop(signal.reason === 'SIGINT' ? 'SIGINT' : 'SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
-  signal.addEventListener('abort', forwardSignal);
+  const running = new GuardedCommand(context, command, variables, { getsSignalsOfWn: true });
+  const stop = new CommandStop(context, running, killAfterMsOf(held));
   try {
-    const exit = await running.ended().finally(() => keeper.end().finally(afterRelease));
-    if (signal.aborted) throw interruptedError();
+    const exit = await running.ended().finally(() => {
+      giveTerminalBack?.();
+      stop.commandEnded();
+      return keeper.end(stop.isRequested).finally(afterRelease);
+    });
+    if (stop.isRequested) throw interruptedError();
     return { exit, releaseFault: keeper.releaseFault };
   } finally {
-    signal.removeEventListener('abort', forwardSignal);
-    forget();
+    stop.close();
   }
 }
 

@@ -7,6 +7,7 @@ import type { Environment } from '../../core/ports.js';
 import type { WriteWatcher } from '../../node/disk/storage.js';
 import type { DeviceKeyPair } from '../../node/opensshKey.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
+import type { GitLogin } from '../../node/storage/git/gitCredentials.js';
 import type { World } from '../../node/world/world.js';
 import type { ProgressPort } from '../../core/progress.js';
 import type { TerminalAccess } from '../../core/terminal.js';
@@ -63,7 +64,7 @@ export interface UnprintedTicket {
   revoke(failure: WnError): Promise<WnError>;
 }
 
-/** Asks the user at the terminal. Both methods throw `usage` if there is none. */
+/** Asks the user at the terminal. `secret` needs `canAskNow`, and `confirm` needs `interactive`. */
 export interface Prompter {
   /** Hides what the user types. */
   secret(context: Context, text: string): Promise<string>;
@@ -105,6 +106,8 @@ export interface Context extends World, TerminalAccess {
   readonly prompter: Prompter;
   /** The protected keys that this process has opened, so that it needs each passphrase only once. */
   readonly unlockedKeys?: Map<string, Promise<DeviceKeyPair>>;
+  /** The logins that the user was asked for, by the address of the Git repository. */
+  readonly gitLogins?: Map<string, GitLogin>;
   /** Aborted by Ctrl-C, SIGTERM and SIGHUP, and when the reader of standard output goes away. */
   readonly interruption: Interruption;
   /** Absent where nobody watches or interrupts long work, as in the library. */
@@ -189,6 +192,11 @@ export interface Interruption {
    * it. `graceMs` is the time that the command may need to end by itself before that.
    */
   onInterrupt(cleanup: () => void | Promise<void>, graceMs?: number): () => void;
+  /**
+   * Gives interruptions to `receive` instead, until the returned function is called. The first of them
+   * takes effect then. Absent where no signals arrive.
+   */
+  divert?(receive: (reason: InterruptReason) => void): () => void;
   /** From now on, the program continues even if the reader of its output goes away. */
   ignoreClosedOutput(): void;
 }

@@ -1,12 +1,11 @@
 /**
- * Runs a command that must not outlive its claim, or its time as a hook. Stops it with a signal, then kills it with all
- * processes that it started. To reach those processes, the command runs in its own process group.
- * At a terminal it stays in wn's process group, because it needs Ctrl-C and input; then only the
- * command itself gets signals. Windows has no signals, so there the command and its processes are
- * ended at once. The caller decides when the command must end.
+ * Runs a command that must not outlive its claim, or its time as a hook. Stops it with a signal, then
+ * kills it with all processes that it started. To reach those processes, the command runs in its own
+ * process group. At a terminal it stays in wn's group, because it needs Ctrl-C and input; then only
+ * Linux shows which processes it has started. Windows has no signals, so there the command and its
+ * processes are ended at once. The caller decides when the command must end.
  */
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import { WnError, type ExitCode } from '../../core/errors.js';
@@ -14,6 +13,10 @@ import { sleep } from '../../core/retry.js';
 import type { Context } from './context.js';
 import { spawn, spawnShell } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
+import { GroupWitness, type StopSignal } from '../../node/system/groupWitness.js';
+import { groupMembersWith, type GroupMember } from '../../node/system/linuxJob.js';
+import { deliverPendingSigint } from '../../node/breakOnSigint.js';
+import { hasControllingTerminal } from '../../node/tty.js';
 
 const POLL_MS = 50;
 /** The time for the last output to arrive after the command has ended. */
@@ -25,7 +28,25 @@ export interface ShellCommand {
   readonly input: Uint8Array;
 }
 
+interface GuardOptions {
+  /** If given, the command doesn't get wn's input, and this receives its output. */
+  readonly onOutput?: (output: Buffer) => void;
+  /** Whether the command may open the terminal. By default it may, unless there is `onOutput`. */
+  readonly sharesTerminal?: boolean;
+  /** Needed for `passOn`. */
+  readonly getsSignalsOfWn?: boolean;
+}
+
+/** Marks the processes of a command that has no process group of its own. */
+const MARK_VARIABLE = 'WN_COMMAND_ID';
+let startedCount = 0;
+
 export class GuardedCommand {
+  private readonly mark = `${process.pid}-${++startedCount}`;
+  private readonly onOutput: GuardOptions['onOutput'];
+  private readonly witness: GroupWitness | null;
+  /** With `by a key`, wn only waits. With `by wn`, it kills the command when its time is over. */
+  private stopping: 'by a key' | 'by wn' | null = null;
   private readonly hasProcessGroup: boolean;
   private child: ChildProcess | null = null;
   private readonly exit: Promise<ExitCode>;
@@ -40,13 +61,19 @@ export class GuardedCommand {
     private readonly command: readonly string[] | ShellCommand,
     /** Additional environment variables. */
     extraEnv: Readonly<Record<string, string>>,
-    /** If given, the command doesn't get wn's input, and this receives its output. */
-    private readonly onOutput?: (output: Buffer) => void,
+    {
+      onOutput,
+      sharesTerminal = onOutput === undefined,
+      getsSignalsOfWn = false,
+    }: GuardOptions = {},
   ) {
     const { programs } = SYSTEM;
+    this.onOutput = onOutput;
     // Under nohup, a terminal that closes must not reach the command.
-    const usesTerminal = onOutput === undefined && hasTerminal() && !programs.isUnderNohup();
+    const usesTerminal = sharesTerminal && hasControllingTerminal() && !programs.isUnderNohup();
     this.hasProcessGroup = programs.hasProcessGroups && !usesTerminal;
+    const needsWitness = getsSignalsOfWn && usesTerminal && programs.hasProcessGroups;
+    this.witness = needsWitness ? new GroupWitness(context.clock) : null;
     this.exit = new Promise((resolve, reject) => {
       this.child = this.start(extraEnv);
       this.child.once('error', reject);
@@ -70,7 +97,9 @@ export class GuardedCommand {
   async ended(): Promise<ExitCode> {
     try {
       const exit = await this.exit;
-      while (this.cancels.length > 0 && !this.isKilled && this.hasSurvivors()) {
+      // Ctrl-C may have ended the command before wn has noticed the key.
+      deliverPendingSigint();
+      while (this.stopping !== null && !this.isKilled && this.hasSurvivors()) {
         await sleep(this.context.clock, POLL_MS);
       }
       return exit;
@@ -83,6 +112,7 @@ export class GuardedCommand {
       this.isOver = true;
       for (const cancel of this.cancels) cancel();
       this.watchdog?.kill('SIGKILL');
+      this.witness?.close();
       // A server that the command has started must not keep this process alive by its output.
       for (const from of [this.child?.stdout, this.child?.stderr]) (from as Socket | null)?.unref();
     }
@@ -94,13 +124,37 @@ export class GuardedCommand {
    */
   stop(signal: NodeJS.Signals, withinMs: number): void {
     if (this.isOver) return;
-    const { clock } = this.context;
-    // Ctrl-C at a terminal has already reached the command. Many programs abort without clean-up at
-    // a second signal, so this waits before it sends SIGTERM.
-    const waitMs = signal === 'SIGINT' && !this.hasProcessGroup ? withinMs / 2 : 0;
-    if (waitMs === 0) this.send(signal);
-    else this.cancels.push(clock.after(waitMs, () => void this.send('SIGTERM')));
-    this.cancels.push(clock.after(withinMs, () => this.kill()));
+    this.send(signal);
+    this.killAfter(withinMs);
+  }
+
+  /**
+   * Like `stop`, for a signal that wn has got. A command in wn's process group may have got it, too,
+   * and many programs abort without clean-up at a second one. With `waitsAfterKey`, there is no limit
+   * after Ctrl-C, since the user can press it again.
+   */
+  passOn(
+    signal: StopSignal,
+    {
+      withinMs,
+      waitsAfterKey = false,
+    }: { readonly withinMs: number; readonly waitsAfterKey?: boolean },
+  ): void {
+    this.stopping ??= 'by a key';
+    const isKey = signal === 'SIGINT';
+    const act = (hasGot: boolean): void => {
+      if (!hasGot) this.stop(signal, withinMs);
+      else if (!isKey || !waitsAfterKey) this.killAfter(withinMs);
+    };
+    // A console of Windows gives Ctrl-C to all its programs.
+    if (this.witness === null) act(isKey && !this.hasProcessGroup);
+    else void this.witness.hasGroupGot(signal).then(act);
+  }
+
+  private killAfter(withinMs: number): void {
+    if (this.isOver) return;
+    this.stopping = 'by wn';
+    this.cancels.push(this.context.clock.after(withinMs, () => this.kill()));
   }
 
   kill(): void {
@@ -113,7 +167,7 @@ export class GuardedCommand {
     const { command, onOutput } = this;
     const options: SpawnOptions = {
       cwd,
-      env: { ...env, ...extraEnv },
+      env: { ...env, ...extraEnv, ...(!this.hasProcessGroup && { [MARK_VARIABLE]: this.mark }) },
       // A batch's standard input holds its next lines. With --json, standard output is reserved for
       // wn's own document.
       stdio:
@@ -150,25 +204,30 @@ export class GuardedCommand {
   /** Returns false if no process could receive the signal. */
   private send(signal: NodeJS.Signals | 0): boolean {
     const { pid, exitCode = null, signalCode = null } = this.child ?? {};
-    const hasEnded = exitCode !== null || signalCode !== null;
-    if (this.isOver || pid === undefined || (hasEnded && !this.hasProcessGroup)) return false;
-    try {
-      SYSTEM.programs.signal(this.hasProcessGroup ? -pid : pid, signal);
-      return true;
-    } catch {
-      return false;
-    }
+    if (this.isOver || pid === undefined) return false;
+    if (this.hasProcessGroup) return trySignal(-pid, signal);
+    const pids = new Set(this.markedProcesses().map((member) => member.pid));
+    if (exitCode === null && signalCode === null) pids.add(pid);
+    return [...pids].filter((each) => trySignal(each, signal)).length > 0;
   }
 
   private hasSurvivors(): boolean {
-    return this.send(0) && SYSTEM.programs.hasLiveProcess(this.child?.pid ?? 0);
+    if (this.hasProcessGroup)
+      return this.send(0) && SYSTEM.programs.hasLiveProcess(this.child?.pid ?? 0);
+    // What a script starts with `&` ignores Ctrl-C, so wn would wait for ever.
+    return this.markedProcesses().some(
+      ({ ignoresSigint }) => this.stopping === 'by wn' || !ignoresSigint,
+    );
+  }
+
+  private markedProcesses(): readonly GroupMember[] {
+    return groupMembersWith(`${MARK_VARIABLE}=${this.mark}`);
   }
 }
 
-/** True if there is a controlling terminal, even if standard input and output are redirected. */
-function hasTerminal(): boolean {
+function trySignal(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
-    closeSync(openSync('/dev/tty', 'r'));
+    SYSTEM.programs.signal(pid, signal);
     return true;
   } catch {
     return false;

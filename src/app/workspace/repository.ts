@@ -530,8 +530,7 @@ export function deviceKeyFolder(
 
 /** Asks for a passphrase now. Later, the question would run into a time-out, or couldn't be asked. */
 export async function unlockKeyAtTerminal(context: Context): Promise<void> {
-  if (context.interactive && isDeviceKeyProtected(deviceKeyFolder(context)))
-    await deviceKey(context);
+  if (context.canAsk && isDeviceKeyProtected(deviceKeyFolder(context))) await deviceKey(context);
 }
 
 export function keyUnlockerOf(context: Context): KeyUnlocker {

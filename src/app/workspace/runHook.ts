@@ -3,6 +3,7 @@
  * reads a file's name.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { canAskNow, withTerminal } from '../../core/terminal.js';
 import { settingOf, type HookName } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
@@ -56,9 +57,25 @@ export function hookLogPath(name: HookName): string {
 /** Null if the hook succeeded. Throws `interrupted`. */
 export async function runHook(
   context: Context,
+  copy: CopyWithHooks,
+  name: HookName,
+  call: HookCall,
+): Promise<HookFailure | null> {
+  // As in Git, a hook may ask on the terminal, as `sudo` and `ssh` do.
+  const sharesTerminal = canAskNow(context);
+  const run = () => startHook(context, copy, name, call, sharesTerminal);
+  if (!sharesTerminal) return run();
+  const failure = await withTerminal(context, 'program', run, (ending) => ending !== null);
+  if (context.interruption.signal.aborted) throw interruptedError();
+  return failure;
+}
+
+async function startHook(
+  context: Context,
   { location, replica }: CopyWithHooks,
   name: HookName,
   { folder, paths, isPublishing, variables }: HookCall,
+  sharesTerminal: boolean,
 ): Promise<HookFailure | null> {
   const { signal } = context.interruption;
   if (signal.aborted) throw interruptedError();
@@ -70,7 +87,10 @@ export async function runHook(
     { ...context, cwd: folder, env },
     { line: isPublishing ? FIXED_UMASK + line : line, input: pathList(paths) },
     { ...WITHOUT_SYNCED_PROGRAMS, WN_HOOK: name, WN_WORKSPACE: location.root, ...variables },
-    (more) => void (tail = Buffer.concat([tail, more]).subarray(-OUTPUT_BYTES_MAX)),
+    {
+      sharesTerminal,
+      onOutput: (more) => void (tail = Buffer.concat([tail, more]).subarray(-OUTPUT_BYTES_MAX)),
+    },
   );
   const stop = (): void => command.stop('SIGTERM', STOP_MS);
   const seconds = settingOf(replica.config, 'hooks.timeout');

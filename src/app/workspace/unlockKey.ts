@@ -1,5 +1,6 @@
 /** Gets the passphrase of a protected key: from the user's command or file, or else at the terminal. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { canAskNow, withTerminal } from '../../core/terminal.js';
 import type { DeviceKeyPair, LockedKey } from '../../node/opensshKey.js';
 import { passphraseCommandOf } from '../../node/deviceSettings.js';
 import { readPassphraseFile, runPassphraseCommand } from '../../node/passphraseSources.js';
@@ -29,7 +30,7 @@ async function unlock(context: Context, locked: LockedKey): Promise<DeviceKeyPai
   const stored = await unlockByCommandOrFile(context, locked).catch(rethrowIfBug);
   if (stored !== null && !(stored instanceof WnError)) return stored;
   if (context.interruption.signal.aborted) throw interruptedError();
-  if (!context.interactive) {
+  if (!canAskNow(context)) {
     throw (
       stored ??
       new WnError('denied', 'the device key is encrypted and there is no passphrase', {
@@ -67,14 +68,17 @@ async function unlockByCommandOrFile(
 }
 
 async function passphraseFromCommand(
-  { env, clock, interactive, interruption }: Context,
+  context: Context,
   line: string,
   hint: string,
 ): Promise<string> {
+  const { env, clock, interruption } = context;
+  const mayAsk = canAskNow(context);
   const late = new AbortController();
-  const cancel = interactive ? null : clock.after(COMMAND_MS, () => late.abort());
+  const cancel = mayAsk ? null : clock.after(COMMAND_MS, () => late.abort());
   const signal = AbortSignal.any([late.signal, interruption.signal]);
-  const answer = await runPassphraseCommand({ line, env, hasTerminal: interactive, signal });
+  const run = () => runPassphraseCommand({ line, env, mayAsk, signal });
+  const answer = await (mayAsk ? withTerminal(context, 'question', run) : run());
   cancel?.();
   if ('passphrase' in answer) return answer.passphrase;
   const message = `the command for the passphrase of the device key ${answer.why}`;

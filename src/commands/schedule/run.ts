@@ -20,6 +20,7 @@ type RunResult = (SyncResult & { readonly findings?: readonly CopyFinding[] }) |
 export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult> {
   static override readonly summary = 'Sync once, as wn schedule does';
   static override readonly purpose = 'sync';
+  static override readonly asksInPipes = false;
   static override readonly description =
     'The schedule runs this command, which syncs with all remotes. If the previous run is still ' +
     'working, it does nothing. If that has worked for an hour, it fails with exit 11. With ' +

@@ -155,7 +155,7 @@ export class Worker {
     this.forJobs = {
       ...{ context, repository, live, group },
       startCommand: (words, env, onOutput) =>
-        new GuardedCommand(inWorkspace, confine(words), env, onOutput),
+        new GuardedCommand(inWorkspace, confine(words), env, { onOutput }),
       catchUp: (maxAgeMs) => copy.catchUp(maxAgeMs),
       leases: new LeaseRenewer(group, options.leaseMs),
     };

@@ -35,3 +35,11 @@ export function spawnShell(
     env[name] = SYSTEM.programs.shellVariable(text);
   return childProcess.spawn(line, { ...options, env, shell: true });
 }
+
+/**
+ * Makes the shell of a line outlive Ctrl-C and Ctrl-\. Otherwise it would report a failure although
+ * its program, such as an editor, has handled the key.
+ */
+export function outlivingKeys(line: string): string {
+  return SYSTEM.programs.hasProcessGroups ? `trap : INT QUIT; ${line}` : line;
+}

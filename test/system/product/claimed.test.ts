@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SIGNAL_REPEAT_MS } from '../../../src/core/terminal.js';
 import { finished, ROOT, startWn, type Finished } from '../../support/program.js';
 import { eventually } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS, type Device } from '../../support/device.js';
@@ -85,7 +87,26 @@ describe('a command that runs under a claim', function () {
     await isFree('b.md');
   });
 
-  it('does not outlive wn, which a second signal or SIGKILL ends at once', async () => {
+  it('has its time after a signal that comes twice, or GitHub’s SIGINT and SIGTERM', async () => {
+    const script = `trap 'echo int' INT; trap 'echo term' TERM; echo; until read x; do :; done`;
+    for (const [first, pauseMs, printed] of [
+      ['SIGTERM', 0, '\nterm\n'],
+      ['SIGINT', SIGNAL_REPEAT_MS, '\nint\nterm\n'],
+    ] as const) {
+      const { child, end } = await begun('b.md', '--', 'sh', '-c', script);
+      child.kill(first);
+      await Promise.race([once(child.stdout, 'data'), end]);
+      await sleep(pauseMs);
+      child.kill('SIGTERM');
+      await sleep(1_500);
+      child.stdin.end('\n');
+      const { status, stdout, stderr } = await end;
+      assert.deepEqual([status, stdout], [130, printed], stderr);
+      await isFree('b.md');
+    }
+  });
+
+  it('does not outlive wn, which repeated signals or SIGKILL end', async () => {
     for (const signals of [['SIGTERM', 'SIGTERM'], ['SIGKILL']] as const) {
       const { child, end } = await begun('c.md', '--for', '2s', '--', 'sh', '-c', STUBBORN);
       // The command may print before wn has started the watchdog, which is wn's second child.

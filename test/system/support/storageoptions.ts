@@ -8,5 +8,5 @@ export function storageOptions(
   sshCommand = 'ssh',
 ): StorageOptions {
   const ssh = { words: splitWords(sshCommand), unattended: true, keepSeconds: 0, env };
-  return { env, folder: tmpdir(), interactive: false, cache: null, ssh };
+  return { env, folder: tmpdir(), user: { canAsk: false }, cache: null, ssh };
 }

@@ -17,7 +17,7 @@ import { omitsFolders } from '../../../repo/omittedFolders.js';
 
 type Copy = Pick<Repository, 'replica' | 'location'>;
 
-type AdapterOptions = Omit<StorageOptions, 'env' | 'folder' | 'interactive' | 'ssh'>;
+type AdapterOptions = Omit<StorageOptions, 'env' | 'folder' | 'user' | 'ssh'>;
 
 interface StorageUse {
   readonly isCached?: boolean;
@@ -93,11 +93,11 @@ export function openAdapter(
   options: AdapterOptions,
   here?: Copy,
 ): FileStorage {
-  const { env, interactive } = context;
+  const { env } = context;
   const folder = here?.location.root ?? context.cwd;
   const ssh = sshCommand(context, here?.replica.config ?? null);
   logDebug(context, 'connection', () => `opening ${describeStorage(address)}`);
-  return context.network.openStorage(address, { env, folder, interactive, ssh, ...options });
+  return context.network.openStorage(address, { env, folder, user: context, ssh, ...options });
 }
 
 function describeStorage(address: StorageAddress): string {

@@ -4,13 +4,14 @@
  */
 import { join } from 'node:path';
 import type { Environment } from '../../../core/ports.js';
+import { canAskNow, withTerminal, type TerminalAccess } from '../../../core/terminal.js';
 import { unescapeUrlPart } from '../../net/proxy.js';
 import { userHomeFolder, userConfigDir } from '../../home.js';
 import { readSettingsFile } from '../../disk/readFile.js';
 import { execFile } from '../../system/childProcess.js';
 import type { GitConfig } from './gitConfig.js';
 
-/** Time limit for Git's credential helpers, which may wait for the user. */
+/** Time limit for Git's credential helpers where nobody is asked on the terminal. */
 const GIT_CREDENTIAL_MS = 120_000;
 
 export interface GitLogin {
@@ -23,8 +24,14 @@ export interface GitLogin {
   readonly record: string | null;
 }
 
+/** The user, who may be asked for a login. */
+export interface GitUser extends TerminalAccess {
+  /** What the user has been asked for already. Without a helper, Git would ask each time. */
+  readonly gitLogins?: Map<string, GitLogin> | undefined;
+}
+
 /** Who may be asked beyond Git's credential helpers: nobody, GIT_ASKPASS, or the user as well. */
-export type CredentialPrompting = 'nobody' | 'program' | 'user';
+type CredentialPrompting = 'nobody' | 'program' | 'user';
 
 /** GCM is Git's helper for several hosts. An empty GIT_ASKPASS turns off SSH_ASKPASS as well. */
 const UNATTENDED = { GIT_TERMINAL_PROMPT: '0', GCM_INTERACTIVE: 'never' };
@@ -39,6 +46,7 @@ export class GitCredentials {
   constructor(
     private readonly url: URL,
     private readonly config: GitConfig,
+    private readonly user: GitUser,
   ) {}
 
   /** The login that Git tries before it asks a helper: from the address, or from `~/.netrc`. */
@@ -53,8 +61,24 @@ export class GitCredentials {
     return this.url.username === '' ? null : basic(unescapeUrlPart(this.url.username), '');
   }
 
-  /** Null if there is none. `challenge` is the server's header `WWW-Authenticate`. */
-  async find(asked: CredentialPrompting, challenge?: string): Promise<GitLogin | null> {
+  /** A login that needs no question. Null if there is none. */
+  async known(): Promise<GitLogin | null> {
+    return this.user.gitLogins?.get(this.url.href) ?? this.fill('nobody');
+  }
+
+  /** Asks the user if it may. `challenge` is the server's header `WWW-Authenticate`. */
+  async ask(challenge: string | undefined): Promise<GitLogin | null> {
+    const { user, url } = this;
+    const answered = (): GitLogin | undefined => user.gitLogins?.get(url.href);
+    if (!canAskNow(user)) return answered() ?? this.fill('program', challenge);
+    return withTerminal(user, 'question', async () => {
+      const login = answered() ?? (await this.fill('user', challenge));
+      if (login !== null) user.gitLogins?.set(url.href, login);
+      return login;
+    });
+  }
+
+  private async fill(asked: CredentialPrompting, challenge?: string): Promise<GitLogin | null> {
     if (!this.config.hasGit) return this.stored();
     const url = new URL(this.url);
     url.password = '';
@@ -62,7 +86,7 @@ export class GitCredentials {
     // The address comes first, because it makes Git forget all lines before it.
     const lines = [`url=${url.href}`, 'capability[]=authtype'];
     if (challenge !== undefined) lines.push(`wwwauth[]=${challenge}`);
-    const record = await this.run('fill', `${lines.join('\n')}\n`, SILENCE[asked]);
+    const record = await this.run('fill', `${lines.join('\n')}\n`, asked);
     const { username, password, authtype, credential } = Object.fromEntries(
       [...record.matchAll(/([^=\n]+)=([^\n]*)\n/g)].map(([, key = '', value]) => [key, value]),
     );
@@ -72,14 +96,18 @@ export class GitCredentials {
   }
 
   /** Tells Git's credential helpers to store a login that worked, or to erase a refused one. */
-  async judge({ record }: GitLogin, isGood: boolean): Promise<void> {
-    if (record !== null) await this.run(isGood ? 'approve' : 'reject', record, {});
+  async judge({ record, authorization }: GitLogin, isGood: boolean): Promise<void> {
+    const { gitLogins } = this.user;
+    if (!isGood && gitLogins?.get(this.url.href)?.authorization === authorization)
+      gitLogins.delete(this.url.href);
+    if (record !== null) await this.run(isGood ? 'approve' : 'reject', record);
   }
 
   /** Git reads and prints `key=value` lines. It prints nothing if it fails. */
-  private run(action: string, lines: string, more: Environment): Promise<string> {
+  private run(action: string, lines: string, asked?: CredentialPrompting): Promise<string> {
     const { cwd, env } = this.config.place;
-    const options = { cwd, env: { ...env, ...more }, timeout: GIT_CREDENTIAL_MS };
+    const timeout = asked === 'user' ? 0 : GIT_CREDENTIAL_MS;
+    const options = { cwd, env: { ...env, ...(asked && SILENCE[asked]) }, timeout };
     return new Promise((resolve) => {
       const child = execFile('git', ['credential', action], options, (_, out) => resolve(out));
       child.stdin?.on('error', () => undefined);

@@ -3,7 +3,7 @@ import { rethrowIfBug, withHint, WnError } from '../../../core/errors.js';
 import { WebClient, type WebResponse, type WebRequest } from '../../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../../ssh/remoteCommand.js';
 import { isTrue, type GitConfig } from './gitConfig.js';
-import { GitCredentials, type GitLogin } from './gitCredentials.js';
+import { GitCredentials, type GitLogin, type GitUser } from './gitCredentials.js';
 import { GitHttpSettings } from './gitHttpSettings.js';
 import { parseAdvertisement, type GitService, type GitTransport } from './gitProtocol.js';
 import type { RequestPause } from '../../net/requestPause.js';
@@ -22,8 +22,7 @@ const AGENT = 'git/2.0 (wn)';
 
 interface HttpAccess {
   readonly config: GitConfig;
-  /** Whether the user can be asked for name and password. */
-  readonly interactive: boolean;
+  readonly user: GitUser;
   readonly pause: RequestPause | undefined;
 }
 
@@ -120,7 +119,7 @@ class HttpRepository {
   ) {
     this.base = `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
     this.settings = new GitHttpSettings(access.config, url);
-    this.credentials = new GitCredentials(url, access.config);
+    this.credentials = new GitCredentials(url, access.config, access.user);
   }
 
   get timeMs(): number | null {
@@ -139,7 +138,7 @@ class HttpRepository {
   /** Sends a stored login with the first request, which saves the round trip of a 401. */
   async useStoredLogin(): Promise<void> {
     if (this.hasLogin) return;
-    this.login = this.credentials.given() ?? (await this.credentials.find('nobody'));
+    this.login = this.credentials.given() ?? (await this.credentials.known());
   }
 
   /** Takes over the login of the address that redirected here, if the same server has both. */
@@ -171,7 +170,7 @@ class HttpRepository {
     if (stale !== null) await credentials.judge(stale, false);
     const sources = [
       () => credentials.given() ?? credentials.userAlone(),
-      () => credentials.find(this.access.interactive ? 'user' : 'program', challenge),
+      () => credentials.ask(challenge),
     ];
     let isRefused = stale !== null;
     for (const source of sources) {

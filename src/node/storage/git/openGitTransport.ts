@@ -12,6 +12,7 @@ import { GitConfig } from './gitConfig.js';
 import { GitHttpsTransport } from './gitHttps.js';
 import { GitProgramTransport } from './gitProgram.js';
 import type { GitTransport } from './gitProtocol.js';
+import type { GitUser } from './gitCredentials.js';
 import { gitSshCommand } from './gitSshCommand.js';
 import type { RequestPause } from '../../net/requestPause.js';
 
@@ -21,8 +22,7 @@ export interface GitTransportOptions {
   readonly env: Environment;
   /** The workspace's folder. If it is in a Git checkout, the settings of that checkout count. */
   readonly folder: string;
-  /** Whether the user can be asked for a password. */
-  readonly interactive: boolean;
+  readonly user: GitUser;
   readonly pause?: RequestPause;
 }
 
@@ -56,9 +56,9 @@ export function openGitTransport(url: string, options: GitTransportOptions): Git
 function transportTo(
   url: string,
   config: GitConfig,
-  { ssh, interactive, pause }: GitTransportOptions,
+  { ssh, user, pause }: GitTransportOptions,
 ): GitTransport | null {
-  const access = { config, interactive, pause };
+  const access = { config, user, pause };
   if (/^https?:\/\//i.test(url))
     return URL.canParse(url) ? new GitHttpsTransport(new URL(url), access) : null;
   const folder = localFolder(url);
