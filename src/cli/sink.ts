@@ -7,6 +7,7 @@ import { writeSync } from 'node:fs';
 
 import { WnError } from '../core/errors.js';
 import type { OutputSink } from '../app/workspace/context.js';
+import { toWnError } from '../app/workspace/failure.js';
 
 const COLUMNS_DEFAULT = 80;
 
@@ -27,7 +28,7 @@ export function descriptorSink(
     if (code !== 'EPIPE' && code !== 'ERR_STREAM_DESTROYED') {
       const name = fd === 1 ? 'standard output' : 'standard error';
       throw new WnError(
-        code === 'ENOSPC' ? 'disk_full' : 'failed',
+        toWnError(error).code === 'disk_full' ? 'disk_full' : 'failed',
         `cannot write to ${name}: ${message}`,
         { cause: error },
       );

@@ -1,6 +1,6 @@
 /** The checks of `wn doctor` for the service of `wn up`, and for disks. */
 import { sizeText } from '../../core/text/sizes.js';
-import { freeDiskBytes, ROOM_BYTES_MIN } from '../../node/disk/faults.js';
+import { freeDiskBytes, ROOM_BYTES_MIN } from '../../node/disk/room.js';
 import { isScrubOverdue, readScrubState } from '../../repo/upkeep/api.js';
 import { countWithNoun, timeAgoText } from '../results/counted.js';
 import { readUpState } from '../live/upState.js';

@@ -3,7 +3,7 @@
  * doesn't work. Reads files of this copy, and asks no process and no device.
  */
 import { showTime, showWallTime } from '../../core/model/hlc.js';
-import { isDiskFull } from '../../node/disk/faults.js';
+import { isDiskFull } from '../../node/disk/room.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';

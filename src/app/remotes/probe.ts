@@ -2,7 +2,7 @@
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { isDiskFull } from '../../node/disk/faults.js';
+import { isDiskFull } from '../../node/disk/room.js';
 import { diskTimeMs } from '../../node/disk/probes.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/api.js';

@@ -52,8 +52,7 @@ import {
   TOO_MANY_SESSIONS_TEXT,
 } from '../../sync/session/refusal.js';
 import { waitAtMost } from '../../core/retry.js';
-import { freeDiskBytes } from '../../node/disk/faults.js';
-import { diskSpaceAt } from '../../node/disk/room.js';
+import { diskSpaceAt, freeDiskBytes } from '../../node/disk/room.js';
 import { AnchorSpace } from './anchorSpace.js';
 
 /** A worker makes several requests for each job, so it may make this many times more than others. */

@@ -16,7 +16,7 @@ export function toWnError(error: unknown): WnError {
   if (error instanceof Error) {
     if (error.name === 'AbortError') return interruptedError();
     const { code, syscall, path = 'a file' } = error as NodeJS.ErrnoException;
-    if (code !== undefined && DISK_CODES.has(code)) return toWnError(toFileError(error, path));
+    if (DISK_CODES.has(errnoOf(error) ?? '')) return toWnError(toFileError(error, path));
     if (code !== undefined && syscall !== undefined) {
       const known = DENIED.has(code) ? 'unreadable' : 'failed';
       return new WnError(known, error.message, { cause: error });

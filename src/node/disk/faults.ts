@@ -3,17 +3,22 @@
  * full disk reads the same everywhere. A caller that expects an error, such as a missing file,
  * checks `errnoOf` first.
  */
-import { statfsSync } from 'node:fs';
 import { nullIfThrows, WnError, type ErrorCode, type WnErrorOptions } from '../../core/errors.js';
 import { SYSTEM } from '../system/current.js';
 
-/** Node.js has no name for some errors, such as those of a file that is only in a cloud. */
-const SYSTEM_CODE = /^(?:E[A-Z0-9]+|UNKNOWN|Unknown system error -?\d+)$/;
+const SYSTEM_CODE = /^E[A-Z0-9]+$/;
+/** What Node.js says for an error that it has no name for, such as EDQUOT. */
+const UNNAMED_CODE = /^(?:UNKNOWN|Unknown system error (-?\d+))$/;
 
 /** The code (`ENOENT`, …); undefined for an error that isn't the operating system's. */
 export function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
-  return typeof error.code === 'string' && SYSTEM_CODE.test(error.code) ? error.code : undefined;
+  const { code, errno } = error as NodeJS.ErrnoException;
+  if (typeof code !== 'string') return undefined;
+  if (SYSTEM_CODE.test(code)) return code;
+  const unnamed = UNNAMED_CODE.exec(code);
+  if (unnamed === null) return undefined;
+  return SYSTEM.files.errorNames[Math.abs(errno ?? Number(unnamed[1]))] ?? code;
 }
 
 /** True if the file, or a folder on the way to it, isn't there. */
@@ -61,6 +66,11 @@ const diskFull: Fault = {
   message: () => 'the disk is full; nothing that was acknowledged is lost',
   hint: 'free space and run the command again',
 };
+const overQuota: Fault = {
+  code: 'disk_full',
+  message: () => 'the disk is full: your quota is used up; nothing that was acknowledged is lost',
+  hint: 'free space there, or have the quota raised, and run the command again',
+};
 const noPermission: Fault = {
   code: 'unreadable',
   message: (path) => `no permission for '${path}'; nothing was changed`,
@@ -79,7 +89,7 @@ const tooManyFiles: Fault = {
 
 const FAULTS: Readonly<Record<string, Fault>> = {
   ENOSPC: diskFull,
-  EDQUOT: diskFull,
+  EDQUOT: overQuota,
   EACCES: noPermission,
   EPERM: noPermission,
   EMFILE: tooManyFiles,
@@ -114,18 +124,4 @@ export function toFileError(error: unknown, path: string, options: WnErrorOption
   }
   const hint = fault.hint ?? options.hint;
   return new WnError(fault.code, fault.message(path), { ...options, hint, cause: error });
-}
-
-/** A disk with less room counts as full. */
-export const ROOM_BYTES_MIN = 1024 * 1024;
-
-/** Zero if the disk can't take another file. Infinite for virtual disks that report no size. */
-export function freeDiskBytes(folder: string, stats = statfsSync(folder)): number {
-  const { bavail, bsize, blocks, files, ffree } = stats;
-  if (blocks === 0) return Infinity;
-  return files > 0 && ffree === 0 ? 0 : bavail * bsize;
-}
-
-export function isDiskFull(folder: string): boolean {
-  return freeDiskBytes(folder) < ROOM_BYTES_MIN;
 }

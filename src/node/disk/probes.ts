@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { getOrInsert } from '../../core/collections.js';
 import type { WorkDir } from '../../core/ports.js';
 import { TEMP_PREFIX } from './durable.js';
+import { errnoOf, ignoringSystemErrors } from './faults.js';
 import { SYSTEM } from '../system/current.js';
 
 const resultsByFolder = new Map<string, boolean>();
@@ -39,6 +40,18 @@ function withProbe<T>(file: string, otherwise: T, inspect: () => T): T {
   } finally {
     fs.unlinkSync(file);
   }
+}
+
+/** Whether the disk refuses a new file for lack of room. A missing right to write isn't that. */
+export function refusesNewFile(folder: string): boolean {
+  const probe = `${folder}/${TEMP_PREFIX}room-${process.pid}`;
+  try {
+    fs.closeSync(fs.openSync(probe, 'w', 0o600));
+  } catch (error) {
+    return ['ENOSPC', 'EDQUOT'].includes(errnoOf(error) ?? '');
+  }
+  ignoringSystemErrors(() => fs.unlinkSync(probe));
+  return false;
 }
 
 export type Traits = WorkDir['traits'];

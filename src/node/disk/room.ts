@@ -6,7 +6,9 @@ import { randomFillSync } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { Room, RoomPort } from '../../core/model/room.js';
 import { FILE_MODE, writeFully } from './durable.js';
-import { freeDiskBytes, ignoringSystemErrors } from './faults.js';
+import { ignoringSystemErrors } from './faults.js';
+import { refusesNewFile } from './probes.js';
+import { SYSTEM } from '../system/current.js';
 
 const MIB = 1024 * 1024;
 const RESERVE = { share: 1 / 20, bytesMin: 8 * MIB, bytesMax: 256 * MIB, shareMax: 1 / 4 };
@@ -19,6 +21,31 @@ const SPARE_FREED_BELOW_BYTES = MIB / 2;
 const COPY_SPARE_BYTES = MIB;
 const ANCHOR_SPARE = { shareOfReserve: 1 / 4, bytesMax: 16 * MIB };
 
+/** A disk with less room counts as full. */
+export const ROOM_BYTES_MIN = MIB;
+
+/** Zero if the disk can't take another file. Infinite for virtual disks that report no size. */
+export function freeDiskBytes(folder: string, stats = fs.statfsSync(folder)): number {
+  if (stats.blocks === 0) return Infinity;
+  return isOutOfInodes(folder, stats) ? 0 : stats.bavail * SYSTEM.files.blockBytes(folder, stats);
+}
+
+export function isDiskFull(folder: string): boolean {
+  return freeDiskBytes(folder) < ROOM_BYTES_MIN;
+}
+
+/** The folders whose disks took a file while they reported no free inode, with their inode counts. */
+const withFalseInodeCount = new Set<string>();
+
+/** macOS reports no free inode for every FAT or exFAT drive, so a write must confirm that figure. */
+function isOutOfInodes(folder: string, { files, ffree }: fs.StatsFs): boolean {
+  if (!(files > 0 && ffree === 0) || withFalseInodeCount.has(`${files} ${folder}`)) return false;
+  if (refusesNewFile(folder)) return true;
+  // On a disk that is really full, another program may have freed an inode just before the write.
+  if (fs.statfsSync(folder).ffree === 0) withFalseInodeCount.add(`${files} ${folder}`);
+  return false;
+}
+
 export interface DiskSpace {
   /** Infinite if the disk doesn't say. */
   readonly freeBytes: number;
@@ -28,7 +55,7 @@ export interface DiskSpace {
 export function diskSpaceAt(folder: string): DiskSpace {
   const measure = (): DiskSpace => {
     const stats = fs.statfsSync(folder);
-    const total = stats.blocks * stats.bsize;
+    const total = stats.blocks * SYSTEM.files.blockBytes(folder, stats);
     const { share, bytesMin, bytesMax, shareMax } = RESERVE;
     const reserve = Math.min(Math.max(total * share, bytesMin), bytesMax, total * shareMax);
     return { freeBytes: freeDiskBytes(folder, stats), reserveBytes: Math.floor(reserve) };

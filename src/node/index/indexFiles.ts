@@ -7,7 +7,8 @@
 import * as fs from 'node:fs';
 import { orNull } from '../../core/errors.js';
 import { fsyncData, FsyncError } from '../disk/durable.js';
-import { errnoOf, freeDiskBytes, ignoringSystemErrors, withFileErrors } from '../disk/faults.js';
+import { errnoOf, ignoringSystemErrors, withFileErrors } from '../disk/faults.js';
+import { freeDiskBytes } from '../disk/room.js';
 import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { withOpenFile } from '../disk/readFile.js';
 import type { KeyTest } from './appendOnlyTree.js';

@@ -8,15 +8,10 @@ import { join } from 'node:path';
 import { assert, damagedIndexError, orNull, WnError } from '../../core/errors.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
-import {
-  errnoOf,
-  freeDiskBytes,
-  ignoringSystemErrors,
-  READ_ONLY_HINT,
-  withFileErrors,
-} from '../disk/faults.js';
+import { errnoOf, ignoringSystemErrors, READ_ONLY_HINT, withFileErrors } from '../disk/faults.js';
 import { inodeAt } from '../disk/lock.js';
 import { refuseNetworkDrive } from '../disk/networkDrives.js';
+import { freeDiskBytes } from '../disk/room.js';
 import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { copyOf, type SortedChanges } from './appendOnlyTree.js';
 import { IndexFolder, isAsNewAs, newTreeId, withIndexFolder } from './indexFolder.js';

@@ -1,11 +1,13 @@
 /** Linux, which tells about its disks and processes through statfs(2), `/proc` and `/sys`. */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { tryOr } from '../../core/errors.js';
+import { getOrInsert } from '../../core/collections.js';
+import { orNull, tryOr } from '../../core/errors.js';
 import { isBackgroundJob, isUnderNohup, watchCallers } from './linuxCallers.js';
 import { usersOfGroup } from './linuxGroups.js';
 import { inventsInodes, networkFileSystemName } from './linuxMounts.js';
 import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
+import { askProgram } from './oncePerBoot.js';
 import type { FileRules, OperatingSystem } from './operatingSystem.js';
 import { POSIX, readFirstLine, readSystemFile, whyTooLongForSocket } from './posix.js';
 
@@ -18,6 +20,8 @@ export const LINUX: OperatingSystem = {
     givesCtimeAsBirthTime: lacksStatx,
     networkFileSystem: (path) => networkFileSystemName(path, fs.statfsSync(path).type),
     keepsModes,
+    blockBytes,
+    errorNames: { 116: 'ESTALE', 117: 'EUCLEAN', 122: 'EDQUOT', 123: 'ENOMEDIUM', 126: 'ENOKEY' },
     isOpen: (path, stat) => isOpen(path, stat, isLocalDisk(dirname(path))),
     openForWriting: (folder, paths) => openForWriting(paths, isLocalDisk(folder)),
     usedPathsBelow,
@@ -57,6 +61,23 @@ function keepsModes(folder: string): ReturnType<FileRules['keepsModes']> {
   const type = fs.statfsSync(folder).type >>> 0;
   if (WITHOUT_MODES.has(type)) return 'never';
   return DEPENDS_ON_MOUNT.has(type) ? 'maybe' : 'likely';
+}
+
+const USUAL_BLOCK_BYTES = 4096;
+const blockBytesOfDisks = new Map<string, number>();
+
+/**
+ * Linux counts blocks in `f_frsize`, which older versions of Node.js don't pass on. Their `bsize` is
+ * the best size for a write. Most disks give the same number for both, but a folder of Docker Desktop
+ * or Lima gives 4 KiB and 1 MiB. So this asks stat(1) once about each disk with an unusual `bsize`.
+ */
+function blockBytes(folder: string, stats: fs.StatsFs & { readonly frsize?: number }): number {
+  const { frsize, bsize } = stats;
+  if (frsize || bsize === USUAL_BLOCK_BYTES) return frsize || bsize;
+  return getOrInsert(blockBytesOfDisks, `${fs.statSync(folder).dev} ${bsize}`, () => {
+    const program = ['/usr/bin/stat', '/bin/stat'].find((path) => fs.existsSync(path)) ?? 'stat';
+    return Number(orNull(() => askProgram(program, ['-f', '-c', '%S', '--', folder]))) || bsize;
+  });
 }
 
 /**

@@ -3,7 +3,7 @@
  * `current.ts` chooses one. Other code asks for a property, never for the system's name. What
  * differs between the disks of one system is probed instead (`../disk/probes.ts`).
  */
-import type { Stats } from 'node:fs';
+import type { Stats, StatsFs } from 'node:fs';
 import type { Environment } from '../../core/ports.js';
 
 export interface OperatingSystem {
@@ -47,6 +47,10 @@ export interface FileRules {
   networkFileSystem(realPath: string): string | null;
   /** Whether the kind of file system at `folder` keeps modes. `likely` and `maybe` need a probe. */
   keepsModes(folder: string): 'never' | 'maybe' | 'likely';
+  /** The bytes of the blocks that `stats` counts for the disk of `folder`. */
+  blockBytes(folder: string, stats: StatsFs): number;
+  /** By number, the errors of files that Node.js may have no name for. */
+  readonly errorNames: Readonly<Record<number, string>>;
   /** Why `path` can't name a local socket. Null if it can. */
   whyNoSocket(path: string): string | null;
 }

@@ -43,6 +43,8 @@ export const POSIX: OperatingSystem = {
     givesCtimeAsBirthTime: () => false,
     networkFileSystem: () => null,
     keepsModes: () => 'likely',
+    blockBytes: (_, { bsize }) => bsize,
+    errorNames: { 69: 'EDQUOT', 70: 'ESTALE' },
     whyNoSocket: (path) => whyTooLongForSocket(path, 103),
   },
   machine: {

@@ -40,6 +40,8 @@ export const WINDOWS: OperatingSystem = {
     // The real path of a mapped drive is that of its share, too.
     networkFileSystem: (path) => (/^[\\/]{2}(?![?.][\\/])/.test(path) ? 'network share' : null),
     keepsModes: () => 'never',
+    blockBytes: (_, { bsize }) => bsize,
+    errorNames: {},
     whyNoSocket: (path) =>
       /^\\\\[.?]\\pipe\\./i.test(path)
         ? null

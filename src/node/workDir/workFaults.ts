@@ -18,6 +18,10 @@ const OF_PATH: Readonly<Record<string, string>> = {
   EFBIG: 'it is too large for the file system',
   EBUSY: 'the system uses what stands there, as a mount point',
   ETXTBSY: 'the program that stands there is running',
+  ESTALE: 'the network drive has lost track of it',
+  EUCLEAN: 'the file system is damaged there',
+  ENOMEDIUM: 'the drive has no disk',
+  ENOKEY: 'it is encrypted, and locked',
   // Windows' errors for such files, and EDEADLK of macOS, have no names in Node.js.
   UNKNOWN: IN_CLOUD,
   'Unknown system error -11': IN_CLOUD,
