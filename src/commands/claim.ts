@@ -19,6 +19,7 @@ import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { interruptedError } from '../app/workspace/failure.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
+import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;
 
@@ -128,7 +129,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     // Arguments may hold secrets, so they stay out of the history.
     const {
       commit,
-      message = `${basename(this.trailing[0] ?? '')} under the claim on ${claimed.path}`,
+      message = FILE_MESSAGES.underClaim(claimed.path, basename(this.trailing[0] ?? '')),
     } = this.flags;
     const held = { ...terms, claimed, sinceMs };
     return runUnderClaim(group, held, this.trailing, commit ? message : null);

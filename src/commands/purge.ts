@@ -110,8 +110,9 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     if ('paths' in result) renderPurged(result, out);
     else if (result.purges.length === 0) return out.line('nothing was ever purged here');
     else {
-      for (const { id, time, by, worknodes } of result.purges) {
-        const what = worknodes === 0 ? 'a message' : countWithNoun(worknodes, 'path');
+      for (const { id, time, by, worknodes, messages } of result.purges) {
+        const ofMessages = messages === 1 ? 'a message' : `${messages} messages`;
+        const what = worknodes === 0 ? ofMessages : countWithNoun(worknodes, 'path');
         out.line`${id.slice(0, 10)} ${out.style.time(time)} ${by} purged ${what}`;
       }
     }

@@ -32,6 +32,7 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { MergeTool, type MergeToolFiles } from './runMergeTool.js';
+import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 
 export interface ToolOutcome {
   /** The last commit. Null if no file was resolved. */
@@ -224,7 +225,7 @@ async function commitMerged(
 ): Promise<CommitOutcome | Unresolved> {
   const { replica, own: work } = repository;
   const edit = await committer.commit({
-    message: `resolve ${path}: merge tool`,
+    message: FILE_MESSAGES.resolve(path, 'merge tool'),
     under: [path],
     restored: { paths: new Set([path]), deleted: [] },
   });

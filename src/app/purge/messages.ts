@@ -1,31 +1,29 @@
-/** Finds the messages that a purge erases: the one that the user names, and its stored quotes. */
+/**
+ * Finds the messages that a purge erases: the one that the user names, or those in which `wn` has named
+ * a purged file, and their stored quotes.
+ */
 import { orNull, WnError } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import type { CommitId } from '../../core/model/ids.js';
-import { groupKey } from '../../core/model/purge.js';
-import { readableCommits } from '../../repo/purge/api.js';
+import { namesInHistory, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RevokedChange } from '../../repo/upkeep/api.js';
 import { adoptionMessage, quarantineOf } from '../../tree/history/adoptions.js';
+import { pathsInFileMessage } from '../../tree/history/fileMessages.js';
 import { commitNamedIn, hasStoredQuote } from '../../tree/history/quotedMessages.js';
 import { shortCommitId } from '../../tree/history/undoMessage.js';
+import { parentPath } from '../../tree/paths/names.js';
+import { messageKeysOf } from '../strong/purgeOrders.js';
 import { resolveRevision } from '../results/revision.js';
 import type { Repository } from '../workspace/repository.js';
 import type { SelectedFiles } from './select.js';
 
 /** The message of the commit that `revision` names, and the messages that quote it. Throws. */
 export async function selectMessage(replica: Replica, revision: string): Promise<SelectedFiles> {
-  const { history, purges, ports } = replica;
+  const { history, ports } = replica;
   const { commit: at, strong } = await resolveRevision(replica, revision, ports.clock.wallMs());
   const named = at ? [history.commit(at)] : [];
-  const quotes = [...storedQuotes(replica)]
-    .filter(([, chain]) => chain.some(({ id }) => id === named[0]?.id))
-    .map(([commit]) => commit);
-  const keys = [...named, ...quotes]
-    .map((commit) =>
-      messageKeysOf(replica, commit).filter((key) => !purges.scope.messages.has(key)),
-    )
-    .filter((ofCommit) => ofCommit.length > 0);
+  const keys = keysWithQuotes(replica, named);
   if (keys.length === 0) {
     const where = strong ? '; the message of a strong commit is in the commit after it' : '';
     throw new WnError('not_found', `${revision} names no commit with a message`, {
@@ -38,6 +36,26 @@ export async function selectMessage(replica: Replica, revision: string): Promise
     .map(({ id }) => shortCommitId(id));
   const selection = { nodes: [], names: [], keeps: false, messages: keys.flat() };
   return { ...selection, paths: [], commits: keys.length, quoted };
+}
+
+/** Adds the messages in which `wn` has named one of the files, also by an earlier path. */
+export async function withFileMessages(
+  replica: Replica,
+  selected: SelectedFiles,
+): Promise<SelectedFiles> {
+  const { view, history, fold } = replica;
+  const nodes = new Set(selected.nodes);
+  const names = await namesInHistory(replica, replica.root, nodes);
+  const isErased = (path: string): boolean => {
+    const shown = view.entry(path);
+    if (shown !== null && (selected.keeps || !nodes.has(shown.node))) return false;
+    return names.hasPath(path) || (path.includes('/') && isErased(parentPath(path)));
+  };
+  const naming: Commit[] = [];
+  for (const commit of readableCommits(history))
+    if (fold.groups.messagesOf(commit).flatMap(pathsInFileMessage).some(isErased))
+      naming.push(commit);
+  return { ...selected, messages: [...new Set(keysWithQuotes(replica, naming).flat())] };
 }
 
 /** The commits whose messages are purged, and still quoted in others. Reads the whole history. */
@@ -63,11 +81,19 @@ export async function recordAdoptionsAgain(
     await own.change(adoptionMessage(lost), (draft) => draft.keep(), { skipsCheck: true });
 }
 
-function messageKeysOf({ fold }: Replica, commit: Commit): readonly string[] {
-  const groups = fold.groups.of(commit);
-  return commit.header.groups
-    .filter((ref, index) => ref.form === 'plain' && groups[index]?.msg != null)
-    .map((ref) => groupKey(commit.header.dev, ref));
+/** For each of the commits and of those that quote one: the keys of its messages that aren't purged. */
+function keysWithQuotes(
+  replica: Replica,
+  commits: readonly Commit[],
+): readonly (readonly string[])[] {
+  const ids = new Set(commits.map(({ id }) => id));
+  const quotes = (ids.size === 0 ? [] : [...storedQuotes(replica)])
+    .filter(([, chain]) => chain.some(({ id }) => ids.has(id)))
+    .map(([commit]) => commit);
+  const { messages } = replica.purges.scope;
+  return [...commits, ...quotes]
+    .map((commit) => messageKeysOf(replica, commit).filter((key) => !messages.has(key)))
+    .filter((ofCommit) => ofCommit.length > 0);
 }
 
 function isPurged(replica: Replica, commit: Commit): boolean {

@@ -28,7 +28,7 @@ import {
   type SelectedFiles,
   type TextCopies,
 } from './select.js';
-import { recordAdoptionsAgain, selectMessage } from './messages.js';
+import { recordAdoptionsAgain, selectMessage, withFileMessages } from './messages.js';
 import { purgeStatus, type PurgeStatus } from './status.js';
 import { changedTags, pathsByNode, recordKeptFiles } from './tags.js';
 import { isNoRoomThere } from '../../sync/session/refusal.js';
@@ -116,7 +116,7 @@ async function orderAndErase(
   const notes = await stopWriters(group, named);
   if (ignore) await ignoreForGood(repository, given);
   // A job may have written its first output since the question.
-  const selected = 'paths' in request ? selectFiles(keep) : shown;
+  const selected = 'paths' in request ? await withFileMessages(replica, selectFiles(keep)) : shown;
   const copies = findCopies(replica, selected);
   const lastPaths = pathsByNode(replica, selected.nodes);
   const adopted = selected.messages.length > 0 ? quarantineOf(replica).adopted : [];

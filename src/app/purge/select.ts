@@ -3,12 +3,12 @@ import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { groupKey, PURGE_NODES_MAX } from '../../core/model/purge.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { readableCommits } from '../../repo/purge/api.js';
+import { namesOfPaths, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { View } from '../../repo/view.js';
 import { FormerPaths, placementsOf } from '../../tree/history/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { matchesPathFilter } from '../../tree/paths/names.js';
+import { baseName, matchesPathFilter } from '../../tree/paths/names.js';
 import type { Repository } from '../workspace/repository.js';
 import type { PurgeSelection } from '../strong/purgeOrders.js';
 
@@ -138,8 +138,8 @@ export function findCopies(replica: Replica, selected: SelectedFiles): TextCopie
       if (group?.msg == null) continue;
       const isErased =
         erased.size > 0 && erased.has(groupKey(commit.header.dev, commit.header.groups[at]!));
-      if (isErased) texts.push(group.msg);
-      else messages.push({ id: showId(commit.id).slice(0, 10), text: group.msg });
+      if (!isErased) messages.push({ id: showId(commit.id).slice(0, 10), text: group.msg });
+      else if (nodes.size === 0) texts.push(group.msg);
     }
   }
   const words = new Set(texts.flatMap(unusualWords));
@@ -151,11 +151,20 @@ export function findCopies(replica: Replica, selected: SelectedFiles): TextCopie
   const files = [...view.walk()].filter(
     ({ node, type }) => type === 'file' && !nodes.has(node) && isCopy(node),
   );
-  const similar = messages.filter(({ text }) => hasCopy(text)).map(({ id }) => id);
+  const names = namesOfPaths(erasedFileNames(view, selected));
+  const similar = messages
+    .filter(({ text }) => hasCopy(text) || names.areIn(text))
+    .map(({ id }) => id);
   return {
     files: files.map(({ path }) => path),
     messages: [...new Set([...(selected.quoted ?? []), ...similar])],
   };
+}
+
+/** Leaves out names without an extension, which are often ordinary words. */
+function erasedFileNames(view: View, { nodes, names, keeps }: SelectedFiles): readonly string[] {
+  const kept = new Set(keeps ? nodes.map((node) => baseName(view.pathOf(node) ?? '')) : []);
+  return names.map(({ name }) => name).filter((name) => name.includes('.') && !kept.has(name));
 }
 
 function currentBlobHashes(view: View, node: NodeId): readonly string[] {

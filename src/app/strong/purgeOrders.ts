@@ -9,10 +9,12 @@ import { effectsOf } from '../../consensus/strong/outcome.js';
 import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import type { Commit } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import {
   encodePurgeOrder,
+  groupKey,
   PURGE_ORDER_PATH,
   PURGE_PLACEHOLDER_NAME,
   PURGED_NAME,
@@ -29,7 +31,7 @@ import {
   namePlaceholderId,
 } from '../../core/model/strong.js';
 import { register } from '../../crdt/register.js';
-import { listingsOfCommit, readableCommits } from '../../repo/purge/api.js';
+import { hasUnerasedCommits, listingsOfCommit, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce, type Placeholder } from '../group/requests/requests.js';
@@ -40,6 +42,7 @@ import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { signedLinksOf } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
 import { linksFor } from '../../consensus/strong/deviceProof.js';
+import { pathsInFileMessage } from '../../tree/history/fileMessages.js';
 
 /**
  * Orders are as large as a request allows, because an anchor builds its index again after each. The
@@ -48,7 +51,7 @@ import { linksFor } from '../../consensus/strong/deviceProof.js';
 const ORDER_BYTES = STRONG_REQUEST_BYTES_MAX - 56 * 1024;
 const RESETS_PER_ORDER = STRONG_ACTIONS_MAX - 1;
 /** Upper bounds for the encoded parts. An action has a step for each folder above its worknode. */
-const BYTES = { node: 17, listing: 69, action: 64, step: 58 };
+const BYTES = { node: 17, message: 34, listing: 69, action: 64, step: 58 };
 /** The most worknodes without a state in the ledger that a purge deletes there. */
 const PRECAUTIONS_MAX = 50;
 /** An anchor answers no request while it carries out the order before. */
@@ -85,7 +88,9 @@ export function planOrders(
   selection: PurgeSelection = NOTHING_NEW,
 ): readonly PlannedOrder[] {
   const { purges, history } = replica;
-  const first = { ...selection, salt: '', names: [], seen: seenOn(replica, selection.nodes) };
+  const messages = [...new Set([...selection.messages, ...lateFileMessages(replica)])];
+  const seen = seenOn(replica, selection.nodes);
+  const first = { ...selection, messages: [...messages], salt: '', names: [], seen };
   const scopeWith = (names: readonly NodeId[]): PurgeScope =>
     purgeScopeOf([...purges.all, { index: Infinity, targets: { ...first, names } }]);
   const resets = resetsFor(replica, ledger, scopeWith([]), selection);
@@ -99,8 +104,9 @@ export function planOrders(
   const control = replica.authority.genesis()?.recovery ? genesisControlGroup(replica) : null;
   const links = linksOfPurger(replica);
   const orders: PlannedOrder[] = [];
-  const isNamed = selection.nodes.length + selection.messages.length > 0;
-  while (resets.length + groups.length + entries.length > 0 || (isNamed && orders.length === 0)) {
+  const isLeft = (): boolean =>
+    [resets, messages, groups, entries].some(({ length }) => length > 0);
+  while (isLeft() || (selection.nodes.length > 0 && orders.length === 0)) {
     const named = orders.length === 0 ? first : { ...NOTHING_NEW, seen: [] };
     let bytes = ORDER_BYTES - (links?.byteLength ?? 0) - named.nodes.length * BYTES.node;
     const own: Reset[] = [];
@@ -110,11 +116,15 @@ export function planOrders(
       bytes -= size;
       own.push(resets.shift()!);
     }
-    const room = Math.floor(bytes / BYTES.listing);
+    const ownMessages = messages.splice(0, Math.floor(bytes / BYTES.message));
+    bytes -= ownMessages.length * BYTES.message;
+    // The stand-ins of groups depend on all messages, so they come after those.
+    const room = messages.length > 0 ? 0 : Math.floor(bytes / BYTES.listing);
     const standIns = groups.splice(0, room);
     // The stand-ins of entries depend on all names, so they come after those.
     if (resets.length === 0) standIns.push(...entries.splice(0, room - standIns.length));
-    const targets = { ...named, salt: toHex(newNonce(replica)), names: namesIn(own) };
+    const salt = toHex(newNonce(replica));
+    const targets = { ...named, salt, messages: ownMessages, names: namesIn(own) };
     orders.push({
       order: { targets, standIns, control, ...(links && { links }) },
       actions: own.map(({ action }) => action),
@@ -122,6 +132,32 @@ export function planOrders(
     });
   }
   return orders;
+}
+
+export function messageKeysOf({ fold }: Replica, commit: Commit): readonly string[] {
+  const groups = fold.groups.of(commit);
+  return commit.header.groups
+    .filter((ref, index) => ref.form === 'plain' && groups[index]?.msg != null)
+    .map((ref) => groupKey(commit.header.dev, ref));
+}
+
+/**
+ * The messages in which `wn` has named a file, on a device that hadn't heard of the file's purge. The
+ * names are erased here, so this goes by the commit: it changes a purged file, and no order lists it.
+ */
+function lateFileMessages(replica: Replica): readonly string[] {
+  const { purges, history, fold, view } = replica;
+  if (!hasUnerasedCommits(replica)) return [];
+  const keys: string[] = [];
+  for (const commit of readableCommits(history)) {
+    const paths = fold.groups.messagesOf(commit).flatMap(pathsInFileMessage);
+    if (paths.every((path) => view.entry(path) !== null)) continue;
+    const isLate = listingsOfCommit(replica, commit, purges.scope).some(
+      ({ original }) => !purges.replaces(original),
+    );
+    if (isLate) keys.push(...messageKeysOf(replica, commit));
+  }
+  return keys.filter((key) => !purges.scope.messages.has(key));
 }
 
 /** Copies check an order before they have the roster. Null unless this device rests on a member's right. */

@@ -31,6 +31,7 @@ import type { Repository } from '../workspace/repository.js';
 import { deviceLabel } from '../results/authorship.js';
 import { chooseTask, type TaskChoice } from './ownClaim.js';
 import { committerOf } from '../strong/commitLevel.js';
+import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 
 export interface TaskChanged {
   readonly path: string;
@@ -91,7 +92,7 @@ export async function closeTask(
   const status = finalStatus(repository, task, options.status);
   const assignments = [parseAssignment(`${STATUS}=${flowText(status)}`)];
   replica.author.tokens = token === null ? [] : [token];
-  const commit = { message: `work on ${path}`, unattended: !context.interactive };
+  const commit = { message: FILE_MESSAGES.work(path), unattended: !context.interactive };
   const { refused } = await commitUnlessBranchSwitched(repository, commit, own);
   // An agent repeats the command after a failure or an unknown outcome.
   const note = options.note ?? '';
@@ -129,7 +130,7 @@ async function commitNote(
 ): Promise<CommitOutcome> {
   const { replica, own } = repository;
   requireFieldSupport(path);
-  return await own.change(`note on ${path}`, (draft) => {
+  return await own.change(FILE_MESSAGES.note(path), (draft) => {
     if (replica.view.content(node).kind !== 'text') {
       throw new WnError('invalid', `${path} isn’t text`, {
         hint: 'nothing was changed; save it as UTF-8',

@@ -16,6 +16,7 @@ import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { holdOf, type ChangeHold, type FileHold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
 import { keyOf, listQuestions, type QuestionAnswer } from './questions.js';
+import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 
 const AUTOMATIC = { message: null, unattended: true, automatic: true, leavesAll: true } as const;
 
@@ -129,5 +130,5 @@ async function keepSave(repository: Repository, note: RestoredNote): Promise<Com
     await removeStaleSaveNotes(replica.ports.storage, (each) => keyOf(each) === keyOf(note));
   });
   // Forced, so that this version isn't taken for a stale save, too.
-  return own.commit({ message: `keep the save of ${path}`, under, force: true });
+  return own.commit({ message: FILE_MESSAGES.keptSave(path), under, force: true });
 }

@@ -20,6 +20,7 @@ import type { ModuleOutputFile, Program } from '../engine/engine.js';
 import { piecesOf, type BytesOrPieces } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import type { WorkerContext } from './workerContext.js';
+import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 
 interface OutputFile extends ModuleOutputFile {
   /** The file that the module got at this path, if it got one. */
@@ -57,7 +58,7 @@ export async function commitModuleOutputs(
         whyWorkWouldBeLost(repository, output, job.submittedMs);
       if (why !== null) throw notKept(output.path, why);
     }
-    await writeAllOrNone(repository, outputs, `job ${job.name}`);
+    await writeAllOrNone(repository, outputs, FILE_MESSAGES.jobOutputs(job.name));
   });
   return paths;
 }

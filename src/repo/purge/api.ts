@@ -9,4 +9,4 @@ export {
 export { hasUnerasedCommits, listingsOfCommit } from './standIns.js';
 export type { PurgeLedgerPort } from './state.js';
 export { includesOrder, isOrderLog } from './transfer.js';
-export { namesOfPaths, type PurgedNames } from './names.js';
+export { namesInHistory, namesOfPaths, type PurgedNames } from './names.js';

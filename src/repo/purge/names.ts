@@ -28,14 +28,18 @@ export function namesOfPaths(paths: readonly string[]): PurgedNames {
 }
 
 /** Call this before the logs and the ledger are erased. Reads the whole history. */
-export async function namesInHistory(replica: PurgeState, root: NodeId): Promise<PurgedNames> {
-  const { genesis, history, ports, purges } = replica;
+export async function namesInHistory(
+  replica: PurgeState,
+  root: NodeId,
+  purged: ReadonlySet<NodeId> = replica.purges.scope.nodes,
+): Promise<PurgedNames> {
+  const { genesis, history, ports } = replica;
   /** By parent and name, each worknode that was ever there. */
   const children = new Map<string, Set<NodeId>>();
   const names = new Set<string>();
   const add = ({ node, parent, name }: Placement): void => {
     getOrInsert(children, `${parent}/${name}`, () => new Set()).add(node);
-    if (purges.scope.nodes.has(node) && name !== PURGED_NAME) names.add(name);
+    if (purged.has(node) && name !== PURGED_NAME) names.add(name);
   };
   for (const commit of storedCommits(history)) for (const each of placementsIn(commit)) add(each);
   for (const { effects } of genesis === null ? [] : (await ports.strong(0, genesis)).changes)
@@ -44,7 +48,7 @@ export async function namesInHistory(replica: PurgeState, root: NodeId): Promise
     let nodes = [root];
     for (const name of path.split('/'))
       nodes = [...new Set(nodes.flatMap((node) => [...(children.get(`${node}/${name}`) ?? [])]))];
-    return nodes.some((node) => purges.scope.nodes.has(node));
+    return nodes.some((node) => purged.has(node));
   };
   return { areIn: finderOf([...names]), hasPath };
 }

@@ -41,6 +41,7 @@ import { parseValue } from '../fields/assignments.js';
 import type { CommitOutcome } from '../commit/workCopy.js';
 import { losingVersions } from './versionCopies.js';
 import { addFileBeside } from '../commit/fileBeside.js';
+import { FILE_MESSAGES } from '../history/fileMessages.js';
 
 export type ConflictChoice =
   | { readonly take: SideName }
@@ -116,7 +117,7 @@ export async function resolveConflicts(
   let resolved = 0;
   let notUndone: readonly NotUndonePart[] = [];
   const committer = matching().every(({ kind }) => kind === 'late') ? ordinary : by;
-  const committed = await committer.change(`resolve ${path}: ${choice.take}`, (draft) => {
+  const committed = await committer.change(FILE_MESSAGES.resolve(path, choice.take), (draft) => {
     const all = matching();
     resolved = all.length;
     checkMatches(path, choice, all);

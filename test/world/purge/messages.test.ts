@@ -1,6 +1,7 @@
-/** A purged message is also gone from the undos and adoptions that quote it. */
+/** Messages that a purge erases: those that the user names or that name a purged file, and their quotes. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { FILE_MESSAGES, pathsInFileMessage } from '../../../src/tree/history/fileMessages.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { assertCopiesAgree, BUCKET, invite, secretsIn } from './secrets.js';
@@ -101,4 +102,53 @@ describe('the purge of a message', () => {
         assert.deepEqual((await ann.ok('quarantine', 'list')).items, []);
       }));
   }
+});
+
+describe('the messages in which wn names a file', () => {
+  it('are all recognised', () => {
+    for (const [form, message] of Object.entries(FILE_MESSAGES)) {
+      const [given, path] = form === 'jobOutputs' ? ['x', 'jobs/x.md'] : ['a: b/c.md', 'a: b/c.md'];
+      assert.deepEqual(pathsInFileMessage(message(given, 'mine')), [path]);
+    }
+  });
+
+  it('go with the file, by each of its paths, also from a device that was offline', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await startPair(world);
+      await commit(ann, 'SECRET-folder/SECRET-old.md', 'add');
+      await commit(ann, 'SECRET-folder/stays.md', 'work on the layout');
+      await ann.ok('note', 'SECRET-folder/stays.md', 'Harmless.');
+      await ann.ok('mv', 'SECRET-folder/stays.md', 'stays.md');
+      await ann.ok('note', 'stays.md', 'Harmless.');
+      await ann.ok('note', 'SECRET-folder/SECRET-old.md', 'One.');
+      await ann.ok('mv', 'SECRET-folder/SECRET-old.md', 'SECRET-folder/SECRET-new.md');
+      await ann.ok('note', 'SECRET-folder/SECRET-new.md', 'Two.');
+      const noted = (await ann.ok('log')).items[0].commit;
+      await commit(ann, 'c.md', `undo ${noted.slice(0, 10)}: note on SECRET-folder/SECRET-new.md`);
+      for (const each of [ann, ben]) await each.ok('sync');
+      await ben.ok('note', 'SECRET-folder/SECRET-new.md', 'Late.');
+      await ben.ok('note', 'a.md', 'Late.');
+
+      assert.deepEqual((await ann.ok('purge', 'SECRET-folder', '--yes')).copies.messages, []);
+      assert.deepEqual(secretsIn(world, undefined, ann.folder), []);
+      for (const each of [ben, ann, ben, ann]) await each.ok('sync');
+      assert.deepEqual(secretsIn(world), []);
+      const left = await messages(ben);
+      for (const message of ['work on the layout', 'note on stays.md', 'note on a.md', 'add'])
+        assert.ok(left.includes(message), message);
+      await assertCopiesAgree(ann, ben);
+    }));
+
+  it('stay for a name that is kept, and a message of the user’s is only pointed to', () =>
+    inWorld(async (world) => {
+      const [ann] = await startPair(world);
+      const typed = await commit(ann, 'old.md', 'begin old.md');
+      await ann.ok('note', 'old.md', 'One.');
+      await ann.ok('mv', 'old.md', 'new.md');
+      await ann.ok('note', 'new.md', 'Two.');
+      const { copies } = await ann.ok('purge', 'new.md', '--keep', '--yes');
+      assert.deepEqual(copies.messages, [typed]);
+      const named = (await messages(ann)).filter((message) => message?.includes('.md'));
+      assert.deepEqual(named, ['note on new.md', 'begin old.md']);
+    }));
 });

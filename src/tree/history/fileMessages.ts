@@ -1,0 +1,26 @@
+/**
+ * The commit messages in which `wn` itself names a file. They are all here, because a purge of the
+ * file must recognise and erase them. Histories keep a form after `wn` has stopped writing it.
+ */
+
+export const FILE_MESSAGES = {
+  note: (path: string): string => `note on ${path}`,
+  work: (path: string): string => `work on ${path}`,
+  keptSave: (path: string): string => `keep the save of ${path}`,
+  resolve: (path: string, how: string): string => `resolve ${path}: ${how}`,
+  underClaim: (path: string, program: string): string => `${program} under the claim on ${path}`,
+  jobOutputs: (name: string): string => `job ${name}`,
+};
+
+const FORMS: readonly RegExp[] = [
+  /^(?:note on|work on|keep the save of) (.+)$/s,
+  /^resolve (.+): [a-z ]+$/s,
+  / under the claim on (.+)$/s,
+];
+
+/** What stands in the place of the path, if the message has one of the forms. A user may have typed it. */
+export function pathsInFileMessage(message: string): readonly string[] {
+  const job = /^job (.+)$/.exec(message)?.[1];
+  const paths = FORMS.flatMap((form) => form.exec(message)?.[1] ?? []);
+  return job === undefined ? paths : [...paths, `jobs/${job}.md`];
+}
