@@ -5,7 +5,7 @@ import { getOrInsert } from '../../core/collections.js';
 import { orNull, tryOr } from '../../core/errors.js';
 import { isBackgroundJob, isUnderNohup, watchCallers } from './linuxCallers.js';
 import { usersOfGroup } from './linuxGroups.js';
-import { inventsInodes, networkFileSystemName } from './linuxMounts.js';
+import { inventsInodes, mountPointsBelow, networkFileSystemName } from './linuxMounts.js';
 import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
 import { askProgram } from './oncePerBoot.js';
 import type { FileRules, OperatingSystem } from './operatingSystem.js';
@@ -20,6 +20,7 @@ export const LINUX: OperatingSystem = {
     givesCtimeAsBirthTime: lacksStatx,
     networkFileSystem: (path) => networkFileSystemName(path, fs.statfsSync(path).type),
     keepsModes,
+    mountPointsBelow,
     blockBytes,
     errorNames: { 116: 'ESTALE', 117: 'EUCLEAN', 122: 'EDQUOT', 123: 'ENOMEDIUM', 126: 'ENOKEY' },
     isOpen: (path, stat) => isOpen(path, stat, isLocalDisk(dirname(path))),

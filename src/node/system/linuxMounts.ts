@@ -42,6 +42,23 @@ export function inventsInodes(path: string): boolean {
   return !KEEPS_INODES.test(mountAt(realpathSync.native(path), mounts)?.type ?? '');
 }
 
+/**
+ * Device numbers wouldn't show a bind mount from the same disk, and would count each subvolume of Btrfs.
+ * An automounter's own entry is no disk. Null without `/proc`.
+ */
+export function mountPointsBelow(folder: string): readonly string[] | null {
+  const table = readSystemFile('/proc/self/mountinfo');
+  if (table === '') return null;
+  const prefix = realpathSync.native(folder).replace(/\/?$/, '/');
+  // Most tables have no such mount, and some have thousands of lines.
+  if (!unescaped(table).includes(` ${prefix}`)) return [];
+  return table
+    .split('\n')
+    .map(parseMount)
+    .filter(({ point, type }) => point.startsWith(prefix) && point !== prefix && type !== 'autofs')
+    .map(({ point }) => point.slice(prefix.length));
+}
+
 interface Mount {
   readonly point: string;
   readonly type: string;

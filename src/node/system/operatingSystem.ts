@@ -47,6 +47,8 @@ export interface FileRules {
   networkFileSystem(realPath: string): string | null;
   /** Whether the kind of file system at `folder` keeps modes. `likely` and `maybe` need a probe. */
   keepsModes(folder: string): 'never' | 'maybe' | 'likely';
+  /** The mount points inside `folder`, relative to it. Null if the system has no table that is quick to read. */
+  mountPointsBelow(folder: string): readonly string[] | null;
   /** The bytes of the blocks that `stats` counts for the disk of `folder`. */
   blockBytes(folder: string, stats: StatsFs): number;
   /** By number, the errors of files that Node.js may have no name for. */

@@ -43,6 +43,7 @@ export const POSIX: OperatingSystem = {
     givesCtimeAsBirthTime: () => false,
     networkFileSystem: () => null,
     keepsModes: () => 'likely',
+    mountPointsBelow: () => null,
     blockBytes: (_, { bsize }) => bsize,
     errorNames: { 69: 'EDQUOT', 70: 'ESTALE' },
     whyNoSocket: (path) => whyTooLongForSocket(path, 103),

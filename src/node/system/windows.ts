@@ -40,6 +40,7 @@ export const WINDOWS: OperatingSystem = {
     // The real path of a mapped drive is that of its share, too.
     networkFileSystem: (path) => (/^[\\/]{2}(?![?.][\\/])/.test(path) ? 'network share' : null),
     keepsModes: () => 'never',
+    mountPointsBelow: () => null,
     blockBytes: (_, { bsize }) => bsize,
     errorNames: {},
     whyNoSocket: (path) =>
