@@ -50,14 +50,16 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'was interrupted. Your earlier edits of other files stay uncommitted. If wn leaves out a ' +
     'file, such as a new one that looks like a key, it names the file and exits with 3. If it ' +
     'can’t commit at all, the claim stays until it expires.\n\n' +
-    'If wn loses the claim or can’t renew it in time, it stops the command and exits with 14. The ' +
-    'command gets SIGTERM, and SIGKILL 10 s later. For a claim shorter than 40 s, SIGKILL comes ' +
-    'after a quarter of its time. So the command ends before somebody else can claim the task. If ' +
-    'wn gets SIGINT, SIGTERM, SIGHUP or SIGQUIT, it stops the command in the same way, releases ' +
-    'the claim, and exits with 130. On Linux, it also does that if the shell that waits for it is ' +
-    'killed. A claim that you start with nohup goes on.\n\n' +
-    'wn also ends processes that the command started, except on a terminal. In scripts for a ' +
-    'terminal, start the last program with exec.';
+    'After Ctrl-C at a terminal, wn keeps the claim until the command has ended. A second Ctrl-C ' +
+    'kills the command. Other signals stop it: the command gets SIGINT for SIGINT, and SIGTERM for ' +
+    'SIGTERM, SIGHUP and SIGQUIT. SIGKILL follows after --kill-after. wn then releases the claim, and ' +
+    'exits with 130. On Linux, it also does that if the shell that waits for it is killed. A claim ' +
+    'that you start with nohup goes on.\n\n' +
+    'If wn loses the claim or can’t renew it in time, it stops the command with SIGTERM and exits ' +
+    'with 14. SIGKILL then follows after at most a quarter of the claim’s time. So the command ends ' +
+    'before somebody else can claim the task.\n\n' +
+    'wn also ends processes that the command started. At a terminal, that works only on Linux; ' +
+    'elsewhere, start the last program of a script with exec.';
   static override readonly args = {
     path: Args.string({
       multiple: true,
@@ -81,6 +83,9 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       dependsOn: ['commit'],
       helpValue: 'TEXT',
       description: 'Describe that commit. Default: the program’s name and the claimed path.',
+    }),
+    'kill-after': Flags.duration({
+      description: 'With -- COMMAND: the time between SIGTERM and SIGKILL (10s).',
     }),
     for: leaseFlag,
     wait: Flags.duration({ description: 'If the task is taken, wait this long for it.' }),
@@ -110,6 +115,11 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
         hint: 'nothing was claimed; write it last: wn claim PATH --commit -- COMMAND',
       });
     }
+    if (this.flags['kill-after'] !== undefined && this.trailing.length === 0) {
+      throw new WnError('usage', '--kill-after needs a command', {
+        hint: 'nothing was claimed; write it last: wn claim PATH --kill-after 1m -- COMMAND',
+      });
+    }
     if (this.flags.ticket !== undefined) return this.claimWithoutCopy(words[0] ?? '');
     const group = await this.group();
     const { repository } = group;
@@ -131,7 +141,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       commit,
       message = FILE_MESSAGES.underClaim(claimed.path, basename(this.trailing[0] ?? '')),
     } = this.flags;
-    const held = { ...terms, claimed, sinceMs };
+    const held = { ...terms, claimed, sinceMs, killAfterMs: this.flags['kill-after'] };
     return runUnderClaim(group, held, this.trailing, commit ? message : null);
   }
 
@@ -146,7 +156,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
         return claimed;
       }
       await this.notice(`${claimed.path} token ${claimed.token}`);
-      const held = { leaseMs, timeoutMs, claimed, sinceMs };
+      const held = { leaseMs, timeoutMs, claimed, sinceMs, killAfterMs: flags['kill-after'] };
       return runUnderRunnersClaim(context, runner, access, held, trailing);
     });
   }

@@ -14,7 +14,7 @@ import type { Context } from './context.js';
 import { spawn, spawnShell } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { GroupWitness, type StopSignal } from '../../node/system/groupWitness.js';
-import { groupMembersWith, type GroupMember } from '../../node/system/linuxJob.js';
+import type { GroupMember } from '../../node/system/operatingSystem.js';
 import { deliverPendingSigint } from '../../node/breakOnSigint.js';
 import { hasControllingTerminal } from '../../node/tty.js';
 
@@ -221,7 +221,7 @@ export class GuardedCommand {
   }
 
   private markedProcesses(): readonly GroupMember[] {
-    return groupMembersWith(`${MARK_VARIABLE}=${this.mark}`);
+    return SYSTEM.programs.groupMembersWith(`${MARK_VARIABLE}=${this.mark}`);
   }
 }
 

@@ -5,6 +5,7 @@ import { getOrInsert } from '../../core/collections.js';
 import { orNull, tryOr } from '../../core/errors.js';
 import { isBackgroundJob, isUnderNohup, watchCallers } from './linuxCallers.js';
 import { usersOfGroup } from './linuxGroups.js';
+import { groupMembersWith } from './linuxJob.js';
 import { inventsInodes, mountPointsBelow, networkFileSystemName } from './linuxMounts.js';
 import { isOpen, isWritingDatabase, openForWriting, usedPathsBelow } from './linuxOpenFiles.js';
 import { askProgram } from './oncePerBoot.js';
@@ -32,6 +33,7 @@ export const LINUX: OperatingSystem = {
   machine: { ...POSIX.machine, plugId: removableDiskSequence },
   programs: {
     ...POSIX.programs,
+    groupMembersWith,
     isBackgroundJob,
     hasLiveProcess,
     isRunning,

@@ -1,12 +1,8 @@
 /** Finds the processes that a command has started within this process's own group. */
 import { readdirSync } from 'node:fs';
 import { tryOr } from '../../core/errors.js';
+import type { GroupMember } from './operatingSystem.js';
 import { readSystemFile } from './posix.js';
-
-export interface GroupMember {
-  readonly pid: number;
-  readonly ignoresSigint: boolean;
-}
 
 /** By a variable that they inherit, because an orphan no longer shows who has started it. */
 export function groupMembersWith(variable: string): readonly GroupMember[] {

@@ -84,6 +84,11 @@ export interface NotificationCommand {
   readonly variables?: Readonly<Record<string, string>>;
 }
 
+export interface GroupMember {
+  readonly pid: number;
+  readonly ignoresSigint: boolean;
+}
+
 export interface ProgramRules {
   /** Whether a signal to `-pid` reaches a detached child and all that it started. */
   readonly hasProcessGroups: boolean;
@@ -118,6 +123,8 @@ export interface ProgramRules {
   signal(pid: number, signal: NodeJS.Signals | 0): void;
   /** Whether a process group that still takes signals has a process that isn't a zombie. */
   hasLiveProcess(group: number): boolean;
+  /** The processes in this process's group that have `NAME=value`. None if the system doesn't show that. */
+  groupMembersWith(variable: string): readonly GroupMember[];
   /** The files of the controlling terminal. */
   readonly terminalFiles: { readonly input: string; readonly output: string };
   /** Whether another job has the controlling terminal, as after `wn … &`. False if unknown. */

@@ -83,6 +83,7 @@ export const POSIX: OperatingSystem = {
     hasLiveProcess: () => true,
     isRunning: () => null,
     terminalFiles: { input: '/dev/tty', output: '/dev/tty' },
+    groupMembersWith: () => [],
     isBackgroundJob: () => false,
     // bash and zsh set this variable to the program that they start.
     isUnderNohup: () => process.env['_']?.endsWith('/nohup') === true,

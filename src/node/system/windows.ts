@@ -75,6 +75,7 @@ export const WINDOWS: OperatingSystem = {
     hasLiveProcess: () => true,
     isRunning: () => null,
     terminalFiles: { input: '\\\\.\\CONIN$', output: '\\\\.\\CONOUT$' },
+    groupMembersWith: () => [],
     isBackgroundJob: () => false,
     isUnderNohup: () => false,
     watchCallers: () => null,
