@@ -22,7 +22,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
     'that is stored without its content counts as damage.\n\n' +
     'The next wn sync fetches damaged data again by itself. With --repair, wn does that at once, ' +
     'and in an anchor’s copy it asks the other anchors. It also rebuilds a damaged record of the ' +
-    'working directory from the files.\n\n' +
+    'working directory from the files, and shortens a commit message that is over the limit.\n\n' +
     'If no copy has the data, --accept-loss lets you go on without it. A log then ends before its ' +
     'first lost commit. Your files stay, and what the history now lacks shows as uncommitted. ' +
     'It also pushes to each storage, and deletes the files there that are known to be damaged.';
@@ -36,7 +36,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
   };
   static override readonly examples = ['wn fsck', 'wn fsck --full', 'wn fsck --repair'];
   static override readonly result =
-    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, lacks?, unknown?, mended, lost?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
+    '{ok, logs, commits, viewHash, frontier, problems: [{file, offset, what, remedy}], losses?, missing?, lacks?, unknown?, mended, lost?, shortenedMessages?, failed: [{name, message}], folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}}';
 
   protected async execute(): Promise<Outcome<RepositoryCheckResult>> {
     const { full, repair, 'accept-loss': acceptsLoss } = this.flags;
@@ -52,6 +52,8 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
       out.line`${style.red('damage')} ${file}, offset ${offset}: ${what}; ${remedy}`;
     }
     for (const file of result.mended) out.line`${style.green('mended')} ${file}`;
+    if (result.shortenedMessages)
+      out.line`${style.yellow('!')} shortened each commit message that was over the limit, and kept all changes; to send them: wn sync`;
     for (const { name, message } of result.failed) {
       out.line`${style.yellow('!')} ${name} could not help: ${message}`;
     }

@@ -6,9 +6,10 @@ import { RIGHT_BITS, hasRights, type RightName } from '../caps/acts.js';
 import { isWithinScope } from '../caps/attenuate.js';
 import { encodeCap, isRunnerCap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { toHex } from '../core/bytes.js';
-import { decodeGroup, makeCommit, type Commit, type CommitKind } from '../core/model/commit.js';
+import { type Commit, type CommitKind } from '../core/model/commit.js';
 import type { Signer } from '../core/model/crypto.js';
 import { entryMarkSalt } from '../core/model/entryMark.js';
+import { makeReadableCommit, type ReadableCommit } from '../core/model/gate.js';
 import { assert, WnError } from '../core/errors.js';
 import { hlcFromMs, hlcMs, nextHlc, showTime, showWallTime } from '../core/model/hlc.js';
 import { logId, type CapId, type Epoch, type LogId, type NodeId } from '../core/model/ids.js';
@@ -382,7 +383,10 @@ export class CommitAuthor {
     const seq = record.stored.seq + 1;
     const { dev, epoch } = record;
     const commit = this.allowed(groups, actAs, folds, (cap) =>
-      makeCommit({ ws: replica.ws, dev, epoch, seq, prev, deps: ids, hlc, cap, kind }, groups),
+      makeReadableCommit(
+        { ws: replica.ws, dev, epoch, seq, prev, deps: ids, hlc, cap, kind },
+        groups,
+      ),
     );
     if (folds) this.intake.accept(commit);
     else this.intake.acceptUnfolded(commit);
@@ -395,16 +399,16 @@ export class CommitAuthor {
     groups: readonly EncodedOpGroup[],
     actAs: CapId | undefined,
     folds: boolean,
-    under: (cap: CapId) => Commit,
+    under: (cap: CapId) => ReadableCommit,
   ): Commit {
     const { authority, fold } = this.replica;
     let why: string | null = null;
     const modest = actAs === undefined ? modestCaps(this.replica, groups) : [];
     for (const id of this.usable(actAs, modest)) {
-      const commit = under(id);
+      const { commit, groups: read } = under(id);
       // The verdict skips a null group, whose ops the draft has judged already.
-      const decoded = groups.map(({ group, bytes, outline }) =>
-        !folds && outline?.allowedBy.includes(id) ? null : (group ?? decodeGroup(bytes)),
+      const decoded = read.map((group, at) =>
+        !folds && groups[at]?.outline?.allowedBy.includes(id) ? null : group,
       );
       const verdict = authority.judgeOwn(commit, decoded);
       if (verdict.state === 'live') {

@@ -41,7 +41,7 @@ export async function completeCommits(
       completedSegment(history, log, first ?? 0, bySeq),
     );
   });
-  const ops = whole.flatMap(checkCommit).flatMap((group) => group?.ops ?? []);
+  const ops = whole.flatMap((commit) => checkCommit(commit)).flatMap((group) => group?.ops ?? []);
   for (const node of new Set(ops.flatMap((op) => (op.op === 'text' ? op.node : [])))) {
     const { document } = replica.view.record(node);
     if (document === null) continue;

@@ -3,10 +3,11 @@
  * one.
  */
 import { toHex, utf8 } from '../core/bytes.js';
-import { encodeGroup, makeCommit, type Commit } from '../core/model/commit.js';
+import { encodeGroup, type Commit } from '../core/model/commit.js';
 import type { Signer } from '../core/model/crypto.js';
 import { nextHlc } from '../core/model/hlc.js';
 import { NO_WORKSPACE, type DeviceId } from '../core/model/ids.js';
+import { makeReadableCommit } from '../core/model/gate.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
 import type { Op } from '../core/model/op.js';
 import type { Rng } from '../core/ports.js';
@@ -93,5 +94,5 @@ function genesisCommit(
     cap: null,
     kind: 'genesis',
   } as const;
-  return makeCommit(header, [{ bytes, ops: ops.length, form: 'control' }]);
+  return makeReadableCommit(header, [{ bytes, ops: ops.length, form: 'control' }]).commit;
 }

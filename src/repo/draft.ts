@@ -7,6 +7,7 @@ import type { Canonical } from '../core/encoding/canonical.js';
 import { batches } from '../core/collections.js';
 import { claimMarkSalt, type ClaimMark } from '../core/model/claimMark.js';
 import { decodeGroup, encodeGroup, type OpGroup, type GroupForm } from '../core/model/commit.js';
+import { checkCommitMessage } from '../core/model/gate.js';
 import { nodeId, type CapId, type DeviceId, type NodeId } from '../core/model/ids.js';
 import {
   COMMIT_OP_GROUPS_MAX,
@@ -31,7 +32,7 @@ export interface EncodedOpGroup {
   readonly bytes: Uint8Array;
   readonly ops: number;
   readonly form: GroupForm;
-  /** Only for a full group, so that making its commit needn't decode it. */
+  /** Only for a full group, so that making its commit needn't judge each op again. */
   readonly outline?: GroupOutline;
 }
 
@@ -120,6 +121,7 @@ export class Draft implements OpSink {
     readonly message: string | null,
     readonly rights?: DraftRights,
   ) {
+    checkCommitMessage(message);
     this.salt = rng.bytes(SALT_BYTES);
   }
 

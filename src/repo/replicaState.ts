@@ -140,7 +140,7 @@ export class ReplicaState {
 
   /** Checks a commit from outside. Throws `invalid`. */
   check(commit: Commit): void {
-    this.fold.groups.keep(commit.id, checkCommit(commit));
+    this.fold.groups.keep(commit.id, checkCommit(commit, this.device));
   }
 
   note(name: string, { untilReboot = false } = {}): IndexNote {

@@ -10,6 +10,7 @@ import { errorText, hasCode, WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import { pendingCommitRuns } from '../repo/runs.js';
+import { refuseLongMessages } from '../repo/upkeep/api.js';
 import type { Replica } from '../repo/replica.js';
 import {
   joinCredentialsToJson,
@@ -60,6 +61,7 @@ export async function* writeBackup(
       hint: 'nothing was written; remove remotes that nobody needs: wn remote remove NAME',
     });
   }
+  refuseLongMessages(replica);
   yield magicLineOf('backup', repositoryFormat(replica.ports.storage));
   yield encodeRecord(head);
   // Reads all logs at one moment, so that no commit is included without its predecessors.

@@ -13,6 +13,7 @@ import {
   restoreDamagedFormat,
   restoreInvalidConfig,
   rowOfDataFile,
+  shortenLongMessages,
   sweepFiles,
   type CompactionResult,
 } from '../../repo/upkeep/api.js';
@@ -53,6 +54,8 @@ interface RepairResult {
   readonly failed: readonly RemoteFailure[];
   /** What `--accept-loss` has given up. */
   readonly lost?: readonly string[];
+  /** Present if messages over the limit were shortened, which gives commits new ids. */
+  readonly shortenedMessages?: true;
 }
 
 export interface RepositoryCheckResult extends RepairResult {
@@ -170,7 +173,7 @@ async function heal(
   context: Context,
   repository: Repository,
   acceptsLoss: boolean,
-): Promise<Pick<RepositoryCheckResult, 'failed' | 'lost'> & { hasLostHistory: boolean }> {
+): Promise<Omit<RepairResult, 'mended'> & { hasLostHistory: boolean }> {
   const { replica } = repository;
   const { knownDamage } = replica;
   let failed = await healFromRemotes(context, repository);
@@ -179,14 +182,16 @@ async function heal(
     await replica.transact(() => replica.renewAfterCut(() => Promise.resolve()));
     failed = await healFromRemotes(context, repository);
   }
+  const shortened = (await shortenLongMessages(replica)) && { shortenedMessages: true as const };
   // The result names what was healed.
   await replica.transact(() => knownDamage.update({ unreported: null }));
-  if (!acceptsLoss || !knownDamage.lacksData) return { failed, hasLostHistory: false };
+  if (!acceptsLoss || !knownDamage.lacksData)
+    return { failed, ...shortened, hasLostHistory: false };
   const lost = dataLosses(replica).map(({ message }) => message);
   const hasLostHistory = await acceptLoss(replica, async () => {
     if (replica.ports.isBare !== true) await forgetTreeRecord(replica);
   });
-  return { failed, lost, hasLostHistory };
+  return { failed, lost, ...shortened, hasLostHistory };
 }
 
 async function hasDamagedLog({ store, history, ws }: Replica): Promise<boolean> {

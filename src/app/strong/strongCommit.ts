@@ -8,6 +8,7 @@ import { effectsOf } from '../../consensus/strong/outcome.js';
 import { decodeRequest, parseSignedRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
 import { orNull, WnError } from '../../core/errors.js';
+import { checkCommitMessage } from '../../core/model/gate.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
@@ -93,7 +94,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
 
   private async commitFiles(options: CommitOptions): Promise<CommitOutcome> {
     const { own, replica } = this.group.repository;
-    const draft = await this.newDraft();
+    const draft = await this.newDraft(options.message);
     let [saves, lastSeq] = [NO_SAVES, -1];
     let endDeciding = null as (() => void) | null;
     try {
@@ -143,7 +144,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   }
 
   private async put(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
-    const draft = await this.newDraft();
+    const draft = await this.newDraft(message);
     const plan = await this.group.write(async () => ({
       refused: await this.group.repository.own.plan(draft, fill),
       ...this.guard(draft, NO_SAVES),
@@ -151,7 +152,9 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     return this.send(message, draft, plan);
   }
 
-  private async newDraft(): Promise<StrongDraft> {
+  private async newDraft(message: string | null): Promise<StrongDraft> {
+    // The message is committed only after the decision, when a refusal would be too late.
+    checkCommitMessage(message);
     const { replica } = this.group.repository;
     // Expectations refer to the group's current state, which this copy may not have yet.
     if (this.options.expect.length > 0) await this.group.refresh(this.options.timeoutMs);

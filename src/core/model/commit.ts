@@ -11,7 +11,7 @@ import {
   type Canonical,
 } from '../encoding/canonical.js';
 import { readFirstItems } from '../encoding/cbor.js';
-import { fromHex, cachedFromHex, utf8 } from '../bytes.js';
+import { fromHex, cachedFromHex } from '../bytes.js';
 import {
   bytes,
   id,
@@ -19,7 +19,6 @@ import {
   nullable,
   record,
   text,
-  validated,
   enumByIndex,
   type Codec,
   type Decoded,
@@ -40,6 +39,7 @@ import {
 import {
   COMMIT_OPS_MAX,
   DEPS_MAX,
+  FRAME_BYTES_MAX,
   OP_GROUP_BYTES_MAX,
   COMMIT_OP_GROUPS_MAX,
   COMMIT_MESSAGE_BYTES_MAX,
@@ -106,13 +106,7 @@ const GROUP = record('group', {
    * scope.
    */
   scope: nullable(list('scope', id('scope', 16))),
-  msg: nullable(
-    validated(
-      text('message'),
-      (message) => utf8(message).byteLength <= COMMIT_MESSAGE_BYTES_MAX,
-      'a message over its bound',
-    ),
-  ),
+  msg: nullable(text('message')),
   /** Ops of an unknown kind are kept as `unknown`. */
   ops: list('operations', { encode: encodeOp, decode: decodeOp }),
 });
@@ -157,14 +151,28 @@ export function encodeGroup(group: OpGroup): Uint8Array {
   return encodeCanonical(GROUP.encode(group));
 }
 
-/** Throws `invalid` for malformed bytes. */
+/** Throws `invalid` for malformed bytes. `checkCommit` applies the limits of size. */
 export function decodeGroup(encoded: Uint8Array): OpGroup {
-  return GROUP.decode(decodeCanonical(encoded, OP_GROUP_BYTES_MAX));
+  return GROUP.decode(decodeCanonical(encoded, FRAME_BYTES_MAX));
 }
 
 /** A group's message. Doesn't read its ops, of which an import has thousands. */
 export function decodeGroupMessage(encoded: Uint8Array): string | null {
   return GROUP.decode([...readFirstItems(encoded, 3), []]).msg;
+}
+
+export function isMessageTooLong(message: string | null): boolean {
+  return Buffer.byteLength(message ?? '') > COMMIT_MESSAGE_BYTES_MAX;
+}
+
+export function hasLongMessage({ header, groups }: Commit): boolean {
+  return groups.some(
+    (bytes, at) =>
+      bytes !== null &&
+      bytes.byteLength > COMMIT_MESSAGE_BYTES_MAX &&
+      header.groups[at]?.form !== 'sealed' &&
+      isMessageTooLong(decodeGroupMessage(bytes)),
+  );
 }
 
 export function decodeHlc(value: Canonical | undefined): Hlc {
@@ -217,8 +225,11 @@ export function makeCommit(
  * only in control groups. `CommitIntake` does the checks that need other commits. Group hashes need no
  * check, because `makeCommit` and `frame.ts` compute them from the bytes. Returns the decoded
  * groups; absent and sealed ones are null. Throws `invalid`.
+ *
+ * Earlier programs signed messages of any length. A `reader` accepts those of its own, because it
+ * must read them to repair them (`repo/longMessages.ts`).
  */
-export function checkCommit(commit: Commit): readonly (OpGroup | null)[] {
+export function checkCommit(commit: Commit, reader?: DeviceId): readonly (OpGroup | null)[] {
   const { header } = commit;
   if (header.deps.length > DEPS_MAX) throw new WnError('invalid', `${header.deps.length} deps`);
   for (let at = 1; at < header.deps.length; at++) {
@@ -238,16 +249,22 @@ export function checkCommit(commit: Commit): readonly (OpGroup | null)[] {
   if (lastOpTime(header) > HLC_MAX)
     throw new WnError('invalid', 'operations beyond the end of time');
   if (commit.groups.length !== header.groups.length) throw new WnError('invalid', 'groups missing');
-  return header.groups.map((ref, index) => checkGroup(ref, commit.groups[index] ?? null));
+  const isOwn = header.dev === reader;
+  return header.groups.map((ref, index) => checkGroup(ref, commit.groups[index] ?? null, isOwn));
 }
 
-function checkGroup(ref: GroupRef, bytes: Uint8Array | null): OpGroup | null {
+function checkGroup(ref: GroupRef, bytes: Uint8Array | null, isOwn: boolean): OpGroup | null {
   if (bytes === null) {
     if (ref.form === 'control') throw new WnError('invalid', 'a detached control group');
     return null;
   }
   if (ref.form === 'sealed') return null;
+  const { byteLength } = bytes;
+  if (byteLength > OP_GROUP_BYTES_MAX && !(isOwn && isMessageTooLong(decodeGroupMessage(bytes))))
+    throw new WnError('invalid', `encoding of ${byteLength} bytes, over ${OP_GROUP_BYTES_MAX}`);
   const group = decodeGroup(bytes);
+  if (!isOwn && isMessageTooLong(group.msg))
+    throw new WnError('invalid', 'a message over its bound');
   if (group.ops.length !== ref.ops) throw new WnError('invalid', 'a group that miscounts its ops');
   const control = ref.form === 'control';
   if (group.ops.some((op) => op.op !== 'unknown' && isControlOp(op) !== control)) {

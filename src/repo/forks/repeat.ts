@@ -5,7 +5,14 @@
  */
 import { concat } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
-import { decodeGroup, encodeGroup, makeCommit, type Commit } from '../../core/model/commit.js';
+import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
+import {
+  decodeGroup,
+  encodeGroup,
+  isMessageTooLong,
+  makeCommit,
+  type Commit,
+} from '../../core/model/commit.js';
 import { stamp, stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import { logId, type CommitId, type Epoch, type LogId } from '../../core/model/ids.js';
 import type { BaseRef, LogPosition, Op } from '../../core/model/op.js';
@@ -54,6 +61,15 @@ export function declaredMove({ log, seq }: CommitRef, { header, groups }: Commit
   return { log, seq, epoch: header.epoch, into: logId(header.dev, header.epoch), endSignature };
 }
 
+const CUT_MARK = '\n[The rest of this message was over the limit.]';
+
+/** Only commits of earlier programs have a message that is too long (`longMessages.ts`). */
+function withinLimit(message: string | null): string | null {
+  if (message === null || !isMessageTooLong(message)) return message;
+  const room = new Uint8Array(COMMIT_MESSAGE_BYTES_MAX - CUT_MARK.length);
+  return message.slice(0, new TextEncoder().encodeInto(message, room).read) + CUT_MARK;
+}
+
 type OpOf<Kind extends Op['op']> = Extract<Op, { op: Kind }>;
 
 export class CommitRepeater<Move extends LogRepeat = LogRepeat> {
@@ -74,7 +90,11 @@ export class CommitRepeater<Move extends LogRepeat = LogRepeat> {
     this.moves.set(move.log, move);
     const groups = header.groups.map(({ form, ops }, at) => {
       const group = decodeGroup(commit.groups[at] ?? new Uint8Array());
-      const bytes = encodeGroup({ ...group, ops: group.ops.map((op) => this.op(op, move)) });
+      const bytes = encodeGroup({
+        ...group,
+        msg: withinLimit(group.msg),
+        ops: group.ops.map((op) => this.op(op, move)),
+      });
       return { bytes, ops, form };
     });
     const endsOldLog = header.seq === move.seq && this.history.before(commit)?.log === move.log;

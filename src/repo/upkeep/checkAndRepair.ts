@@ -13,6 +13,11 @@ import { key } from '../index/tables.js';
 import { whyForged } from '../purge/standIns.js';
 import type { Replica } from '../replica.js';
 import { incompleteCommits, whyIncomplete } from '../history/incomplete.js';
+import {
+  commitsWithLongMessages,
+  LONG_MESSAGE_REMEDY,
+  LONG_MESSAGE_TEXT,
+} from '../longMessages.js';
 import { verifyIndex } from '../openIndex.js';
 import { sealLogs } from '../sealLogs.js';
 import { sweep } from './sweep.js';
@@ -103,7 +108,12 @@ async function findProblems(
   }
   inData.push(...incompleteProblems(replica));
   const others = (await checkOthers?.(inData.length === 0)) ?? [];
-  return { logs, commits, inData, problems: [...inData, ...others] };
+  return {
+    logs,
+    commits,
+    inData,
+    problems: [...inData, ...longMessageProblems(replica), ...others],
+  };
 }
 
 /** Checks the logs, and that they end where the index says. */
@@ -190,6 +200,14 @@ function incompleteProblems({ history }: Replica): readonly LogProblem[] {
       const what = `commit ${showId(commit.id).slice(0, 10)} is incomplete: ${whyIncomplete(commit)}`;
       return [{ file: logFolder(commit.header), offset: 0, what, remedy: INCOMPLETE_REMEDY }];
     });
+}
+
+function longMessageProblems(replica: Replica): readonly LogProblem[] {
+  return commitsWithLongMessages(replica).map((at) => {
+    const { id, header } = replica.history.commit(at);
+    const what = `commit ${showId(id).slice(0, 10)} ${LONG_MESSAGE_TEXT}`;
+    return { file: logFolder(header), offset: 0, what, remedy: LONG_MESSAGE_REMEDY };
+  });
 }
 
 export function isIncompleteCommit({ remedy }: LogProblem): boolean {

@@ -11,8 +11,9 @@ import type { Action, Expectation } from '../../../consensus/strong/types.js';
 import { fieldKey } from '../../../consensus/strong/worknodes.js';
 import { toHex } from '../../../core/bytes.js';
 import { orNull } from '../../../core/errors.js';
-import { encodeGroup, lastOpTime, makeCommit, signCommit } from '../../../core/model/commit.js';
+import { encodeGroup, lastOpTime, signCommit } from '../../../core/model/commit.js';
 import type { Signer } from '../../../core/model/crypto.js';
+import { checkCommitMessage, makeReadableCommit } from '../../../core/model/gate.js';
 import { encodePayload } from '../../../core/model/frame.js';
 import { hlcFromMs, nextHlc, showWallTime } from '../../../core/model/hlc.js';
 import { nodeId, showDevice } from '../../../core/model/ids.js';
@@ -143,6 +144,7 @@ export class SlotPlanner {
 
   /** The commit goes into a slot without entries, so it needs no folder that somebody must merge. */
   addText({ path, body, message }: NewTextFile): PlannedSlot<CommitOutcome> {
+    checkCommitMessage(message);
     const { clock, rng } = this.context;
     const { signer, summary } = this;
     const { state, base } = summary;
@@ -157,12 +159,11 @@ export class SlotPlanner {
     const text = firstTextOp(nodeId(dev, salt, 0, parent), body);
     if (text === null) throw new SummaryMiss('the text is long');
     const ops: Op[] = [{ op: 'create', parent, name, type: 'file' }, text];
-    const bytes = orNull(() => encodeGroup({ salt, scope: null, msg: message, ops }));
-    if (bytes === null) throw new SummaryMiss('the message is long');
+    const bytes = encodeGroup({ salt, scope: null, msg: message, ops });
     const { id: prev, cap, lastTime } = folder.prev;
     const hlc = nextHlc(clock.wallMs(), lastTime);
     const header = { ...place, prev, deps: [], hlc, cap, kind: 'change' } as const;
-    const unsigned = makeCommit(header, [{ bytes, ops: ops.length, form: 'plain' }]);
+    const unsigned = makeReadableCommit(header, [{ bytes, ops: ops.length, form: 'plain' }]).commit;
     const commit = { ...unsigned, sig: signCommit(unsigned.id, signer) };
     const run = { ...place, firstSeq: seq, payloads: [encodePayload(commit, place)] };
     const frames = Array.from(packRuns([run]), ({ frame }) => ({
