@@ -13,6 +13,7 @@ import {
 } from '../app/results/oldVersions.js';
 import { measureSpace, SUGGESTED_AGE, type SpaceByVersions } from '../app/stats/space.js';
 import { sizeText } from '../core/text/sizes.js';
+import { schemaTextOnDisk } from '../tree/fields/committedSchema.js';
 
 interface StatsResult extends Counts {
   readonly largeFiles: SpaceByVersions;
@@ -57,7 +58,10 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
     const counts = { ...(await collectStats(replica)), largeFiles };
     if (this.flags.prometheus) return { ...counts, findings: await listFindings(repository) };
     if (!this.flags.advice) return counts;
-    return { ...counts, advice: await collectAdvice(replica, repository.work.schemaText()) };
+    return {
+      ...counts,
+      advice: await collectAdvice(replica, schemaTextOnDisk(repository.work.dir)),
+    };
   }
 
   protected render(result: StatsResult, out: TextOutput): void {

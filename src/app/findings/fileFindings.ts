@@ -74,6 +74,7 @@ export function fileFindings(
   files: FilesStatus,
 ): readonly CopyFinding[] {
   const { changes, denied, refused, needStrong = [], ambiguous, invalid, skippedPatterns } = files;
+  const leftOut = new Set(refused.map(({ path }) => path));
   const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
   const hasRight = replica.author.held.length > 0;
@@ -92,7 +93,7 @@ export function fileFindings(
     ...(files.keptBack ?? []).map((each) => pathFinding('kept_back', each, LEFT_OUT_REPAIR)),
     ...needStrong.map((each) => pathFinding('needs_strong', each, 'wn commit --strong')),
     ...ambiguous.map((path) => pathFinding('ambiguous_move', { path, why: AMBIGUOUS }, 'wn mv')),
-    ...invalid.map(invalidFinding),
+    ...invalid.filter(({ path }) => !leftOut.has(path)).map(invalidFinding),
     ...skippedPatterns.map(({ folder, first, count }) => {
       const which = count === 1 ? first : `${first} and ${count - 1} more`;
       const message = `${folder}/: ignore patterns not applied, too slow or too many: ${which}`;

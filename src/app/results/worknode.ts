@@ -1,5 +1,4 @@
 /** A worknode as `--json` shows it. */
-import { orNull } from '../../core/errors.js';
 import { showWallTime, type Stamp } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType } from '../../core/model/op.js';
@@ -12,7 +11,7 @@ import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
 import { isPrivateNode } from '../../tree/text/renderFile.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
-import { Schema } from '../../tree/fields/schema.js';
+import type { Schema } from '../../tree/fields/schema.js';
 import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import type { Task } from '../../tree/tasks/references.js';
 import { readFields } from '../../tree/text/readFields.js';
@@ -123,9 +122,9 @@ function fileFacts(folded: FoldedState, node: NodeId, path: string): Facts {
   };
 }
 
-/** Returns an empty schema if `wn.yaml` is broken, so that reading still works. */
+/** Returns the last valid schema if `wn.yaml` is broken, so that reading still works. */
 export function schemaOrEmpty(work: WorkCopyWithoutCommit): Schema {
-  return orNull(() => work.schema()) ?? new Schema([]);
+  return work.schemaOrNone();
 }
 
 /** Nested fields have their path as name. */

@@ -16,7 +16,6 @@ import { gitIndexTimesMs, gitOutputOrNull, isGitWriting } from '../../node/workD
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { SCHEMA_PATH } from '../../tree/fields/committedSchema.js';
 import { readWithHandles } from '../../tree/fields/handles.js';
-import { parseSchema } from '../../tree/fields/parseSchema.js';
 import { isAmong, STATUS } from '../../tree/fields/taskRules.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { DetectedMoves } from '../../tree/scan/moves.js';
@@ -105,7 +104,7 @@ function revertedTasks(checkout: Checkout, tasks: readonly TreeEntry[]): readonl
 
 function lossIn(work: WorkCopy, { node, path }: TreeEntry, text: string): Loss | null {
   const { replica } = work;
-  const { done } = (orNull(() => work.schema()) ?? parseSchema('')).taskRulesOf(path);
+  const { done } = work.schemaOrNone().taskRulesOf(path);
   const { matter } = readWithHandles(text.replace(/^\ufeff/, '').replaceAll('\r\n', '\n'));
   const status = matter.ok ? matter.entries.find(({ key }) => key === STATUS)?.value : undefined;
   if (isAmong(readField(replica, node, path, STATUS), done) && !isAmong(status, done)) {

@@ -4,7 +4,7 @@ import { groupSimilar } from '../../app/findings/mergeEqual.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
 import { showId } from '../../core/model/ids.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
-import { catchInvalidSchema } from '../../tree/text/invalid.js';
+import { invalidSchemaOnDisk } from '../../tree/text/invalid.js';
 import type { Trouble, TroubleItem } from './types.js';
 import { answerQuestion } from '../../app/trouble/answers.js';
 import { refreshConflictsFile } from '../../app/trouble/conflictsFile.js';
@@ -23,7 +23,7 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
       return { text: `Conflict in ${path}`, ...(isCard && { card: showId(node) }) };
     }),
   );
-  const schema = await live.read(() => catchInvalidSchema('', () => live.repository.work.schema()));
+  const schema = await live.read(() => invalidSchemaOnDisk(live.repository.work.dir));
   const questions = isGuest ? [] : await live.read(() => listQuestions(live.repository));
   const texts = [
     ...schema.map(({ why }) => why),

@@ -4,6 +4,7 @@ export {
   nodeAtFrontier,
   nodeOpsInCommits,
   possiblyDifferingNodes,
+  replicaOf,
   stateAtFrontier,
   stateAtMoment,
   stateAtMomentSync,

@@ -22,7 +22,16 @@ import type { ReplicaState } from '../replicaState.js';
 import { View, type BeforeListing } from '../view.js';
 
 /** A folded state to read from: the replica's own or an earlier one. */
-export type FoldedState = Pick<ReplicaState, 'view' | 'fold'>;
+export type FoldedState = ReplicaState | EarlierState;
+
+interface EarlierState extends Pick<ReplicaState, 'view' | 'fold'> {
+  readonly source: ReplicaState;
+}
+
+/** The replica whose state this is, or was. */
+export function replicaOf(folded: FoldedState): ReplicaState {
+  return 'source' in folded ? folded.source : folded;
+}
 
 /**
  * Includes the entries of the strong log before the first one that was requested after `time`, and
@@ -49,7 +58,7 @@ export interface LaterNodes {
   readonly strongIndex: number;
 }
 
-export interface StateAtMoment extends FoldedState {
+export interface StateAtMoment extends EarlierState {
   readonly frontier: Frontier;
   /** The last entry of the strong log that is included. */
   readonly strongIndex: number;
@@ -57,7 +66,7 @@ export interface StateAtMoment extends FoldedState {
   readonly rejudged?: ReadonlySet<NodeId>;
 }
 
-interface OverlayState extends FoldedState {
+interface OverlayState extends EarlierState {
   readonly fold: OverlayFold;
 }
 
@@ -95,8 +104,9 @@ export function strongIndexAt({ strong, tables, history }: ReplicaState, moment:
   return Math.min(index, strong.index);
 }
 
-export function currentStateOf({ view, fold, history, strong }: ReplicaState): StateAtMoment {
-  return { view, fold, frontier: frontierNow(history), strongIndex: strong.index };
+export function currentStateOf(source: ReplicaState): StateAtMoment {
+  const { view, fold, history, strong } = source;
+  return { source, view, fold, frontier: frontierNow(history), strongIndex: strong.index };
 }
 
 /**
@@ -259,9 +269,9 @@ function historyAt({ tables, history }: ReplicaState, frontier: Frontier): PastH
 }
 
 function stateOf(
-  { blobs, ws }: ReplicaState,
+  source: ReplicaState,
   fold: OverlayFold,
   beforeListing?: BeforeListing,
 ): OverlayState {
-  return { fold, view: new View(fold.past, fold, blobs, ws, beforeListing) };
+  return { source, fold, view: new View(fold.past, fold, source.blobs, source.ws, beforeListing) };
 }

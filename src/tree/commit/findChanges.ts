@@ -21,7 +21,9 @@ import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
 import { affectsOtherFiles } from '../write/batches.js';
+import type { Schema } from '../fields/schema.js';
 import type { RestoredFiles } from './revival.js';
+import { withoutUnreadable } from './unreadableFiles.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
 
@@ -29,6 +31,8 @@ interface FindOptions extends ChangeSelection {
   /** Set for a strong commit, which can't record moves. A file at a known path is an edit then. */
   readonly keepsPaths?: boolean;
   readonly restored?: RestoredFiles;
+  /** If set, files are left out that other devices couldn't read. It says which keys are fields. */
+  readonly schema?: Schema;
 }
 
 export function findChanges(
@@ -38,7 +42,7 @@ export function findChanges(
   exposed: readonly KeptPath[] = [],
 ): Findings & { readonly unsynced: readonly string[]; readonly privateRecord: PrivateRecord } {
   const { replica, dir, state } = places;
-  const { under, force = false, allowed } = selection;
+  const { under, force = false, allowed, schema } = selection;
   const options = {
     nowMs: replica.ports.clock.wallMs(),
     ...(under && { under }),
@@ -56,7 +60,8 @@ export function findChanges(
     exposed.length > 0 ? [] : exposedByMoves(places, paired.found, paired.moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
   const { found, moves } = force ? paired : withoutNewColons(paired, allowed);
-  const taken = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
+  const meant = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
+  const taken = schema ? withoutUnreadable({ ...places, schema }, meant) : meant;
   const findings = withoutLeftOutDeletes(
     places,
     taken,

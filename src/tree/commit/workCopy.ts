@@ -39,15 +39,19 @@ import {
 import { keepEditedFiles } from './keepEdited.js';
 import { mergeByGitAttributes } from '../scan/mergeAttributes.js';
 import { withoutMassChange } from '../scan/massChange.js';
-import { decodeSettingsFile } from '../../core/text/encodings.js';
-import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import {
-  filesWithInvalidFields,
-  catchInvalidSchema,
-  filesToValidate,
-  type FileWithInvalidFields,
-} from '../text/invalid.js';
-import { uncommittedChangesOf, type WorkDirStatus } from '../scan/uncommitted.js';
+  committedSchema,
+  isCommittedSchemaText,
+  parseSchemaFile,
+  SCHEMA_PATH,
+  schemaTextOnDisk,
+} from '../fields/committedSchema.js';
+import { filesWithInvalidFields, filesToValidate } from '../text/invalid.js';
+import {
+  invalidFilesAfter,
+  uncommittedChangesOf,
+  type WorkDirStatus,
+} from '../scan/uncommitted.js';
 import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
 import {
   materialise,
@@ -75,15 +79,16 @@ import type { Schema } from '../fields/schema.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { noteStrongSentFiles } from '../text/strongSentFiles.js';
 import { reconcileExistingFiles } from './adoptFiles.js';
-import { parseSchema } from '../fields/parseSchema.js';
+import { rulesCheckFor } from './brokenRules.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { TreeState } from '../snapshot/state.js';
-import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
+import { type SkippedPath } from '../paths/names.js';
 import { explainIgnored } from '../scan/whyIgnored.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
 import { keptBackIn } from '../private/keptBack.js';
 import { writePrivateRecord } from '../private/record.js';
 import { mixingTest } from './replacement.js';
+import { unreadableFiles } from './unreadableFiles.js';
 import { findChanges } from './findChanges.js';
 import { followMovedCommits } from './movedBases.js';
 
@@ -172,18 +177,19 @@ export class WorkCopy {
     return this.states.loaded?.entries.get(path)?.stamp?.executable === true;
   }
 
-  /** The types that `wn.yaml` declares. Throws `invalid`, with line and column, if it is broken. */
+  /** The types that `wn.yaml` declares. Throws `invalid` if an uncommitted edit has broken it. */
   schema(): Schema {
     if (this.grouped && this.replica.inGroup && this.parsed !== null) return this.parsed.schema;
-    const text = this.schemaText();
-    if (text !== this.parsed?.text) this.parsed = { text, schema: parseSchema(text) };
-    return this.parsed.schema;
-  }
-
-  /** The `wn.yaml` on disk; empty if there is none. */
-  schemaText(): string {
-    const bytes = this.dir.read(SCHEMA_PATH);
-    return bytes === null ? '' : decodeSettingsFile(bytes);
+    const text = schemaTextOnDisk(this.dir);
+    if (text === this.parsed?.text) return this.parsed.schema;
+    this.parsed = null;
+    try {
+      this.parsed = { text, schema: parseSchemaFile(text) };
+      return this.parsed.schema;
+    } catch (error) {
+      if (!isCommittedSchemaText(this.shown, text)) throw error;
+      return committedSchema(this.shown);
+    }
   }
 
   /** Takes the lock, completes interrupted or outstanding writes to the files, then runs `work`. */
@@ -252,9 +258,9 @@ export class WorkCopy {
     };
   }
 
-  /** A broken `wn.yaml` counts as an empty schema, so that it doesn't block commits and syncs. */
+  /** Like `schema`, but a broken edit doesn't count, so that it blocks no commit and no sync. */
   schemaOrNone(): Schema {
-    const schema = orNull(() => this.schema()) ?? parseSchema('');
+    const schema = orNull(() => this.schema()) ?? committedSchema(this.shown);
     return schema.withDefaultMerge(mergeByGitAttributes(this.dir));
   }
 
@@ -301,13 +307,13 @@ export class WorkCopy {
   async status(under?: readonly string[], known?: TreeState): Promise<WorkDirStatus> {
     const state = known ?? (await this.treeStateForScan(under));
     const { replica, dir } = this;
-    const { progress } = replica;
+    const [{ progress }, schema] = [replica, this.schemaOrNone()];
     const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
       findChanges({ replica, dir, state }, { ...(under && { under }) }),
     );
     const limited = await this.guard(state, found, moves);
     const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
-    const findInvalid = () => this.invalid(state, limited, under);
+    const findInvalid = () => invalidFilesAfter({ dir, state, schema }, limited, under);
     // If others have deleted a file, too, its delete is no change any more.
     const { shown } = this;
     const vanished = limited.vanished.filter(({ node }) => shown.view.record(node).shown);
@@ -318,7 +324,10 @@ export class WorkCopy {
     const keptBack = keptBackIn(privateRecord, under);
     return {
       changes: uncommittedChangesOf({ found: { ...limited, vanished }, moves }),
-      refused: limited.refused,
+      refused: [
+        ...limited.refused,
+        ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
+      ],
       denied: forbiddenChanges({ replica: shown, state }, { found: limited, moves }),
       ambiguous: moves.ambiguous,
       invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
@@ -329,25 +338,6 @@ export class WorkCopy {
       files: files.length,
       bytes: files.reduce((sum, { stat }) => sum + stat.size, 0),
     };
-  }
-
-  private invalid(
-    state: TreeState,
-    { added, modified, vanished }: ScanResult,
-    under?: readonly string[],
-  ): readonly FileWithInvalidFields[] {
-    const broken = catchInvalidSchema(SCHEMA_PATH, () => this.schema());
-    const schema = this.schemaOrNone();
-    const edited = [...added, ...modified].filter(({ type }) => type === 'file');
-    const changed = new Set([...edited, ...vanished].map(({ path }) => path));
-    // The tree state records which unchanged files are invalid. They all need a new check only if
-    // `wn.yaml` has changed.
-    const others = changed.has(SCHEMA_PATH)
-      ? filesToValidate(state, schema).map(({ path }) => path)
-      : state.entries.invalidPaths();
-    const paths = others.filter((path) => matchesPathFilter(path, under));
-    const all = [...edited.map(({ path }) => path), ...paths.filter((path) => !changed.has(path))];
-    return [...broken, ...filesWithInvalidFields(this.dir, all.sort(), schema)];
   }
 
   /** Commits changes on disk; durable when resolved. */
@@ -442,7 +432,7 @@ export class WorkCopy {
     const { found, moves, unsynced, privateRecord } = await replica.progress.interruptible(() =>
       findChanges(
         { replica, dir, state, commitsEachSave: this.commitsEachSave },
-        { ...options, keepsPaths: draft.whole },
+        { ...options, keepsPaths: draft.whole, schema: this.schemaOrNone() },
         true,
       ),
     );
@@ -495,13 +485,16 @@ export class WorkCopy {
   ): CommitOutcome | Promise<CommitOutcome> {
     const checks = !skipsCheck && this.hooks?.checks === true;
     // A group can't drop one refused change, or tell its own changes from arrivals.
-    if (!this.grouped || checks || this.hooks?.notesArrivals === true)
-      return commitDespiteIndexDamage(this, (note) =>
-        this.changeAlone(message, fill, checks, note),
-      );
+    const alone = () =>
+      commitDespiteIndexDamage(this, (note) => this.changeAlone(message, fill, checks, note));
+    if (!this.grouped || checks || this.hooks?.notesArrivals === true) return alone();
     // Skips the awaits for state that is loaded already. A batch makes thousands of changes a
     // second.
-    const commit = () => this.commitFilled(this.replica.author.draftInLog(message), fill);
+    const commit = () => {
+      const draft = this.replica.author.draftInLog(message);
+      fill(draft);
+      return rulesCheckFor(this.replica, draft) === null ? this.commitFilled(draft) : alone();
+    };
     return this.replica.inGroup ? commit() : this.beginGroup().then(commit);
   }
 
@@ -516,9 +509,13 @@ export class WorkCopy {
       await this.replica.author.ownLog();
       // If Ctrl-C stops this, `transact` drops what it has changed in memory.
       const draft = this.replica.author.draftInLog(message);
-      const committed = await this.replica.progress.interruptible(() =>
-        this.commitFilled(draft, fill),
-      );
+      const committed = await this.replica.progress.interruptible(() => {
+        fill(draft);
+        const checkRules = rulesCheckFor(this.replica, draft);
+        const outcome = this.commitFilled(draft);
+        checkRules?.();
+        return outcome;
+      });
       if (committed.commit === null) return committed;
       if (checks && draft.targets.size > 0) await this.hooks?.checkView(state);
       beforeWrite(committed);
@@ -530,8 +527,7 @@ export class WorkCopy {
     });
   }
 
-  private commitFilled(draft: Draft, fill: Fill): CommitOutcome {
-    fill(draft);
+  private commitFilled(draft: Draft): CommitOutcome {
     const { last, ops } = draft.isEmpty ? NO_COMMIT : this.replica.author.commit(draft);
     const claimed = claimedInDraft(this.replica, draft);
     return { commit: last, ops, refused: [], claimed, materialised: null };

@@ -8,7 +8,7 @@ import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
 import { counter, counterIncrementArg } from '../../crdt/counter.js';
 import { register, registerWriteArg } from '../../crdt/register.js';
 import { FIELD_TYPES, fieldState, pathKey, type AnyFieldType } from '../../crdt/registry.js';
-import { add, remove, set } from '../../crdt/set.js';
+import { add, remove, set, type SetArg, type SetState } from '../../crdt/set.js';
 import type { FieldType } from '../../crdt/types.js';
 import { sameValue, valueKey, type Value } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
@@ -134,18 +134,26 @@ export function fieldChangeOps(
     }
     case 'set': {
       const [had, has] = [from ?? [], to ?? []] as [readonly Value[], readonly Value[]];
-      const [hadKeys, hasKeys] = [new Set(had.map(valueKey)), new Set(has.map(valueKey))];
       const state = fieldState(replica.view.record(node).fields, path, set);
-      const gone = had.filter((value) => !hasKeys.has(valueKey(value)));
-      const arg = {
-        adds: has.filter((value) => !hadKeys.has(valueKey(value))),
-        removes: remove(state, gone).removes,
-      };
+      const arg = setChangeArg(state, had, has);
       if (arg.adds.length + arg.removes.length === 0) return [];
       set.check(state, arg);
       return [makeFieldOp(replica, node, path, set, arg)];
     }
   }
+}
+
+export function setChangeArg(
+  state: SetState,
+  had: readonly Value[],
+  has: readonly Value[],
+): SetArg {
+  const [hadKeys, hasKeys] = [new Set(had.map(valueKey)), new Set(has.map(valueKey))];
+  const gone = had.filter((value) => !hasKeys.has(valueKey(value)));
+  return {
+    adds: has.filter((value) => !hadKeys.has(valueKey(value))),
+    removes: remove(state, gone).removes,
+  };
 }
 
 /**

@@ -1,9 +1,8 @@
 /** The scan of a commit or a status: it leaves out all that stays on this device without a rule. */
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { baseName, parentPath, type SkippedPath, overlapsPathFilter } from '../paths/names.js';
-import { forceCommand } from '../scan/forceCommand.js';
-import { IGNORE_FILES, readRuleFile, WN_IGNORE } from '../scan/ruleFiles.js';
+import { baseName, parentPath, overlapsPathFilter } from '../paths/names.js';
+import { IGNORE_FILES, readRuleFile } from '../scan/ruleFiles.js';
 import { scan, type ScanOptions, type ScanResult } from '../scan/scan.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import {
@@ -15,6 +14,7 @@ import {
   type PrivateRecord,
 } from './record.js';
 import { inodeAt, isEdited, review, type ReviewInput } from './review.js';
+import { withoutUnknownRules } from './unknownRules.js';
 
 export interface PrivateScan {
   readonly found: ScanResult;
@@ -93,28 +93,4 @@ function isStale({ dir, state }: ReviewInput, { kept }: PrivateRecord, found: Sc
     if (entry.node !== node) return true;
     return !edited.has(path) && !isEdited(dir, entry);
   });
-}
-
-/** Refuses the changes that an ignore file might keep out, if its rules can't be read. */
-function withoutUnknownRules(found: ScanResult, released: readonly string[]): ScanResult {
-  const unknown = [...found.rules.unreadable].filter(([file]) =>
-    IGNORE_FILES.includes(baseName(file)),
-  );
-  if (unknown.length === 0) return found;
-  const refused = new Map<string, SkippedPath>();
-  const named = released.filter((path) => path !== '');
-  const isTaken = (path: string, isNew: boolean): boolean => {
-    const cause = unknown.find(
-      ([file]) =>
-        (isNew || baseName(file) === WN_IGNORE) && path.startsWith(file.replace(/[^/]*$/, '')),
-    );
-    if (cause === undefined || overlapsPathFilter(path, named) || path === cause[0]) return true;
-    const why = `${cause.join(' ')}, so wn can’t tell what it ignores; repair that file, or run: ${forceCommand(path)}`;
-    refused.set(path, { path, why });
-    return false;
-  };
-  const added = found.added.filter(({ path }) => isTaken(path, true));
-  const modified = found.modified.filter(({ path }) => isTaken(path, false));
-  const topmost = [...refused.values()].filter(({ path }) => !refused.has(parentPath(path)));
-  return { ...found, added, modified, refused: [...found.refused, ...topmost] };
 }

@@ -6,7 +6,11 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import { hashHex } from '../../core/model/crypto.js';
-import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
+import {
+  IGNORE_GLOBSTARS_MAX,
+  IGNORE_PATTERN_CHARS_MAX,
+  IGNORE_PATTERNS_MAX,
+} from '../../core/limits.js';
 import type { OuterIgnoreFile } from '../../core/ports.js';
 import { baseName, isGitOrWnName, splitPath } from '../paths/names.js';
 import { compilePatterns, isPatternWithinLimits, type PathMatcher } from '../fields/patterns.js';
@@ -221,6 +225,30 @@ function boundedLines(
     for (const line of lines) if (!applied.has(line)) onSkipped(where, line);
   }
   return bounded;
+}
+
+/**
+ * Why some rules of an ignore file can't be applied, to continue a sentence about the file. Null if all
+ * can. `before` is the `.gitignore` beside a `.wnignore`, because their patterns count together.
+ */
+export function whyRulesPastLimit(text: string, before?: string): string | null {
+  const lines = linesOf(text);
+  const slow = lines.find((line) => !isPatternWithinLimits(line));
+  if (slow !== undefined && slow.length > IGNORE_PATTERN_CHARS_MAX)
+    return `has a pattern of over ${IGNORE_PATTERN_CHARS_MAX} characters`;
+  if (slow !== undefined)
+    return `has a pattern with over ${IGNORE_GLOBSTARS_MAX} ** between slashes (${slow})`;
+  if (lines.length > IGNORE_PATTERNS_MAX) return `has over ${IGNORE_PATTERNS_MAX} patterns`;
+  const room = IGNORE_PATTERNS_MAX - linesOf(before).length;
+  if (room < 0 || lines.length <= room) return null;
+  return `has over ${IGNORE_PATTERNS_MAX} patterns together with the .gitignore beside it`;
+}
+
+/** Like `whyRulesPastLimit`, for the rules of a `.stignore`. */
+export function whyStignorePastLimit(rules: readonly string[]): string | null {
+  let isSkipped = false;
+  syncthingLevelOf('', rules, { onSkipped: () => (isSkipped = true) });
+  return isSkipped ? 'has patterns that are too many, too long or too slow to match' : null;
 }
 
 /** Lines that hold a pattern, without byte order mark and CRs, as Git reads them. */

@@ -1,8 +1,8 @@
 /** Reads the files that hold ignore rules, and applies them to single paths. */
 import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
-import { joinPath, linkDestination, splitPath, whyUnsafePath } from '../paths/names.js';
-import { IgnoreRules, patternOfPath } from './ignore.js';
+import { baseName, joinPath, linkDestination, splitPath, whyUnsafePath } from '../paths/names.js';
+import { IgnoreRules, patternOfPath, whyRulesPastLimit, whyStignorePastLimit } from './ignore.js';
 import { readStignore, ST_IGNORE } from './stignore.js';
 import { utf8 } from '../../core/bytes.js';
 
@@ -52,6 +52,7 @@ export function enterFolder(
   above: IgnoreRules,
   holds: (name: string) => boolean = () => true,
   onUnreadable?: OnUnreadable,
+  onPastLimit?: OnUnreadable,
 ): IgnoreRules {
   const [gitignore, wnignore, stignore] = IGNORE_FILES.map((name) =>
     holds(name) ? read(joinPath(folder, name)) : undefined,
@@ -68,7 +69,22 @@ export function enterFolder(
     return text;
   };
   const included = stignore === undefined ? [] : readStignore(readIncluded);
+  if (onPastLimit !== undefined) {
+    const reasons = [
+      gitignore && whyRulesPastLimit(gitignore),
+      wnignore && whyRulesPastLimit(wnignore, gitignore),
+      stignore && whyStignorePastLimit(included),
+    ];
+    for (const [at, why] of reasons.entries())
+      if (why) onPastLimit(joinPath(folder, IGNORE_FILES[at]!), why);
+  }
   return above.enter(folder, gitignore, wnignore, included);
+}
+
+/** Judges an ignore file by its own text, without the files beside it. */
+export function whyRuleFilePastLimit(path: string, text: string): string | null {
+  if (baseName(path) !== ST_IGNORE) return whyRulesPastLimit(text);
+  return whyStignorePastLimit(readStignore((file) => (file === ST_IGNORE ? text : undefined)));
 }
 
 /** Like `enterFolder`, with the files on disk. `whereNow` finds the files that are about to move. */
@@ -105,6 +121,8 @@ export class RulesSeen {
   readonly linked = new Set<string>();
   /** The ignore files whose rules are unknown, each with the reason. */
   readonly unreadable = new Map<string, string>();
+  /** The ignore files with rules that a limit keeps from applying, each with the reason. */
+  readonly pastLimit = new Map<string, string>();
 
   constructor(private readonly dir: WorkDir) {}
 
@@ -118,9 +136,14 @@ export class RulesSeen {
   };
 
   enter(folder: string, above: IgnoreRules, holds?: (name: string) => boolean): IgnoreRules {
-    return enterFolder(this.read, folder, above, holds, (file, why) => {
-      this.unreadable.set(file, why);
-    });
+    return enterFolder(
+      this.read,
+      folder,
+      above,
+      holds,
+      (file, why) => this.unreadable.set(file, why),
+      (file, why) => this.pastLimit.set(file, why),
+    );
   }
 }
 

@@ -1,9 +1,18 @@
 /** Uncommitted changes as `wn status` lists them. A move is one change. */
-import type { FileWithInvalidFields } from '../text/invalid.js';
+import type { WorkDir } from '../../core/ports.js';
+import { SCHEMA_PATH } from '../fields/committedSchema.js';
+import type { Schema } from '../fields/schema.js';
+import type { TreeState } from '../snapshot/state.js';
+import {
+  filesToValidate,
+  filesWithInvalidFields,
+  invalidSchemaOnDisk,
+  type FileWithInvalidFields,
+} from '../text/invalid.js';
 import { deletedEntries } from './leftOut.js';
 import type { Findings } from './moves.js';
-import type { SkippedIgnorePatterns } from './scan.js';
-import { type SkippedPath, byPath } from '../paths/names.js';
+import type { ScanResult, SkippedIgnorePatterns } from './scan.js';
+import { type SkippedPath, byPath, matchesPathFilter } from '../paths/names.js';
 
 export interface UncommittedChange {
   readonly path: string;
@@ -43,4 +52,26 @@ export function uncommittedChangesOf({ found, moves }: Findings): readonly Uncom
   for (const { path } of deletedEntries({ found, moves }))
     changes.push({ path, change: 'deleted' });
   return changes.sort(byPath);
+}
+
+/** The invalid files below `under`, with the changes that a scan has found. */
+export function invalidFilesAfter(
+  {
+    dir,
+    state,
+    schema,
+  }: { readonly dir: WorkDir; readonly state: TreeState; readonly schema: Schema },
+  { added, modified, vanished }: ScanResult,
+  under?: readonly string[],
+): readonly FileWithInvalidFields[] {
+  const edited = [...added, ...modified].filter(({ type }) => type === 'file');
+  const changed = new Set([...edited, ...vanished].map(({ path }) => path));
+  // The tree state records which unchanged files are invalid. They all need a new check only if
+  // `wn.yaml` has changed.
+  const others = changed.has(SCHEMA_PATH)
+    ? filesToValidate(state, schema).map(({ path }) => path)
+    : state.entries.invalidPaths();
+  const paths = others.filter((path) => matchesPathFilter(path, under));
+  const all = [...edited.map(({ path }) => path), ...paths.filter((path) => !changed.has(path))];
+  return [...invalidSchemaOnDisk(dir), ...filesWithInvalidFields(dir, all.sort(), schema)];
 }

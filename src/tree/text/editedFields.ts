@@ -28,20 +28,33 @@ interface Files {
 
 /** The fields that an uncommitted change writes. `body` stands for the content. */
 export function editedFields(
-  { replica, dir, schema }: Files,
-  { node, type, hash, base: packed, path: recorded }: TreeEntry,
-  { path, change } = { path: recorded, change: 'modified' },
+  files: Files,
+  known: TreeEntry,
+  { path, change } = { path: known.path, change: 'modified' },
 ): readonly FieldPath[] {
-  const bytes = type === 'file' ? readForDecoding(dir, path) : null;
+  const { type, hash } = known;
+  const bytes = type === 'file' ? readForDecoding(files.dir, path) : null;
   if (bytes !== null && fileHash(bytes) === hash) return [];
   const saved = bytes && decodeText(bytes);
-  if (packed === null || saved?.ok !== true) return change === 'moved' ? [] : [BODY_FIELD_PATH];
+  const edit = saved?.ok === true ? readSavedEdit(files, known, path, saved.text) : null;
+  if (edit === null) return change === 'moved' ? [] : [BODY_FIELD_PATH];
+  const paths = changedFields(edit.seen, edit.fields);
+  return edit.isTextEdited ? [BODY_FIELD_PATH, ...paths] : paths;
+}
+
+/** Reads `saved` as an edit of a tracked file. Null if that file was no text. */
+export function readSavedEdit(
+  { replica, schema }: Files,
+  { node, base: packed }: TreeEntry,
+  path: string,
+  saved: string,
+) {
+  if (packed === null) return null;
   const { heads, fields } = recordedOrCurrentBase(replica, node, packed);
   const text = textAt(replica, node, heads);
   const types = withCurrentFieldTypes(replica, node, schema);
-  const read = parseSavedFile(path, renderDocumentAtPath(text, path, fields), saved.text, types);
-  const paths = changedFields(fields, read.fields);
-  return read.docText === text ? paths : [BODY_FIELD_PATH, ...paths];
+  const read = parseSavedFile(path, renderDocumentAtPath(text, path, fields), saved, types);
+  return { seen: fields, fields: read.fields, isTextEdited: read.docText !== text };
 }
 
 /** Whether the uncommitted edit of a file changes something that only a strong commit can change. */

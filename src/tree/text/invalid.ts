@@ -1,14 +1,15 @@
 /**
  * Finds invalid fields and schemas: front matter that doesn't parse, Markdown in another encoding,
- * values outside the schema, and a broken `wn.yaml`. These are reported and block nothing: the text
- * is committed, the fields stay as they were, and a broken schema declares nothing. Transitions
- * aren't checked here, since only `wn set` knows the value before.
+ * values outside the schema, and a broken `wn.yaml`. Invalid fields are reported and block nothing:
+ * the text is committed, and the fields stay as they were. Transitions aren't checked here, since
+ * only `wn set` knows the value before.
  */
 import { WnError } from '../../core/errors.js';
 import { YAML_CHARS_MAX } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
 import { decodeText, type DecodedText, type Eol } from '../../core/text/textForm.js';
 import type { TreeEntry } from '../snapshot/entry.js';
+import { parseSchemaFile, SCHEMA_PATH, schemaTextOnDisk } from '../fields/committedSchema.js';
 import { whyValueRefused } from '../fields/fieldSpec.js';
 import {
   closingDotsLine,
@@ -133,17 +134,14 @@ function whyUnread(
   return null;
 }
 
-/** Calls `read` and reports the `invalid` that it throws for an unreadable schema. */
-export function catchInvalidSchema(
-  path: string,
-  read: () => unknown,
-): readonly FileWithInvalidFields[] {
+/** The `wn.yaml` on disk, if it is broken. */
+export function invalidSchemaOnDisk(dir: WorkDir): readonly FileWithInvalidFields[] {
   try {
-    read();
+    parseSchemaFile(schemaTextOnDisk(dir));
     return [];
   } catch (error) {
     if (!(error instanceof WnError) || error.code !== 'invalid') throw error;
-    return [{ path, code: 'invalid-schema', why: error.message }];
+    return [{ path: SCHEMA_PATH, code: 'invalid-schema', why: error.message }];
   }
 }
 

@@ -117,7 +117,7 @@ export class Versions {
   /** Read worknodes from it by their ids. Its look-ups by path and its listings are today's. */
   stateAt(moment: Moment): FoldedState {
     const fold = new VersionFold(this, moment);
-    return { fold, view: new VersionView(this, moment, fold) };
+    return { source: this.replica, fold, view: new VersionView(this, moment, fold) };
   }
 }
 

@@ -1,0 +1,96 @@
+/**
+ * Finds the changed files that other devices couldn't use: a broken `wn.yaml`, an ignore file past a
+ * limit, and notes with a field past a limit. A commit leaves them out, so that one such file doesn't
+ * stop the others. For `wn status` and all that protects uncommitted work, they still count as changes.
+ */
+import { orNull, rethrowIfBug } from '../../core/errors.js';
+import { REGISTER_BYTES_MAX } from '../../core/limits.js';
+import { bufferOf } from '../../core/bytes.js';
+import { decodeText } from '../../core/text/textForm.js';
+import { parseSchemaFile, SCHEMA_PATH, schemaTextOnDisk } from '../fields/committedSchema.js';
+import { whyFieldEditsTooLarge } from '../fields/fieldLimits.js';
+import type { Schema } from '../fields/schema.js';
+import type { SkippedPath } from '../paths/names.js';
+import type { Findings } from '../scan/moves.js';
+import type { ScannedItem } from '../scan/scan.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { readSavedEdit } from '../text/editedFields.js';
+import { readForDecoding } from '../text/fileBytes.js';
+import { parseSavedFile } from '../text/parseFile.js';
+import { supportsFields } from '../text/renderFields.js';
+import { renderDocumentAtPath } from '../text/renderFile.js';
+import type { WritePlanInput } from '../write/plan.js';
+
+type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'schema'>;
+
+/** No shorter front matter reaches a limit, even if it has only numbers, which grow when encoded. */
+const SHORT_BYTES = REGISTER_BYTES_MAX / 4;
+
+export function unreadableFiles(
+  places: Places,
+  { found, moves }: Findings,
+): readonly SkippedPath[] {
+  const whyOf = (item: ScannedItem): string | null => {
+    const { path } = item;
+    if (path === SCHEMA_PATH) return whySchemaRefused(places);
+    const limit = found.rules.pastLimit.get(path);
+    if (limit !== undefined) return `${limit}; use fewer or simpler patterns, then run: wn commit`;
+    if (item.type !== 'file' || !supportsFields(path)) return null;
+    const from = item.isAtKnownPath ? undefined : places.state.entries.get(path);
+    return whyNoteRefused(places, item, moves.moved.get(path) ?? from);
+  };
+  return [...found.added, ...found.modified].flatMap((item) => {
+    const why = whyOf(item);
+    return why === null ? [] : { path: item.path, why };
+  });
+}
+
+export function withoutUnreadable(places: Places, findings: Findings): Findings {
+  const [{ found }, unreadable] = [findings, unreadableFiles(places, findings)];
+  if (unreadable.length === 0) return findings;
+  const paths = new Set(unreadable.map(({ path }) => path));
+  const added = found.added.filter(({ path }) => !paths.has(path));
+  const modified = found.modified.filter(({ path }) => !paths.has(path));
+  const refused = [...found.refused, ...unreadable];
+  return { ...findings, found: { ...found, added, modified, refused } };
+}
+
+function whySchemaRefused({ dir }: Places): string | null {
+  try {
+    parseSchemaFile(schemaTextOnDisk(dir));
+    return null;
+  } catch (error) {
+    const { code, message } = rethrowIfBug(error);
+    if (code !== 'invalid') return 'can’t be read';
+    return `invalid-schema: ${message}; the rules from before stay in force until you correct the file`;
+  }
+}
+
+function whyNoteRefused(
+  places: Places,
+  { path, stat }: ScannedItem,
+  from: TreeEntry | undefined,
+): string | null {
+  const { replica, dir, schema } = places;
+  // Removing many elements of a list is a large change, too.
+  const hadLongFields = (from?.base?.byteLength ?? 0) > SHORT_BYTES;
+  if (!hadLongFields && (stat.size <= SHORT_BYTES || !mayHaveLongFields(places, path))) return null;
+  // The commit reports a file that can't be read.
+  const bytes = orNull(() => readForDecoding(dir, path));
+  const saved = bytes && decodeText(bytes);
+  if (saved?.ok !== true) return null;
+  const edit = from && orNull(() => readSavedEdit(places, from, path, saved.text));
+  const { seen, fields } = edit ?? readAsNew(path, saved.text, schema);
+  return whyFieldEditsTooLarge(replica, from?.node ?? null, seen, fields);
+}
+
+function mayHaveLongFields({ dir }: Places, path: string): boolean {
+  const head = orNull(() => dir.read(path, SHORT_BYTES));
+  const text = head === null ? '' : bufferOf(head).toString('latin1');
+  return /^(?:\xef\xbb\xbf)?\s*---/.test(text) && !/.[\r\n]+---[\r\n]/.test(text);
+}
+
+function readAsNew(path: string, text: string, schema: Schema) {
+  const empty = renderDocumentAtPath('', path, new Map());
+  return { seen: empty.fields, fields: parseSavedFile(path, empty, text, schema).fields };
+}

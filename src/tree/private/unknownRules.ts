@@ -1,0 +1,58 @@
+/**
+ * Ignore rules that can't be read never count as no rules, because a synced file can't be called
+ * back. So the changes that such rules might keep out wait until the rules are repaired.
+ */
+import { baseName, overlapsPathFilter, parentPath, type SkippedPath } from '../paths/names.js';
+import { forceCommand } from '../scan/forceCommand.js';
+import { whyRulesPastLimit } from '../scan/ignore.js';
+import { IGNORE_FILES, WN_IGNORE } from '../scan/ruleFiles.js';
+import type { ScanResult } from '../scan/scan.js';
+
+interface UnknownRules {
+  readonly file: string;
+  /** Continues a sentence about the file. */
+  readonly why: string;
+  /** The rules apply to the paths that begin with this. */
+  readonly prefix: string;
+  /** True if edits of committed files wait, too. */
+  readonly holdsEdits: boolean;
+}
+
+/** `released` are the paths that the user has named with `--force`. */
+export function withoutUnknownRules(found: ScanResult, released: readonly string[]): ScanResult {
+  const { unreadable, pastLimit } = found.rules;
+  const unknown: readonly UnknownRules[] = [
+    ...[...unreadable]
+      .filter(([file]) => IGNORE_FILES.includes(baseName(file)))
+      .map(([file, why]) => inFile(file, why, baseName(file) === WN_IGNORE)),
+    ...[...pastLimit].map(([file, why]) => inFile(file, why, false)),
+    ...found.outerRules.flatMap(({ file, folder, text }) => {
+      const why = whyRulesPastLimit(text);
+      return why === null ? [] : { file: file ?? folder, why, prefix: '', holdsEdits: false };
+    }),
+  ];
+  if (unknown.length === 0) return found;
+  const refused = new Map<string, SkippedPath>();
+  const named = released.filter((path) => path !== '');
+  const whyLeftOut = (path: string, isNew: boolean): string | null => {
+    if (pastLimit.has(path)) return null;
+    const cause = unknown.find(
+      ({ prefix, holdsEdits }) => (isNew || holdsEdits) && path.startsWith(prefix),
+    );
+    if (cause === undefined || overlapsPathFilter(path, named) || path === cause.file) return null;
+    return `${cause.file} ${cause.why}, so wn can’t tell what it ignores; repair that file, or run: ${forceCommand(path)}`;
+  };
+  const isTaken = (path: string, isNew: boolean): boolean => {
+    const why = whyLeftOut(path, isNew);
+    if (why !== null) refused.set(path, { path, why });
+    return why === null;
+  };
+  const added = found.added.filter(({ path }) => isTaken(path, true));
+  const modified = found.modified.filter(({ path }) => isTaken(path, false));
+  const topmost = [...refused.values()].filter(({ path }) => !refused.has(parentPath(path)));
+  return { ...found, added, modified, refused: [...found.refused, ...topmost] };
+}
+
+function inFile(file: string, why: string, holdsEdits: boolean): UnknownRules {
+  return { file, why, prefix: file.replace(/[^/]*$/, ''), holdsEdits };
+}
