@@ -1,6 +1,7 @@
 /** The terminal of this process: who has it, and who waits for it. */
 import type { TerminalBorrower, TerminalPort } from '../core/terminal.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
+import { nodeClock } from '../node/clock.js';
 import type { CommandProgress } from './progress.js';
 
 const KEY_SIGNALS = ['SIGINT', 'SIGQUIT'] as const;
@@ -9,8 +10,15 @@ export class ProcessTerminal implements TerminalPort {
   borrower: TerminalBorrower | null = null;
   /** Resolves when the last borrower in the queue has given the terminal back. */
   #free: Promise<void> = Promise.resolve();
+  #earlierQuestionsMs = 0;
+  #lentAtMs = 0;
 
   constructor(private readonly progress: Pick<CommandProgress, 'hide'>) {}
+
+  get questionMs(): number {
+    const openMs = this.borrower === 'question' ? nodeClock.monotonicMs() - this.#lentAtMs : 0;
+    return this.#earlierQuestionsMs + openMs;
+  }
 
   async lend(borrower: TerminalBorrower): Promise<(passesKeyOn?: boolean) => void> {
     const earlier = this.#free;
@@ -20,6 +28,7 @@ export class ProcessTerminal implements TerminalPort {
     // An earlier Ctrl-C was meant for wn.
     deliverPendingSigint();
     this.borrower = borrower;
+    this.#lentAtMs = nodeClock.monotonicMs();
     const showProgress = this.progress.hide();
     // `SignalListener` ignores the keys while a program has the terminal.
     let wasKeyPressed = false;
@@ -32,6 +41,7 @@ export class ProcessTerminal implements TerminalPort {
       isLent = false;
       deliverPendingSigint();
       for (const signal of keys) process.off(signal, noteKey);
+      this.#earlierQuestionsMs = this.questionMs;
       this.borrower = null;
       showProgress();
       letNextIn();

@@ -195,9 +195,40 @@ export function isOverloaded({ details }: WnError): boolean {
   return details['overloaded'] === true || details['reason'] === 'too_much';
 }
 
-/** Like `isOverloaded`, but also true if a login at `wn` began and broke, as on a starved machine. */
+/** Like `isOverloaded`, but also true if a login began and broke, as at a busy SSH server. */
 export function mayBeOverloaded(error: WnError): boolean {
   return isOverloaded(error) || error.details['brokenLogin'] === true;
+}
+
+/** `details.reason` if the host was reached but refuses this user. */
+export const LOGIN_REFUSED_REASON = 'login_refused';
+/** `details.reason` if a shared SSH login no longer answers. The next attempt makes a new one. */
+export const DEAD_LOGIN_REASON = 'dead_login';
+
+/** Many hosts block a client for hours after five failures in ten minutes. This allows three. */
+export const REFUSED_LOGIN_BACK_OFF: BackOff = { firstMs: 60_000, maxMs: 3_600_000, factor: 3 };
+
+/** The pause after so many consecutive refusals, in milliseconds. */
+export function loginPauseMs(refusals: number): number {
+  return backOffMs(REFUSED_LOGIN_BACK_OFF, refusals, null);
+}
+
+export function isRefusedLogin(error: WnError | null): boolean {
+  return error?.details['reason'] === LOGIN_REFUSED_REASON;
+}
+
+export function isDeadLogin({ details }: WnError): boolean {
+  return details['reason'] === DEAD_LOGIN_REASON;
+}
+
+/** One side of a login has refused the other, or no `wn` runs there. Waiting doesn't help. */
+export function isLastingLoginFailure(error: WnError): boolean {
+  const { reason, stderr } = error.details;
+  // An anchor that has lost its key also fails with `host_key`, but its successor may be let in.
+  const isHostRefused = reason === 'host_key' && stderr !== undefined;
+  return (
+    isRefusedLogin(error) || isHostRefused || reason === 'wn_missing' || reason === 'node_missing'
+  );
 }
 
 /** This copy can't be written for now: another process holds its lock, or the disk is full. */

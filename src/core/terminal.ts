@@ -2,6 +2,7 @@
  * The port through which one borrower at a time gets the terminal. Progress is shown only while
  * nobody has it.
  */
+import type { Clock } from './ports.js';
 
 /**
  * - `question`: a prompt of wn, or of a program that logs in. Ctrl-C interrupts wn.
@@ -19,6 +20,8 @@ export const SIGNAL_REPEAT_MS = 750;
 export interface TerminalPort {
   /** Null while the terminal is free. */
   readonly borrower: TerminalBorrower | null;
+  /** The time for which questions have had the terminal so far, an open one included. */
+  readonly questionMs: number;
   /**
    * Waits for all earlier borrowers, so a borrower must not call it again. Returns the function that
    * gives the terminal back, which may be called twice. With `passesKeyOn`, a Ctrl-C or Ctrl-\ that a
@@ -53,6 +56,32 @@ export async function withTerminal<T>(
   } finally {
     giveBack?.();
   }
+}
+
+/**
+ * A clock that stands still during a question, so that a time limit doesn't count the user's typing.
+ * Never measure a lease with it.
+ */
+export function timeLimitClock({
+  clock,
+  terminal,
+}: Pick<TerminalAccess, 'terminal'> & { readonly clock: Clock }): Clock {
+  if (terminal === undefined) return clock;
+  const monotonicMs = (): number => clock.monotonicMs() - terminal.questionMs;
+  return {
+    wallMs: () => clock.wallMs(),
+    monotonicMs,
+    after(delayMs, run) {
+      const dueMs = monotonicMs() + delayMs;
+      const check = (): void => {
+        const leftMs = dueMs - monotonicMs();
+        if (leftMs < 1) run();
+        else cancel = clock.after(leftMs, check);
+      };
+      let cancel = clock.after(delayMs, check);
+      return () => cancel();
+    },
+  };
 }
 
 /** False while a program has the terminal. It may run for hours, or wait for the one who asks. */

@@ -9,9 +9,9 @@ import ssh2 from 'ssh2';
 import { newSshKey } from '../support/sshKey.js';
 import { greetRelay } from '../../src/app/remotes/connect/dialRelay.js';
 import { realWorld } from '../../src/node/world/world.js';
-import { sshAndRemoteCommands } from '../../src/app/remotes/connect/sshCall.js';
 import { CONNECT_MS } from '../../src/core/limits.js';
 import type { Connection } from '../../src/node/net/connection.js';
+import { HostSettings } from '../../src/node/ssh/hostSettings.js';
 import { openSsh2 } from '../../src/node/ssh/ssh2Client.js';
 import { rejects } from '../conform/expect.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -77,25 +77,14 @@ describe('a port that takes connections and says nothing', () => {
     }
   });
 
-  it('is given up by ssh where nobody is there to type, or as its configuration says', () => {
-    const HOME = tempFolder();
-    const connectMs = (interactive: boolean, WN_SSH_COMMAND = 'ssh'): number | undefined => {
-      const to = { kind: 'ssh', user: null, host: HOST, port, path: '/notes' } as const;
-      return sshAndRemoteCommands({ env: { HOME, WN_SSH_COMMAND }, interactive }, null, {}, to)
-        .command.connectMs;
-    };
-    try {
-      assert.deepEqual([connectMs(true), connectMs(false)], [undefined, CONNECT_MS]);
-      mkdirSync(join(HOME, '.ssh'));
-      writeFileSync(join(HOME, '.ssh/config'), 'Host *\n  ConnectTimeout 60\n');
-      assert.equal(connectMs(false), undefined);
-      // A jump host must let us in before the target can answer.
-      writeFileSync(join(HOME, '.ssh/config'), 'Host *\n  ProxyJump gate\n');
-      assert.equal(connectMs(false), undefined);
-      writeFileSync(join(HOME, '.ssh/config'), '');
-      assert.equal(connectMs(false, 'ssh -J gate'), undefined);
-    } finally {
-      removeFolder(HOME);
-    }
+  it('is given up by ssh, unless its settings have a limit or a proxy', () => {
+    const limitMs = (settings: string, givenMs?: number, mayPrompt = false) =>
+      new HostSettings(settings).connectLimitMs(givenMs, mayPrompt);
+    assert.equal(limitMs('connecttimeout none'), CONNECT_MS);
+    assert.equal(limitMs('connecttimeout 60'), undefined);
+    // A jump host must let us in before the target can answer, and may ask for a password.
+    assert.equal(limitMs('proxyjump gate'), undefined);
+    assert.equal(limitMs('proxyjump gate', 5_000), 5_000);
+    assert.equal(limitMs('proxycommand ssh gate -W %h:%p', 5_000, true), undefined);
   });
 });

@@ -51,7 +51,7 @@ describe('a program by SSH', () => {
   it('is heard to its end, even if it has ended before anybody listens', async () => {
     const { env } = process;
     const words = [process.execPath, '-p', '"done"', '--'];
-    const command = { words, unattended: true, keepSeconds: 0, env };
+    const command = { words, user: { canAsk: false }, keepSeconds: 0, env };
     const program = await RemoteProgram.start(
       command,
       { user: null, host: 'host', port: null },

@@ -1,16 +1,9 @@
 /** Which logins are shared, and whether only their owner can use them. */
 import assert from 'node:assert/strict';
-import {
-  chmodSync,
-  mkdirSync,
-  mkdtempSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { controlMasterOptions } from '../../src/node/ssh/sshSharing.js';
+import { HostSettings } from '../../src/node/ssh/hostSettings.js';
+import { ownSharedLogin, usersSharedLogin } from '../../src/node/ssh/sshSharing.js';
 import { skip } from '../support/skip.js';
 
 describe('a shared login', () => {
@@ -29,68 +22,62 @@ describe('a shared login', () => {
     XDG_RUNTIME_DIR: folder,
     ...more,
   });
-  const pathOf = (options: readonly string[]): string | undefined =>
-    options.find((option) => option.startsWith('ControlPath='));
+  const host = (lines = '') => new HostSettings(`${lines}\nhostname desk.example\nport 22\n`);
+  const socketOf = ({
+    words = ['ssh'],
+    name = 'desk',
+    keepSeconds = 30,
+    more = {},
+    lines = '',
+  } = {}) =>
+    ownSharedLogin(
+      { words, env: env(more), keepSeconds },
+      { user: null, host: name, port: null },
+      host(lines),
+    )?.socket;
 
   it('has its socket in a folder of its owner, by what it was made with', () => {
-    const path = pathOf(controlMasterOptions(['ssh'], env(), 30));
-    assert.match(path ?? '', new RegExp(`^ControlPath=${folder}/wn/[0-9a-f]{8}-%C$`));
+    const path = socketOf();
+    assert.match(path ?? '', new RegExp(`^${folder}/wn/[0-9a-f]{32}$`));
     assert.equal(statSync(join(folder, 'wn')).mode & 0o777, 0o700);
-    assert.equal(pathOf(controlMasterOptions(['ssh'], env(), 60)), path);
-    assert.notEqual(pathOf(controlMasterOptions(['ssh'], env(), 30, 'work-account')), path);
-    assert.notEqual(pathOf(controlMasterOptions(['ssh', '-i', 'deploy'], env(), 30)), path);
-    assert.notEqual(
-      pathOf(controlMasterOptions(['ssh'], env({ SSH_AUTH_SOCK: '/agent' }), 30)),
-      path,
-    );
+    assert.equal(socketOf({ keepSeconds: 60 }), path);
+    assert.notEqual(socketOf({ name: 'work-account' }), path);
+    assert.notEqual(socketOf({ lines: 'user other' }), path);
+    assert.notEqual(socketOf({ words: ['ssh', '-i', 'deploy'] }), path);
+    assert.notEqual(socketOf({ more: { SSH_AUTH_SOCK: '/agent' } }), path);
   });
 
-  it('is none where the user has settled that, or does not want it', () => {
-    assert.deepEqual(controlMasterOptions(['ssh'], env(), 0), []);
-    assert.deepEqual(controlMasterOptions(['ssh', '-S', 'none'], env(), 30), []);
-    assert.deepEqual(controlMasterOptions(['ssh', '-oControlMaster=no'], env(), 30), []);
-    assert.deepEqual(controlMasterOptions(['ssh', '-F', 'work.conf'], env(), 30), []);
-    assert.notDeepEqual(controlMasterOptions(['ssh', '-F', 'none'], env(), 30), []);
-    assert.notDeepEqual(controlMasterOptions(['ssh', '-m', 'hmac-sha2-256'], env(), 30), []);
-    mkdirSync(join(folder, '.ssh'));
-    writeFileSync(join(folder, '.ssh/config'), 'Host *\n  ControlPath ~/.ssh/%C\n');
-    assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), []);
-    writeFileSync(join(folder, '.ssh/config'), 'Host desk\n  User me\n');
-    assert.notDeepEqual(controlMasterOptions(['ssh'], env(), 30), []);
+  it('can’t be found by another command if none may stay open', () => {
+    assert.notEqual(socketOf({ keepSeconds: 0 }), socketOf({ keepSeconds: 0 }));
   });
 
-  it('depends on what the included files say, not on the Include', () => {
-    mkdirSync(join(folder, '.ssh/my work'), { recursive: true });
-    writeFileSync(join(folder, '.ssh/plain'), 'Host desk\n  User me\nInclude config\n');
-    writeFileSync(join(folder, '.ssh/nested'), 'Include my?work/[a-z].conf\n');
-    writeFileSync(join(folder, '.ssh/my work/a.conf'), 'Host *\r\n  controlmaster=no\r\n');
-    const isShared = (line: string): boolean => {
-      writeFileSync(join(folder, '.ssh/config'), `${line}\r\n`);
-      return controlMasterOptions(['ssh'], env(), 30).length > 0;
-    };
-    for (const paths of ['plain', 'missing/*', '~/.ssh/pl*', '*/*.bak', 'plain # nested', '.'])
-      assert.equal(isShared(`Include ${paths}`), true, paths);
-    for (const paths of [
-      '"my work/*"',
-      'plain nested',
-      '~/.ssh/*/*',
-      `${folder}/.ssh/nested`,
-      '%h',
-    ])
-      assert.equal(isShared(`Host *\n  include=${paths}`), false, paths);
+  it('is none where the user’s command has settled that', () => {
+    assert.equal(socketOf({ words: ['ssh', '-S', 'none'] }), undefined);
+    assert.equal(socketOf({ words: ['ssh', '-oControlMaster=no'] }), undefined);
+    assert.ok(socketOf({ words: ['ssh', '-F', 'work.conf'] }));
+    assert.ok(socketOf({ words: ['ssh', '-m', 'hmac-sha2-256'] }));
+  });
+
+  it('is the user’s own where the settings of the host name a socket', () => {
+    assert.equal(usersSharedLogin(host('controlmaster auto')), null);
+    const persists = (lines: string) =>
+      usersSharedLogin(host(`controlpath /s\n${lines}`))?.persists;
+    assert.equal(persists('controlmaster auto\ncontrolpersist 14400'), true);
+    assert.equal(persists('controlmaster auto\ncontrolpersist no'), false);
+    assert.equal(persists('controlmaster false\ncontrolpersist yes'), false);
   });
 
   it('is none where others could put a socket in its place, or the path is too long', () => {
     mkdirSync(join(folder, 'wn'));
     chmodSync(join(folder, 'wn'), 0o777);
-    assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), []);
+    assert.equal(socketOf(), undefined);
     rmSync(join(folder, 'wn'), { recursive: true });
     mkdirSync(join(folder, 'elsewhere'), { mode: 0o700 });
     symlinkSync(join(folder, 'elsewhere'), join(folder, 'wn'));
-    assert.deepEqual(controlMasterOptions(['ssh'], env(), 30), []);
+    assert.equal(socketOf(), undefined);
     const long = join(folder, 'l'.repeat(60));
     mkdirSync(long);
-    assert.deepEqual(controlMasterOptions(['ssh'], env({ XDG_RUNTIME_DIR: long }), 30), []);
-    assert.deepEqual(controlMasterOptions(['ssh'], env({ XDG_RUNTIME_DIR: '/dev/null' }), 30), []);
+    assert.equal(socketOf({ more: { XDG_RUNTIME_DIR: long } }), undefined);
+    assert.equal(socketOf({ more: { XDG_RUNTIME_DIR: '/dev/null' } }), undefined);
   });
 });

@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { WnError } from '../../src/core/errors.js';
+import { isLastingLoginFailure, loginPauseMs, mayBeOverloaded } from '../../src/core/retry.js';
+import { sshFailedError } from '../../src/node/ssh/sshFailures.js';
 import { openSystemSsh } from '../../src/node/ssh/systemSsh.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { eventually, textOf } from '../support/anchor.js';
@@ -21,15 +24,20 @@ describe('an ssh that brings no answer', () => {
   /** `script` stands for `ssh`. No timer runs until `isReady`, so none ends the script early. */
   async function call(script: string, env: Readonly<Record<string, string>>, isReady = () => true) {
     const program = join(folder, 'ssh');
-    writeFileSync(program, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    writeFileSync(program, `#!/bin/sh\ncase "$*" in *-G*) exit 1;; esac\n${script}\n`, {
+      mode: 0o755,
+    });
     const words = [program];
     const terms = {
-      unattended: true,
+      user: { canAsk: false },
       keepSeconds: 0,
       askpassMs: 50,
       env: { ...process.env, ...env },
     };
-    const line = await openSystemSsh({ words, ...terms }, TARGET, REMOTE);
+    const line = await openSystemSsh({ words, ...terms }, TARGET, REMOTE).catch(
+      (error: WnError) => error,
+    );
+    if (line instanceof Error) return line;
     assert.ok(line !== null);
     for (let tries = 0; !isReady(); tries++) {
       assert.ok(tries < 10_000, 'the script doesn’t get ready');
@@ -55,16 +63,45 @@ describe('an ssh that brings no answer', () => {
     assert.match(fault?.message ?? '', /doesn’t answer as wn: cut$/);
   });
 
-  it('tells a refused login from a host that is out of reach', async () => {
-    for (const [said, reason] of [
-      ['me@desk.example: Permission denied (publickey).', 'login_refused'],
-      ['Received disconnect: 2: Too many authentication failures', 'login_refused'],
-      ['connect to host desk.example port 22: Connection refused', 'no_connection'],
-      ['Host key verification failed.', 'host_key'],
+  it('repeats a refusal without another login', async () => {
+    const logins = join(folder, 'logins');
+    const refusing = `echo >> '${logins}'; echo 'Permission denied (publickey).' >&2; exit 255`;
+    for (let tries = 0; tries < 5; tries++)
+      assert.equal((await call(refusing, { SSH_ASKPASS: '' }))?.details['reason'], 'login_refused');
+    assert.equal(textOf(logins), '\n');
+  });
+});
+
+describe('the failure of a login', () => {
+  const DROPPED = 'kex_exchange_identification: Connection closed by remote host';
+
+  it('is lasting, worth another attempt at once, or a host that is away', () => {
+    for (const [said, reason, kind] of [
+      ['me@desk.example: Permission denied (publickey).', 'login_refused', 'lasting'],
+      ['Received disconnect: 2: Too many authentication failures', 'login_refused', 'lasting'],
+      [`me@gate: Permission denied (publickey).\r\n${DROPPED}`, 'login_refused', 'lasting'],
+      ['Host key verification failed.', 'host_key', 'lasting'],
+      [`${DROPPED}\r\nConnection closed by 10.0.0.1 port 22`, 'no_connection', 'busy'],
+      ['kex_exchange_identification: read: Connection reset by peer', 'no_connection', 'busy'],
+      ['ssh: connect to host desk.example port 22: Connection refused', 'no_connection', 'away'],
+      [
+        `channel 0: open failed: connect failed: No route to host\r\n${DROPPED}`,
+        'no_connection',
+        'away',
+      ],
     ] as const) {
-      const fault = await call(`echo '${said}' >&2; exit 255`, { SSH_ASKPASS: '' });
-      assert.equal(fault?.details['reason'], reason, said);
+      const error = sshFailedError(TARGET, said);
+      const found = isLastingLoginFailure(error)
+        ? 'lasting'
+        : mayBeOverloaded(error)
+          ? 'busy'
+          : 'away';
+      assert.deepEqual([error.details['reason'], found], [reason, kind], said);
     }
+  });
+
+  it('leads to pauses that allow three logins in ten minutes', () => {
+    assert.ok(loginPauseMs(1) + loginPauseMs(2) + loginPauseMs(3) > 600_000);
   });
 });
 

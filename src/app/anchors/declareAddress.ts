@@ -5,6 +5,7 @@ import { toHex, utf8 } from '../../core/bytes.js';
 import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { FileStorage } from '../../core/ports.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { timeLimitClock } from '../../core/terminal.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
 import { slotWriterName, workspaceFolderName } from '../../sync/storage/names.js';
@@ -209,7 +210,7 @@ class AddressPair {
   ): Promise<T> {
     const { context, repository, deciding, timeoutMs } = this;
     const opened = openStorage(context, address, repository, deciding.name, { isCached: false });
-    const storage = impatient(opened, context.clock, timeoutMs);
+    const storage = impatient(opened, timeLimitClock(context), timeoutMs);
     return work(storage).finally(() => storage.close());
   }
 }

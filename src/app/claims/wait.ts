@@ -12,7 +12,7 @@ import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
-import { claimNext, claimPath, type ClaimOptions, type ClaimResult } from './claims.js';
+import { claimNext, claimPath, renewClaim, type ClaimOptions, type ClaimResult } from './claims.js';
 import { isLastingRefusal } from '../remotes/decidingStorage.js';
 import { isTaskDone } from '../results/findFiles.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
@@ -29,6 +29,8 @@ const PAUSE_STEP_MS = 15;
 const RETRY_MS = 1_000;
 /** The pause after a turn that somebody outside the queue has taken. */
 const OVERTAKEN_MS = 100;
+/** A claim is renewed at once if questions have taken more than this share of its lease. */
+const TYPING_SHARE_MAX = 0.25;
 
 /**
  * Claims a file, or the next match of a query, and waits up to `waitMs` for it. `sinceMs` is the
@@ -59,11 +61,17 @@ export function claimTask(
     refresh: () => group.refresh(options.timeoutMs),
   };
   return claimWhenFree(context, watch, options.waitMs, async (resendMs) => {
-    const sinceMs = context.clock.monotonicMs();
+    let sinceMs = context.clock.monotonicMs();
+    const askedBeforeMs = context.terminal?.questionMs ?? 0;
     const terms = { ...options, resendMs, warn };
-    const claimed = await ('path' in task
+    let claimed = await ('path' in task
       ? claimPath(group, task.path, terms)
       : claimNext(group, task.query, terms));
+    // The lease counts from before the request, so the user's typing at a login may have used it up.
+    if ((context.terminal?.questionMs ?? 0) - askedBeforeMs > options.leaseMs * TYPING_SHARE_MAX) {
+      sinceMs = context.clock.monotonicMs();
+      claimed = { ...claimed, ...(await renewClaim(group, claimed.token, options)) };
+    }
     // Claiming fetched the group's latest decisions, which may show that the task is already done.
     if ('path' in task && isTaskDone(group.repository, claimed.path)) {
       const argument = pathAsShellArgument(group.repository.pathFromCurrentFolder(claimed.path));

@@ -41,6 +41,7 @@ import {
   prepareLocation,
 } from './create.js';
 import { notice, type Context } from '../workspace/context.js';
+import { retryBrokenLogin } from '../remotes/connect/logins.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import { memberResult } from '../members/list.js';
 import { ownMember } from '../members/names.js';
@@ -375,7 +376,10 @@ async function identifySource(
       },
     );
   }
-  if (folder === null) return { name, ...(await identifyRemoteSource(context, endpoint, device)) };
+  if (folder === null) {
+    const identify = () => identifyRemoteSource(context, endpoint, device);
+    return { name, ...(await retryBrokenLogin(context, identify)) };
+  }
   const from = repositoryLocationAt(folder);
   if (from !== null) return identifyLocalSource(createDiskPorts(context, from).storage, device);
   throw new WnError('unreachable', `no wn repository at ${folder}`, {

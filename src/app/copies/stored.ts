@@ -4,6 +4,7 @@ import type { WorkspaceId } from '../../core/model/ids.js';
 import { STORAGE_LISTINGS_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
+import { retryBrokenLogin } from '../remotes/connect/logins.js';
 import { OpenedStorage } from '../remotes/connect/openStorage.js';
 import type { Context } from '../workspace/context.js';
 import { damageReportOn } from '../../sync/storage/damage.js';
@@ -44,7 +45,9 @@ export async function findWorkspaceInStorage(
 ): Promise<WorkspaceInStorage> {
   const openedStorage = new OpenedStorage(context, address, defersLargeFiles);
   try {
-    const found = await findWorkspaces(openedStorage.storage, seed, workspace);
+    const found = await retryBrokenLogin(context, () =>
+      findWorkspaces(openedStorage.storage, seed, workspace),
+    );
     const [only, another] = found;
     if (only === undefined) throw noKey(workspace !== null);
     if (another === undefined) return { ...only, openedStorage };

@@ -6,7 +6,15 @@
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
-import { backOffMs, isDeviceRefused, isOverloaded, isRetryable, sleep } from '../../core/retry.js';
+import {
+  backOffMs,
+  isDeadLogin,
+  isDeviceRefused,
+  isLastingLoginFailure,
+  isOverloaded,
+  isRetryable,
+  sleep,
+} from '../../core/retry.js';
 import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import { firstConnection } from '../../core/firstConnection.js';
 import { toWnError } from '../workspace/failure.js';
@@ -61,7 +69,7 @@ export async function askUntilAnswered<T, Asked extends Closable = Contact>(
   }
 }
 
-/** The time for a call. A successful login is no silence, so the longest one doesn't count. */
+/** The time for a call. The longest login doesn't count, nor the time to find that one has died. */
 class Deadline {
   private readonly untilMs: number;
   private loginMs = 0;
@@ -110,9 +118,11 @@ async function askFirstToGreet<T, Asked extends Closable>(
 ): Promise<{ readonly answer: T } | null> {
   const { clock, onFailure } = options;
   const { left, deadline, failures } = round;
+  const beganMs = clock.monotonicMs();
   const fail = (dialer: Dialer<Asked>, error: WnError, wasAsked: boolean): void => {
     left.delete(dialer);
     failures.add(error, wasAsked);
+    if (isDeadLogin(error)) deadline.noteLogin(clock.monotonicMs() - beganMs);
     onFailure?.(error);
   };
   const attempts = tier
@@ -198,7 +208,7 @@ class Failures {
 
   /** `wasAsked` is true if a member answered with this error, false if it couldn't be reached. */
   add(error: WnError, wasAsked: boolean): void {
-    this.isWorthRetrying ||= isRetryable(error);
+    this.isWorthRetrying ||= isRetryable(error) && !isLastingLoginFailure(error);
     // Users see these errors as they are, unless another member gives a better answer.
     const isConclusive = error.code === 'unknown_outcome' || isDeviceRefused(error);
     if (!wasAsked || !isConclusive) this.fault = error;
@@ -210,6 +220,8 @@ class Failures {
       if (error?.code === 'unknown_outcome') return error;
     if (this.answer !== null) return this.answer;
     if (this.fault?.code === 'denied' && !this.isWorthRetrying) return notAdmitted(this.fault);
+    if (this.fault !== null && !this.isWorthRetrying && isLastingLoginFailure(this.fault))
+      return loginFailed(this.fault);
     return this.isAnyoneKnown ? unreachableGroup(this.fault) : noContacts(storages);
   }
 }
@@ -237,6 +249,13 @@ function noContacts(storages: readonly string[]): WnError {
 function notAdmitted(cause: WnError): WnError {
   const { message, hint = 'ask a member for a right: wn request', details } = cause;
   return new WnError('denied', message, { hint: `nothing was changed; ${hint}`, details, cause });
+}
+
+/** Every way to the group needs a login that has failed. `details` keep a waiter from trying again. */
+function loginFailed(cause: WnError): WnError {
+  const { message, hint = '', details } = cause;
+  const next = hint.replace('nothing was exchanged', 'nothing was changed');
+  return new WnError('no_quorum', UNREACHABLE + message, { hint: next, details, cause });
 }
 
 /** The error for a group that can't be reached. `cause` is null if nobody answered in time. */

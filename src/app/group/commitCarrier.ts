@@ -21,7 +21,7 @@ import {
 } from '../remotes/exchangeContext.js';
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { loadRemoteState } from '../remotes/remotes.js';
-import { withInterruptSignal, withoutQuestions, type Context } from '../workspace/context.js';
+import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { isFolderVisited, voterRemotes } from './contacts.js';
 import type { LedgerCopy } from './ledgerCopy.js';
 
@@ -157,7 +157,7 @@ export class CommitCarrier {
       ...(signal.aborted ? [] : [signal]),
       ...(ending ? [ending] : []),
     ]);
-    const unattended = withoutQuestions(withInterruptSignal(context, ends));
+    const unattended = { ...withInterruptSignal(context, ends), interactive: false };
     const settings = { shared, connectMs: idleMs, idleMs, backOffAfterRefusedLogin: true };
     const exchange = new ExchangeContext(unattended, copy.repository, { ...settings, ...more });
     const outcome = await exchangeOne(exchange, remote, mode);

@@ -2,11 +2,9 @@
  * Lists the members and remotes that can answer for the group, best first. Voters come first, by
  * their addresses in the ledger. Then come remotes, which may be voters or reach one, and voters in
  * the local network.
- * Folders on
- * this machine come last, since they would use the same connections. There is one exception: if a
- * majority needs the vote of a repository without an address, the voters come last, because only a
- * remote or a folder can reach that repository. Connections never prompt for a passphrase, because
- * a claim would time out meanwhile.
+ * Folders on this machine come last, since they would use the same connections. There is one
+ * exception: if a majority needs the vote of a repository without an address, the voters come last,
+ * because only a remote or a folder can reach that repository.
  */
 import { WnError } from '../../core/errors.js';
 import { RpcClient } from '../../consensus/driver/rpcClient.js';
@@ -77,6 +75,13 @@ export async function dialersForGroup(
   );
   const remotes: Dialer[] = [];
   const folders: Dialer[] = [];
+  const logins: Dialer[] = [];
+  const reachable = new Set(
+    [...voters, ...outgoing]
+      .filter(({ address, device }) => address !== '' || device === replica.device)
+      .map(({ id }) => id),
+  );
+  const canDecide = isMajority(configuration, (id) => reachable.has(id));
   for (const { device, address } of [...voters, ...outgoing]) {
     if (device !== replica.device) skipped.add(address);
   }
@@ -91,6 +96,11 @@ export async function dialersForGroup(
           remote,
         }),
       );
+    } else if (endpoint.ssh !== null && context.canAsk && canDecide && members.length > 0) {
+      // A voter's answer would cut off the question, and the user would type a secret into the shell.
+      const silent = { ...options, context: withoutQuestions(context) };
+      remotes.push((signal) => connect(silent, endpoint, signal));
+      logins.push((signal) => connect(options, endpoint, signal));
     } else remotes.push((signal) => connect(options, endpoint, signal));
   }
   if (await searchesLanItself(replica)) {
@@ -101,13 +111,9 @@ export async function dialersForGroup(
       );
     }
   }
-  const reachable = new Set(
-    [...voters, ...outgoing]
-      .filter(({ address, device }) => address !== '' || device === replica.device)
-      .map(({ id }) => id),
-  );
-  const canDecide = isMajority(configuration, (id) => reachable.has(id));
-  const tiers = canDecide ? [[...members, ...remotes], folders] : [remotes, folders, members];
+  const tiers = canDecide
+    ? [[...members, ...remotes], folders, logins]
+    : [remotes, folders, members];
   return withLinkedDevices(options, configuration, tiers, addressed);
 }
 
@@ -168,8 +174,7 @@ async function connect(
 ): Promise<Contact> {
   const { replica } = here;
   const { ports } = replica;
-  const unattended = withoutQuestions(context);
-  const stream = await endpoint.openSession(unattended, replica, { connectMs: timeoutMs, signal });
+  const stream = await endpoint.openSession(context, replica, { connectMs: timeoutMs, signal });
   const store = new ReplicaStore(replica);
   const greeting = greetWithoutWaiting('group', store, stream.channel, ports, { timeoutMs });
   const greeted = greeting.greeted.catch(async (error: unknown) => {

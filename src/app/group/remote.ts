@@ -30,6 +30,7 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
+import { timeLimitClock } from '../../core/terminal.js';
 import { missingCommits } from '../../repo/history/api.js';
 import { withMemberHint } from '../../repo/rights/api.js';
 import { isFoundersFolder } from '../../repo/strong/api.js';
@@ -195,7 +196,7 @@ export class RemoteDecider implements Decider {
     const oneAtATime = semaphore(1);
     const fetches = contacts.flat().map(async (dial) => {
       const late = new AbortController();
-      const cancel = this.context.clock.after(timeoutMs, () => late.abort());
+      const cancel = timeLimitClock(this.context).after(timeoutMs, () => late.abort());
       const member = await dial(late.signal).finally(cancel).catch(rethrowIfBug);
       if (member instanceof WnError) return;
       try {
@@ -329,7 +330,7 @@ export class RemoteDecider implements Decider {
     const undecided = new Set<Remote>();
     try {
       return await askUntilAnswered({
-        clock: context.clock,
+        clock: timeLimitClock(context),
         rng: context.rng,
         timeoutMs,
         contacts: () => (hops === 0 ? Promise.resolve([]) : this.contacts(timeoutMs)),

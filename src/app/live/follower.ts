@@ -7,7 +7,14 @@ import { messageAndHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { backOffMs, isWriteBlocked, sleep, type BackOff } from '../../core/retry.js';
+import {
+  backOffMs,
+  isRefusedLogin,
+  loginPauseMs,
+  isWriteBlocked,
+  sleep,
+  type BackOff,
+} from '../../core/retry.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { AdvertisedLogHead } from '../../repo/history/api.js';
@@ -45,7 +52,6 @@ import {
   saveRemoteState,
   saveSyncFailure,
 } from '../remotes/remotes.js';
-import { isRefusedLogin, loginPauseMs } from '../remotes/connect/logins.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { logDebug } from '../workspace/debugLog.js';
 import type { FollowSession } from './followSessions.js';

@@ -5,8 +5,9 @@
  */
 import { isMajorityOf } from '../../consensus/strong/configuration.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { timeLimitClock } from '../../core/terminal.js';
 import { meansAllLanMembers } from './connect/address.js';
-import { withInterruptSignal, withoutQuestions, type Context } from '../workspace/context.js';
+import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { unlockKeyAtTerminal, type Repository } from '../workspace/repository.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { decidingRemoteOf } from './decidingStorage.js';
@@ -122,11 +123,11 @@ async function exchangeUnattended(
   const { signal } = context.interruption;
   const ending = new AbortController();
   const end = (): void => ending.abort();
-  const cancel = withinMs === null ? null : context.clock.after(withinMs, end);
+  const cancel = withinMs === null ? null : timeLimitClock(context).after(withinMs, end);
   // Only a new interruption aborts the exchange. A program that was already told to stop must still
   // push its remaining commits.
   signal.addEventListener('abort', end);
-  const unattended = withoutQuestions(withInterruptSignal(context, ending.signal));
+  const unattended = { ...withInterruptSignal(context, ending.signal), interactive: false };
   const options = {
     backOffAfterRefusedLogin: true,
     withFailover: true,

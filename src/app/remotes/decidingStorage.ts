@@ -1,5 +1,6 @@
 /** Finds the remote of the storage that decides, and says what to do if its slots are wrong. */
 import { hasCode, orNull, WnError } from '../../core/errors.js';
+import { isLastingLoginFailure } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -7,7 +8,6 @@ import type { SlotLogState } from '../../sync/storage/slots.js';
 import type { Repository } from '../workspace/repository.js';
 import { parseAddressOfKind } from './connect/address.js';
 import { MISSING_KEY_HINT } from './lag.js';
-import { isRefusedLogin } from './connect/logins.js';
 
 export interface StorageRemote extends Remote {
   /**
@@ -150,5 +150,5 @@ const LASTING_REASONS: ReadonlySet<unknown> = new Set([
 export function isLastingRefusal(error: unknown): boolean {
   if (!(error instanceof WnError)) return false;
   const isMissing = hasCode(error.cause, 'not_found');
-  return isMissing || LASTING_REASONS.has(error.details['reason']) || isRefusedLogin(error);
+  return isMissing || LASTING_REASONS.has(error.details['reason']) || isLastingLoginFailure(error);
 }

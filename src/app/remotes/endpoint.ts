@@ -123,7 +123,6 @@ const KINDS: {
     streamRecord(remote, {
       description: 'a host that ssh reaches',
       ssh: address,
-      mayPrompt: true,
       open: (context, config, options) => dialSsh(context, config, remote, address, options),
     }),
 
@@ -180,16 +179,11 @@ const KINDS: {
   }),
 };
 
-interface StreamKind
-  extends
-    Pick<Endpoint, 'description' | 'open'>,
-    Partial<Pick<Endpoint, 'device' | 'isDirect' | 'workspace' | 'ssh' | 'mailbox'>> {
-  /** True if connecting may ask the user for a passphrase. */
-  readonly mayPrompt?: boolean;
-}
+type StreamKind = Pick<Endpoint, 'description' | 'open'> &
+  Partial<Pick<Endpoint, 'device' | 'isDirect' | 'workspace' | 'ssh' | 'mailbox'>>;
 
 /** The record of a kind whose `open` leads to a `wn` on another machine. */
-function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind): KindRecord {
+function streamRecord(remote: Remote, kind: StreamKind): KindRecord {
   const open: Endpoint['open'] = async (context, config, options) => {
     logDebug(context, 'connection', () => `dialing ${remote.url}`);
     const opened = await kind.open(context, config, options).catch(rethrowIfBug);
@@ -217,10 +211,10 @@ function streamRecord(remote: Remote, { mayPrompt = false, ...kind }: StreamKind
       const wasSilent = (): boolean => isSilent;
       const connect = (): Promise<Connection> =>
         failover.dial(remote, { ...dialOptions, wasSilent }, (options) =>
-          // An earlier version refuses a link, and the second login could prompt again.
-          openSession(context, here.replica, { ...options, isSingle: mayPrompt }),
+          // Sessions share an SSH login without a link, which an earlier version would refuse.
+          openSession(context, here.replica, { ...options, isSingle: kind.ssh != null }),
         );
-      return exchangeOverStream(exchange, remote, mode, connect, mayPrompt);
+      return exchangeOverStream(exchange, remote, mode, connect);
     },
   };
 }

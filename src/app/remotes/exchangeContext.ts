@@ -16,7 +16,7 @@ import type { NewStartingPoint } from '../../sync/storage/startingPoints.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { LanDiscovery } from './connect/lanMembers.js';
-import { LoginQueue } from './connect/logins.js';
+import { timeLimitClock } from '../../core/terminal.js';
 import type { OpenedStorage } from './connect/openStorage.js';
 import type { Gap } from './gaps.js';
 import { Failover } from './failover.js';
@@ -99,7 +99,6 @@ export class ExchangeContext {
    * Wraps `here.replica`. One session writes to it at a time, while others wait for the network.
    */
   readonly shared: SharedReplica;
-  readonly logins = new LoginQueue();
   readonly lan: LanDiscovery;
   readonly failover: Failover;
   /** Messages about remotes that look suspicious but didn't fail. */
@@ -128,7 +127,7 @@ export class ExchangeContext {
     const { signal } = context.interruption;
     this.shared = shared ?? new SharedReplica(here.replica, here.replica.ports.clock);
     this.lan = new LanDiscovery(context, here.replica);
-    this.failover = new Failover(context.clock);
+    this.failover = new Failover(timeLimitClock(context));
     this.dialOptions = connectMs === undefined ? {} : { connectMs, signal };
   }
 

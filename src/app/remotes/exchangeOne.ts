@@ -6,12 +6,14 @@
 import { messageAndHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   backOffMs,
+  isDeadLogin,
   isTransient,
   mayBeOverloaded,
   retry,
   sleep,
   type RetryPolicy,
 } from '../../core/retry.js';
+import { canAskNow } from '../../core/terminal.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
@@ -21,7 +23,12 @@ import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits
 import { logDebug } from '../workspace/debugLog.js';
 import { interruptedError } from '../workspace/failure.js';
 import { forkOrRollbackWarning } from './advice.js';
-import { checkLoginPause, recordRefusedLogin } from './connect/logins.js';
+import {
+  checkLoginPause,
+  EXCHANGE_BACK_OFF,
+  OVERLOAD_RETRY_MS,
+  recordRefusedLogin,
+} from './connect/logins.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOf, type Endpoint } from './endpoint.js';
 import {
@@ -50,13 +57,10 @@ import { withPeerErasure } from './peerErasure.js';
 import { isNoRoomThere } from '../../sync/session/refusal.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
-  backOff: { firstMs: 500, maxMs: 30_000 },
+  backOff: EXCHANGE_BACK_OFF,
   retryIf: isTransient,
   retriesMax: 64,
 };
-
-/** A remote that is overloaded gets further attempts for this long, also without `--retry`. */
-const OVERLOAD_RETRY_MS = 60_000;
 
 /** Pauses while a remote waits for this copy's chunks from another session. */
 const AWAITED_BACK_OFF = { firstMs: 250, maxMs: 5_000 };
@@ -121,7 +125,8 @@ async function exchangeWithRetries(
       logDebug(context, 'exchange', () => `${mode} with ${name}: ${describe(outcome)}`);
       return outcome.error;
     };
-    if (settings.backOffAfterRefusedLogin === true) await checkLoginPause(storage, clock, name);
+    if (settings.backOffAfterRefusedLogin === true && !canAskNow(context))
+      await checkLoginPause(storage, clock, name);
     await retry({ clock, rng }, retryPolicy(exchange, remote), async () => {
       const error = await attempt();
       if (error !== null) throw error;
@@ -144,11 +149,11 @@ function retryPolicy(
   const { name } = remote;
   const { retryMs = 0, connectMs } = settings;
   // A caller with its own limit for connecting is in a hurry.
-  const retriesOnlyOverload = retryMs === 0 && connectMs === undefined;
+  const retryIf = connectMs === undefined ? mayBeOverloaded : isDeadLogin;
   return {
     ...EXCHANGE_RETRY_POLICY,
     forMs: retryMs,
-    ...(retriesOnlyOverload && { retryIf: mayBeOverloaded, forMs: OVERLOAD_RETRY_MS }),
+    ...(retryMs === 0 && { retryIf, forMs: OVERLOAD_RETRY_MS }),
     signal: failover.retrySignal(remote, context.interruption.signal),
     onRetry: ({ message }, delayMs) =>
       logDebug(context, 'retry', () => `${name} in ${Math.round(delayMs)} ms, after: ${message}`),

@@ -5,7 +5,7 @@ import type { Config, Remote } from '../../repo/config/api.js';
 import { onFirstFrame, overrideChannel } from '../../core/channels.js';
 import { givenUpError } from '../../core/firstConnection.js';
 import type { WnError } from '../../core/errors.js';
-import { isRefusedLogin } from './connect/logins.js';
+import { isRefusedLogin } from '../../core/retry.js';
 import type { Repository } from '../workspace/repository.js';
 import { loadRemoteState } from './remotes.js';
 import { hasLeftGroup, isDeviceRefused, REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';

@@ -26,6 +26,7 @@ import type { SlotOptions } from '../../sync/storage/slots.js';
 import { hasLogEnded } from '../../sync/storage/goneWriters.js';
 import { devicesWithReadRight, knownDevicesOf } from '../../sync/storage/keyring.js';
 import { waitAtMost } from '../../core/retry.js';
+import { timeLimitClock } from '../../core/terminal.js';
 import { SilenceTimer } from '../../core/silenceTimer.js';
 import type { SlotSealingInputs } from '../../sync/storage/beginSlots.js';
 import { currentKey } from '../../sync/storage/keys.js';
@@ -67,7 +68,7 @@ export async function exchangeOverStorage(
       settings.openedStorage?.take(here, remote.name) ??
       openStorage(context, address, here, remote.name, use);
     const silenceMs = slots?.requestMs ?? settings.storageSilenceMs;
-    if (silenceMs !== undefined) opened = impatient(opened, replica.ports.clock, silenceMs);
+    if (silenceMs !== undefined) opened = impatient(opened, timeLimitClock(context), silenceMs);
     const report = await exchangeInTurn(exchange, remote, address, opened, turn, mode);
     isComplete = report.ok;
     return report;

@@ -39,48 +39,40 @@ export async function exchangeOverStream(
   remote: Remote,
   mode: SyncMode,
   connect: () => Promise<Connection>,
-  /** True if connecting may ask the user for a passphrase. */
-  mayPrompt = false,
 ): Promise<SyncReport> {
-  const { context, here, shared, logins } = exchange;
+  const { context, here, shared } = exchange;
   const { idleMs, sharesUploads = false, urgency, isDryRun = false } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
   const checkpoints = checkpointsOfRemote(storage, remote.name);
   const store = exchange.store(checkpoints);
-  const { connection, report } = await logins.run(
-    mayPrompt && context.interactive,
-    async (watchLogin) => {
-      const connection: OpenedConnection = exchange.takeDialled(remote) ?? (await connect());
-      const { channel, hello } = connection;
-      const report = await shared.read(() =>
-        runSync(
-          store,
-          shared.channel(watchLogin(showingSentBytes(channel, context, remote))),
-          { clock, rng },
-          {
-            mode,
-            sharesUploads,
-            sharesCommits: exchange.settings.sharesCommits,
-            ...exchange.sessionOptions.get(remote.name),
-            wantsBlobs: urgency !== 'renewal' && !isDryRun,
-            isDryRun,
-            onSent: exchange.noteSent,
-            about: () => aboutThisSide(clock),
-            ownFiles: () => ownFileTrouble(here),
-            awaitsFiles: () => exchange.settings.earlyUpdater?.schedule(),
-            likely: lastDeviceAtRemote(storage, remote.name),
-            ...(hello !== undefined && { hello }),
-            // The user may be typing a passphrase, or a jump host may be slow.
-            admissionMs: idleMs ?? SSH_LOGIN_MS,
-            ...(idleMs !== undefined && { idleMs }),
-            withoutStrongLog: exchange.settings.withoutStrongLog === true,
-            signal: context.interruption.signal,
-            spare: exchange.failover.spareSignal(remote),
-          },
-        ),
-      );
-      return { connection, report };
-    },
+  const connection: OpenedConnection = exchange.takeDialled(remote) ?? (await connect());
+  const { channel, hello } = connection;
+  const report = await shared.read(() =>
+    runSync(
+      store,
+      shared.channel(showingSentBytes(channel, context, remote)),
+      { clock, rng },
+      {
+        mode,
+        sharesUploads,
+        sharesCommits: exchange.settings.sharesCommits,
+        ...exchange.sessionOptions.get(remote.name),
+        wantsBlobs: urgency !== 'renewal' && !isDryRun,
+        isDryRun,
+        onSent: exchange.noteSent,
+        about: () => aboutThisSide(clock),
+        ownFiles: () => ownFileTrouble(here),
+        awaitsFiles: () => exchange.settings.earlyUpdater?.schedule(),
+        likely: lastDeviceAtRemote(storage, remote.name),
+        ...(hello !== undefined && { hello }),
+        // A jump host may be slow, or the server may wait for a second check.
+        admissionMs: idleMs ?? SSH_LOGIN_MS,
+        ...(idleMs !== undefined && { idleMs }),
+        withoutStrongLog: exchange.settings.withoutStrongLog === true,
+        signal: context.interruption.signal,
+        spare: exchange.failover.spareSignal(remote),
+      },
+    ),
   );
   noteHeldBack(exchange, remote.name, report);
   await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);

@@ -1,5 +1,7 @@
 /** Opens a workspace for one command with `--ticket`. */
 import { WnError } from '../../core/errors.js';
+import { retry } from '../../core/retry.js';
+import { EXCHANGE_RETRY_POLICY } from '../remotes/exchangeOne.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
 import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
@@ -47,7 +49,15 @@ class AnchorsOrCopy implements RunnerAccess {
   listTags: RunnerAccess['listTags'] = (...asked) =>
     this.ask((access) => access.listTags(...asked));
   moveTag: RunnerAccess['moveTag'] = (...asked) => this.ask((access) => access.moveTag(...asked));
-  claim: RunnerAccess['claim'] = (...asked) => this.ask((access) => access.claim(...asked));
+  claim: RunnerAccess['claim'] = (path, options) => {
+    const { clock } = this.context;
+    const untilMs = clock.monotonicMs() + options.waitMs;
+    const leftMs = (): number => Math.max(0, untilMs - clock.monotonicMs());
+    return this.ask(
+      (access) => access.claim(path, { ...options, waitMs: leftMs() }),
+      options.waitMs,
+    );
+  };
   renew: RunnerAccess['renew'] = (...asked) => this.ask((access) => access.renew(...asked));
   release: RunnerAccess['release'] = (token, timeoutMs) =>
     markingOwnRelease(this.context, token, () =>
@@ -58,7 +68,8 @@ class AnchorsOrCopy implements RunnerAccess {
     await Promise.all([this.anchors.close(), this.copy?.close()]);
   }
 
-  private async ask<T>(call: (access: RunnerAccess) => Promise<T>): Promise<T> {
+  /** A job that has `waitMs` to wait also waits for a server that is busy or away. */
+  private async ask<T>(call: (access: RunnerAccess) => Promise<T>, waitMs = 0): Promise<T> {
     if (this.copy !== null) return call(this.copy);
     try {
       return await call(this.anchors);
@@ -69,7 +80,10 @@ class AnchorsOrCopy implements RunnerAccess {
     }
     await this.anchors.close();
     const { context, runner } = this;
-    this.copy = StorageAccess.of(context, runner) ?? (await TemporaryCopy.open(context, runner));
+    const policy = { ...EXCHANGE_RETRY_POLICY, forMs: waitMs, signal: context.interruption.signal };
+    this.copy =
+      StorageAccess.of(context, runner) ??
+      (await retry(context, policy, () => TemporaryCopy.open(context, runner)));
     return call(this.copy);
   }
 }

@@ -2,7 +2,11 @@
 import { existsSync } from 'node:fs';
 import { CONNECT_MS } from '../../core/limits.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import { byHand } from '../../node/ssh/systemSsh.js';
+import { readHostSettings } from '../../node/ssh/hostSettings.js';
+import { jumpHostsOf } from '../../node/ssh/jumpHosts.js';
+import { byHand, type SshTarget } from '../../node/ssh/sshArguments.js';
+import type { Config } from '../../repo/config/api.js';
+import { sshCommand } from '../remotes/connect/sshCall.js';
 import { repairOf } from '../findings/finding.js';
 import { endLoginPause } from '../remotes/connect/logins.js';
 import { endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
@@ -43,7 +47,7 @@ export async function checkNewSchedule(context: Context): Promise<readonly Sched
   return [
     schedulerObstacle(context, schedule),
     temporaryProgram(context, schedule),
-    ...(await loginObstacles(context, schedule, logins)),
+    ...(await loginObstacles(context, replica.config, schedule, logins)),
   ].filter((obstacle) => obstacle !== null);
 }
 
@@ -62,6 +66,7 @@ function temporaryProgram(
 
 async function loginObstacles(
   context: Context,
+  config: Config,
   schedule: ScheduleWithCommand,
   logins: readonly Endpoint[],
 ): Promise<readonly ScheduleObstacle[]> {
@@ -82,7 +87,7 @@ async function loginObstacles(
   const later = await refusedAmong(all, mayLoseAgent);
   const now = mayLoseAgent ? await refusedAmong(later, false) : later;
   const bySsh = logins.filter(isBySsh);
-  const ownKey = ownKeyRepair(context, schedule, bySsh);
+  const ownKey = later.length === 0 ? '' : await ownKeyRepair(context, config, schedule, bySsh);
   const obstacles = now.map(({ name, message, hint, isRefused }): ScheduleObstacle => {
     const needsKey = isRefused && bySsh.some(({ remote }) => remote.name === name);
     const remedy = `${repairOf({ hint }, 'correct the login')}; then: ${scheduleAgainCommand(schedule)}`;
@@ -103,22 +108,37 @@ function isBySsh({ ssh, storage }: Endpoint): boolean {
   return ssh !== null || (storage !== null && 'host' in storage);
 }
 
-/** Names every SSH remote, because `ssh` doesn't try its default key files once it is given a key. */
-function ownKeyRepair(
-  { env }: Context,
+/**
+ * Names every SSH remote and its jump hosts, because `ssh` doesn't try its default key files once it
+ * is given a key.
+ */
+async function ownKeyRepair(
+  context: Context,
+  config: Config,
   schedule: ScheduleWithCommand,
   remotes: readonly Endpoint[],
-): string {
-  const file = sshKeyFile(variablesFile(env, schedule.id));
+): Promise<string> {
+  const file = sshKeyFile(variablesFile(context.env, schedule.id));
   const key = shellQuoteIfNeeded(file);
-  const copies = remotes.flatMap(({ ssh }) => (ssh ? byHand(ssh, `ssh-copy-id -f -i ${key}`) : []));
+  const settings = sshCommand(context, config);
+  const copies: string[] = [];
+  let proxies = '';
+  for (const { ssh, storage } of remotes) {
+    const target = ssh ?? (storage as SshTarget);
+    const host = await readHostSettings(settings, target);
+    const jumpHosts = (await jumpHostsOf(settings, host)).map((each) => each.target);
+    for (const each of [...jumpHosts, ...(ssh ? [ssh] : [])])
+      copies.push(byHand(each, `ssh-copy-id -f -i ${key}`));
+    if (host?.get('proxycommand') !== undefined)
+      proxies = `if the ProxyCommand of ${target.host} logs in at a jump host, write ProxyJump instead; then `;
+  }
   const commands = [
     ...(existsSync(file) ? [] : [`ssh-keygen -q -t ed25519 -N '' -f ${key}`]),
     ...new Set(copies),
   ];
   const storages = remotes.flatMap(({ storage, remote }) => (storage ? remote.name : []));
   const again = scheduleAgainCommand(schedule);
-  const lead = 'give the schedule a key of its own, without a passphrase';
+  const lead = `${proxies}give the schedule a key of its own, without a passphrase`;
   if (storages.length === 0) return `${lead}: ${[...commands, again].join(' && ')}`;
   const first = commands.length === 0 ? '' : `${commands.join(' && ')}; `;
   return `${lead}: ${first}add ${file}.pub at ${storages.join(', ')} as a key that may write; then: ${again}`;

@@ -9,7 +9,7 @@ import { crc32c } from '../../core/encoding/crc32c.js';
 import { tryOr } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { deviceHomeFolder } from '../home.js';
-import type { SshTarget } from './systemSsh.js';
+import type { SshTarget } from './sshArguments.js';
 
 export function needsLauncher(
   env: Environment,

@@ -11,8 +11,6 @@ import { launched, NEEDS_NODE_TEXT, NOT_INSTALLED_TEXT } from './hostLauncher.js
 const REMOTE_STDERR_BYTES_MAX = 8 * 1024;
 const REMOTE_STDOUT_BYTES_MAX = 64 * 1024 * 1024;
 
-/** `details.reason` if the host was reached but refuses this user. */
-export const LOGIN_REFUSED_REASON = 'login_refused';
 /** `details.reason` if the launcher finds no `wn`, or no Node.js that is new enough. */
 export const WN_MISSING_REASON = 'wn_missing';
 export const NODE_MISSING_REASON = 'node_missing';

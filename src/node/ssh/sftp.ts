@@ -4,7 +4,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { RemoteProgram } from './sshProgram.js';
-import type { SystemSshSettings, SshTarget } from './systemSsh.js';
+import type { SystemSshSettings, SshTarget } from './sshArguments.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { encodeSshString, SshFieldReader, encodeSshUint32 } from '../sshFields.js';
 

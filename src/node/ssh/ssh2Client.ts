@@ -11,7 +11,7 @@ import { WnError } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS, SSH_HANDSHAKE_TIMEOUT_MS, SSH_LOGIN_MS } from '../../core/limits.js';
 import { onAbort } from '../../core/listeners.js';
 import type { Environment } from '../../core/ports.js';
-import { waitAtMost } from '../../core/retry.js';
+import { LOGIN_REFUSED_REASON, waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { FramedChannel } from '../net/framing.js';
 import { userHomeFolder } from '../home.js';
@@ -33,11 +33,10 @@ import {
   serveCommandLine,
   StderrTail,
   noWnAnswerError,
-  LOGIN_REFUSED_REASON,
   type RemoteOutput,
   type RemoteServeCommand,
 } from './remoteCommand.js';
-import type { SshTarget } from './systemSsh.js';
+import type { SshTarget } from './sshArguments.js';
 import { dialTcp, type DialOptions } from '../net/tcp.js';
 import { SSH_ALGORITHMS } from './secureSsh.js';
 import { startAnswerTimer } from '../net/answerTimer.js';
@@ -247,6 +246,10 @@ class HostVerifier {
   }
 }
 
+const PASSPHRASE_TRIES_MAX = 3;
+/** By key file. Each connection is a login of its own, and a command asks only once. */
+const passphrases = new Map<string, string>();
+
 /** Ways to log in. The next one is made when the one before has failed. */
 async function* authMethods(
   username: string,
@@ -265,12 +268,15 @@ async function* authMethods(
     const key = readFileSync(file);
     if (!(parseKey(key) instanceof Error)) {
       yield { type: 'publickey', username, key };
-    } else if (prompts !== null) {
-      const passphrase = await prompts.passphrase(file);
-      if (!(parseKey(key, passphrase) instanceof Error)) {
-        yield { type: 'publickey', username, key, passphrase };
-      }
+      continue;
     }
+    const opens = (passphrase?: string): boolean => !(parseKey(key, passphrase) instanceof Error);
+    for (let tries = 0; tries < PASSPHRASE_TRIES_MAX && !opens(passphrases.get(file)); tries++) {
+      if (prompts !== null) passphrases.set(file, await prompts.passphrase(file));
+      if (!passphrases.get(file)) break;
+    }
+    const passphrase = passphrases.get(file);
+    if (passphrase && opens(passphrase)) yield { type: 'publickey', username, key, passphrase };
   }
 }
 

@@ -2,7 +2,7 @@
  * Addresses for `ssh`. Refuses all that `ssh` or the program behind it could take for an option
  * (CVE-2017-1000117), or that a `ProxyCommand` could hand to a shell.
  */
-import type { SshLocation } from './systemSsh.js';
+import type { SshLocation } from './sshArguments.js';
 
 /** Users of a directory service have names such as `DOMAIN\ann` and `ann@example.com`. */
 const USER = /^[A-Za-z0-9_][A-Za-z0-9_.+$\\@-]*$/;

@@ -1,48 +1,98 @@
 /** A process of the system's `ssh`, started when it is needed, or a little before. */
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
-import { WnError } from '../../core/errors.js';
+import type { Socket } from 'node:net';
+import { tryOr, WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
+import { waitAtMost } from '../../core/retry.js';
+import { beforeExit } from '../beforeExit.js';
 import { nodeClock } from '../clock.js';
 import { spawn, spawnSync } from '../system/childProcess.js';
 import { SYSTEM } from '../system/current.js';
 import { userAccount } from '../userAccount.js';
+import { StderrTail } from './remoteCommand.js';
+import { SSH_FAILURE_EXIT_CODE } from './sshFailures.js';
 
-export interface SshProcess {
-  readonly child: ChildProcessWithoutNullStreams;
-  /** Resolves to null once the process has started, or to the error that prevented the start. */
-  readonly started: Promise<NodeJS.ErrnoException | null>;
-  end(): void;
-}
+/** Time to receive the last output of a process that has ended. */
+const FINAL_OUTPUT_MS = 200;
 
 /** A command to start. */
 export interface SshSpawnOptions {
   /** The program and its arguments. */
   readonly words: readonly string[];
   /** The working directory; absent: this process's. */
-  readonly cwd?: string;
+  readonly cwd?: string | undefined;
   readonly env: Environment;
   /**
-   * True if `ssh` may start an askpass program. `ssh` then gets its own process group, so that
-   * `end` also closes an open prompt.
+   * True if the process may ask at the terminal. Any other runs without one, so that not even a jump
+   * host can ask, and Ctrl-C doesn't end a session that must still release a claim.
    */
-  readonly mayAsk?: boolean;
+  readonly mayPrompt?: boolean;
 }
 
-export function startSsh({ words, cwd, env, mayAsk = false }: SshSpawnOptions): SshProcess {
-  const [program = 'ssh', ...args] = words;
-  const isGroup = mayAsk && SYSTEM.programs.hasProcessGroups;
-  const stdio = ['pipe', 'pipe', 'pipe'] as const;
-  const child = spawn(program, args, { stdio: [...stdio], env, cwd, detached: isGroup });
-  const started = new Promise<NodeJS.ErrnoException | null>((resolve) => {
-    child.once('error', resolve);
-    child.once('spawn', () => resolve(null));
-  });
-  const end = (): void => {
-    if (child.pid === undefined || hasEnded(child)) return;
-    if (isGroup) process.kill(-child.pid);
-    else child.kill();
-  };
-  return { child, started, end };
+export class SshProcess {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Resolves to null once the process has started, or to the error that prevented the start. */
+  readonly started: Promise<NodeJS.ErrnoException | null>;
+  /** Resolves once the process has ended, and its last words have arrived. */
+  readonly ended: Promise<void>;
+  /** Resolves at the first output of the program over there, or else like `ended`. */
+  readonly answered: Promise<void>;
+  readonly stderr = new StderrTail();
+  /** Why wn has ended the process, if it has. */
+  endedFor: WnError | null = null;
+  private readonly isGroup: boolean;
+
+  constructor({ words, cwd, env, mayPrompt = false }: SshSpawnOptions) {
+    const [program = 'ssh', ...args] = words;
+    this.isGroup = !mayPrompt && SYSTEM.programs.hasProcessGroups;
+    const child = spawn(program, args, { stdio: 'pipe', env, cwd, detached: this.isGroup });
+    this.child = child;
+    this.started = new Promise((resolve) => {
+      child.on('error', resolve).once('spawn', () => resolve(null));
+    });
+    const closed = new Promise<void>((resolve) => child.once('close', () => resolve()));
+    // A shared login may keep standard error open after `ssh` has ended.
+    const exited = new Promise((resolve) => child.once('exit', resolve));
+    const drained = exited.then(() => waitAtMost(nodeClock, FINAL_OUTPUT_MS, closed));
+    this.ended = Promise.race([closed, drained]);
+    this.answered = new Promise((resolve) => {
+      child.stdout.once('readable', () => this.hasAnswered && resolve());
+      void this.ended.then(resolve);
+    });
+    child.stdin.on('error', () => undefined);
+    child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
+    // A login that hangs wouldn't notice that wn has gone.
+    void this.answered.then(beforeExit(async () => this.end()));
+  }
+
+  get receivedBytes(): number {
+    return (this.child.stdout as Socket).bytesRead;
+  }
+
+  get hasAnswered(): boolean {
+    return this.receivedBytes > 0;
+  }
+
+  get hasEnded(): boolean {
+    return this.child.exitCode !== null || this.child.signalCode !== null;
+  }
+
+  /** Also ends an askpass program or a proxy that the process has started. */
+  end(reason: WnError | null = null): void {
+    const { pid } = this.child;
+    if (pid === undefined || this.hasEnded) return;
+    this.endedFor ??= reason;
+    tryOr(false, () => (this.isGroup ? process.kill(-pid) : this.child.kill()));
+  }
+
+  /** Sets whether the running `ssh` keeps this process from exiting. */
+  setKeepsAlive(keeps: boolean): void {
+    const { child } = this;
+    for (const each of [child, child.stdout, child.stderr] as readonly (ChildProcess | Socket)[]) {
+      if (keeps) each.ref();
+      else each.unref();
+    }
+  }
 }
 
 /**
@@ -73,19 +123,20 @@ export class PrestartedSsh {
     private readonly start: SshSpawnOptions,
     private readonly forMs: number,
   ) {
-    this.process = startSsh(start);
+    this.process = new SshProcess(start);
   }
 
   /**
    * Returns the process if `start` is exactly the same command. For any other, returns null and
-   * ends the process, since two logins could both ask the user something. Null, too, if the process
-   * has ended, because its error output is lost.
+   * ends the process. Null, too, if the process has ended, because a channel can't
+   * start on closed streams. A login that has failed is returned, so that it isn't made twice.
    */
   take({ words }: SshSpawnOptions): SshProcess | null {
     const { process } = this;
     const isSame = JSON.stringify(words) === JSON.stringify(this.start.words);
     const isFresh = nodeClock.monotonicMs() - this.sinceMs < this.forMs;
-    if (process === null || !isSame || !isFresh || hasEnded(process.child)) {
+    const hasFailed = process?.child.exitCode === SSH_FAILURE_EXIT_CODE;
+    if (process === null || !isSame || !isFresh || (process.hasEnded && !hasFailed)) {
       this.letGo();
       return null;
     }
@@ -98,8 +149,4 @@ export class PrestartedSsh {
     this.process?.end();
     this.process = null;
   }
-}
-
-function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
-  return exitCode !== null || signalCode !== null;
 }

@@ -1,40 +1,27 @@
 /** Runs a program other than `wn` on another host by SSH, and speaks with it. */
 import type { Readable, Writable } from 'node:stream';
 import { WnError } from '../../core/errors.js';
-import { ASKPASS_MS } from '../../core/limits.js';
 import { stderrSuffix, StderrTail } from './remoteCommand.js';
-import {
-  isUserRefusedBySsh,
-  startSsh,
-  type SshProcess,
-  type SshSpawnOptions,
-} from './sshProcess.js';
-import {
-  cannotRunSshError,
-  isOpenSsh,
-  SSH_FAILURE_EXIT_CODE,
-  sshFailedError,
-  buildSshSpawnOptions,
-  type SystemSshSettings,
-  type SshTarget,
-  unansweredPromptError,
-} from './systemSsh.js';
-
-/** So that `ssh` notices a network that is gone. */
-const ALIVE = ['-o', 'ServerAliveInterval=15', '-o', 'ServerAliveCountMax=3'];
+import type { SshTarget, SystemSshSettings } from './sshArguments.js';
+import { cannotRunSshError, SSH_FAILURE_EXIT_CODE, sshFailedError } from './sshFailures.js';
+import { startSshSession } from './sshLogin.js';
+import { isUserRefusedBySsh, SshProcess, type SshSpawnOptions } from './sshProcess.js';
 
 /** The streams of a running program, from an `ssh` process or from the built-in client. */
 interface ProgramStreams {
   readonly stdin: Writable;
   readonly stdout: Readable;
-  readonly stderr: Readable;
+  readonly stderr: StderrTail;
   /** Resolves to the exit code, or to null if a signal has ended `ssh`. */
   readonly exited: Promise<number | null>;
+  /** Call this after the exit. Null unless SSH itself has failed. */
+  failure(): WnError | null;
 }
 
-function streamsOf({ child }: SshProcess): ProgramStreams {
-  const { stdin, stdout, stderr } = child;
-  return { stdin, stdout, stderr, exited: new Promise((resolve) => child.once('exit', resolve)) };
+function streamsOf(process: SshProcess, failure: () => WnError | null): ProgramStreams {
+  const { child, stderr, ended } = process;
+  const exited = ended.then(() => child.exitCode);
+  return { stdin: child.stdin, stdout: child.stdout, stderr, exited, failure };
 }
 
 async function startBuiltIn(
@@ -46,26 +33,28 @@ async function startBuiltIn(
   const { startCommand } = await import('./ssh2Client.js');
   const options = { env, prompts: null, ...(connectMs && { dialOptions: { connectMs } }) };
   const { client, stream, socket } = await startCommand(target, remoteLine, options, isSubsystem);
+  let exitCode = SSH_FAILURE_EXIT_CODE;
   const exited = new Promise<number>((resolve) => {
-    stream.once('exit', (code: number | null) => resolve(code ?? SSH_FAILURE_EXIT_CODE));
-    socket.once('close', () => resolve(SSH_FAILURE_EXIT_CODE));
+    stream.once('exit', (code: number | null) => resolve((exitCode = code ?? exitCode)));
+    socket.once('close', () => resolve(exitCode));
   });
   stream.once('close', () => client.end());
-  return { stdin: stream, stdout: stream, stderr: stream.stderr, exited };
+  const stderr = new StderrTail();
+  stream.stderr.on('data', (bytes: Buffer) => stderr.append(bytes));
+  const failure = (): WnError | null =>
+    exitCode === SSH_FAILURE_EXIT_CODE ? sshFailedError(target, stderr.text) : null;
+  return { stdin: stream, stdout: stream, stderr, exited, failure };
 }
 
 export class RemoteProgram {
-  private readonly stderr = new StderrTail();
   private readonly output: AsyncIterator<Buffer>;
   /** Output that has arrived, but that `read` hasn't returned yet. */
   private rest: Buffer = Buffer.alloc(0);
 
   private constructor(
     private readonly streams: ProgramStreams,
-    private readonly target: SshTarget,
-    private readonly setting?: string,
+    private readonly host: string,
   ) {
-    streams.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     streams.stdin.on('error', () => undefined);
     // Node.js drops the output of a program that has ended, unless somebody listens already.
     streams.stdout.on('readable', () => undefined);
@@ -82,41 +71,31 @@ export class RemoteProgram {
     remoteLine: string,
     isSubsystem = false,
   ): Promise<RemoteProgram> {
-    const alive = isOpenSsh(command) ? ALIVE : [];
-    const more = isSubsystem ? ['-s', ...alive] : alive;
-    const start = buildSshSpawnOptions(command, target, remoteLine, more);
     if (isUserRefusedBySsh(command)) {
       const streams = await startBuiltIn(command, target, remoteLine, isSubsystem);
-      return new RemoteProgram(streams, target);
+      return new RemoteProgram(streams, target.host);
     }
-    const process = startSsh(start);
-    const error = await process.started;
-    if (error === null) {
-      const program = new RemoteProgram(streamsOf(process), target, command.setting);
-      if (start.mayAsk === true) program.expectAnswer(process, command.askpassMs ?? ASKPASS_MS);
-      return program;
-    }
-    if (error.code !== 'ENOENT' || command.setting !== undefined)
-      throw cannotRunSshError(start.words[0] ?? '', error, command.setting);
-    throw new WnError('unreachable', `there is no program ${start.words[0]} here`, {
+    const call = { line: remoteLine, flags: isSubsystem ? ['-s'] : [] };
+    const session = await startSshSession(command, target, call);
+    if (session !== null)
+      return new RemoteProgram(
+        streamsOf(session.process, () => session.failure()),
+        target.host,
+      );
+    throw new WnError('unreachable', `there is no program ${command.words[0]} here`, {
       hint: 'nothing was exchanged; install OpenSSH, or name another program in WN_SSH_COMMAND',
     });
   }
 
   /** Starts a program on this machine instead. Errors call it `name`. */
   static async startHere(start: SshSpawnOptions, name: string): Promise<RemoteProgram> {
-    const process = startSsh(start);
+    const process = new SshProcess(start);
     const error = await process.started;
     if (error !== null) throw cannotRunSshError(start.words[0] ?? '', error, 'PATH');
-    return new RemoteProgram(streamsOf(process), { user: null, host: name, port: null });
-  }
-
-  /**
-   * Ends the program after `ms` without output, as when it waits for a prompt that nobody answers.
-   */
-  private expectAnswer(process: SshProcess, ms: number): void {
-    const timer = setTimeout(() => process.end(), ms).unref();
-    this.streams.stdout.once('readable', () => clearTimeout(timer));
+    return new RemoteProgram(
+      streamsOf(process, () => null),
+      name,
+    );
   }
 
   write(bytes: Uint8Array): void {
@@ -158,12 +137,11 @@ export class RemoteProgram {
   }
 
   private async fault(): Promise<WnError> {
-    const exitCode = await this.streams.exited;
-    const { host } = this.target;
-    const stderr = this.stderr.text;
-    if (exitCode === null) return unansweredPromptError(this.target);
-    if (exitCode === SSH_FAILURE_EXIT_CODE)
-      return sshFailedError(this.target, stderr, this.setting);
+    const { host, streams } = this;
+    await streams.exited;
+    const failure = streams.failure();
+    if (failure !== null) return failure;
+    const stderr = streams.stderr.text;
     return new WnError(
       'unreachable',
       `${host} refuses${stderrSuffix(stderr) || ' without a word'}`,

@@ -1,64 +1,66 @@
 /**
- * Shares one login among exchanges that follow each other. OpenSSH keeps it open for a while, and
- * the next process goes through it (ssh_config(5), ControlMaster). A login takes longer than most
- * exchanges, and a hardware key needs a touch each time.
+ * Chooses the socket through which sessions share one login (ssh_config(5), ControlMaster). A login
+ * takes longer than most exchanges, and may need a passphrase or the touch of a hardware key.
  */
+import { createHash, randomBytes } from 'node:crypto';
 import { isAbsolute, join } from 'node:path';
-import { utf8 } from '../../core/bytes.js';
-import { crc32c } from '../../core/encoding/crc32c.js';
 import { WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { ensureFolder } from '../disk/durable.js';
 import { keepsPermissions } from '../disk/probes.js';
 import { checkOwner, checkPrivateFolder } from '../disk/trustedRoot.js';
 import { SYSTEM } from '../system/current.js';
-import { sshConfigMaySet } from './sshConfig.js';
+import type { HostSettings } from './hostSettings.js';
+import { sshOptions, type SshTarget, type SystemSshSettings } from './sshArguments.js';
 
 /** The limit for a socket's path on the strictest system, less the suffix that `ssh` adds. */
 const PATH_CHARS_MAX = 103 - 17;
-/** The length of `%C`, a hash over the login's user and host. */
-const HASH_CHARS = 40;
-/**
- * The keep-alive interval. `ssh` ends a dead connection, as after a change of network, after three
- * missed answers.
- */
-const ALIVE_SECONDS = 15;
+const NAME_CHARS = 32;
+/** How long a login of one process stays if that process is killed. */
+const PRIVATE_SECONDS = 10;
 
-/**
- * Options of `ssh` that share a login for so many seconds after its last use. Empty if the user has
- * configured sharing, or if there is no folder for the socket that is ours alone. `words`: the
- * program and the user's own options. Only the same words share a login, and only for the same
- * `alias`: two names in ssh_config often mean two keys for one user and host, which `%C` can't tell.
- */
-export function controlMasterOptions(
-  words: readonly string[],
-  env: Environment,
-  seconds: number,
-  alias = '',
-): readonly string[] {
-  if (seconds === 0 || !SYSTEM.programs.sharesSshLogins || isSettled(words, env)) return [];
-  const folder = ownFolder(env);
-  const made = crc32c(utf8(JSON.stringify([words, env['SSH_AUTH_SOCK'], alias])));
-  const name = made.toString(16).padStart(8, '0');
-  if (folder === null || folder.length + name.length + HASH_CHARS + 2 > PATH_CHARS_MAX) return [];
-  return [
-    ['ControlMaster', 'auto'],
-    ['ControlPath', `${folder.replaceAll('%', '%%')}/${name}-%C`],
-    ['ControlPersist', seconds],
-    ['ServerAliveInterval', ALIVE_SECONDS],
-    ['ServerAliveCountMax', 3],
-    // Turns port forwarding off, or the lingering login would block ports that the user's `ssh`
-    // needs.
-    ['ClearAllForwardings', 'yes'],
-  ].flatMap(([option, value]) => ['-o', `${option}=${value}`]);
+export interface SharedLogin {
+  /** `user`: set up by the user's settings. `wn`: for later commands, too. `process`: for this one. */
+  readonly owner: 'user' | 'wn' | 'process';
+  readonly socket: string;
+  /** The options with which `ssh` uses the login, or opens it if there is none. */
+  readonly options: readonly string[];
+  /** False if the login ends with the `ssh` that has opened it. */
+  readonly persists: boolean;
 }
 
-/** Whether sharing is set by the given words, or in the user's or the system's configuration. */
-function isSettled(words: readonly string[], env: Environment): boolean {
+/** Null unless the user's settings name a socket for this host. */
+export function usersSharedLogin(host: HostSettings): SharedLogin | null {
+  const socket = host.get('controlpath');
+  if (socket === undefined || !SYSTEM.programs.sharesSshLogins) return null;
+  const persists = host.get('controlmaster') === 'auto' && host.get('controlpersist') !== 'no';
+  return { owner: 'user', socket, options: [], persists };
+}
+
+/**
+ * A login that stays open for `keepSeconds` after its last use. With 0, only this process knows it.
+ * Null if the user's own words rule that out, or if there is no folder that is ours alone.
+ */
+export function ownSharedLogin(
+  { words, env, keepSeconds }: Pick<SystemSshSettings, 'words' | 'env' | 'keepSeconds'>,
+  target: SshTarget,
+  host: HostSettings,
+): SharedLogin | null {
   const given = words.join(' ');
-  if (/ -[SM]| -F(?! *none\b)/.test(given) || /Control(Path|Master|Persist)/i.test(given))
-    return true;
-  return sshConfigMaySet('Control(Path|Master|Persist)', env);
+  const isSettled = / -[SM]/.test(given) || /Control(Path|Master|Persist)/i.test(given);
+  const folder = SYSTEM.programs.sharesSshLogins && !isSettled ? ownFolder(env) : null;
+  if (folder === null || folder.length + 1 + NAME_CHARS > PATH_CHARS_MAX) return null;
+  // Two names in ssh_config often mean two keys for one user and host, so the name counts, too.
+  const route = ['hostname', 'port', 'user', 'proxyjump'].map((name) => host.get(name));
+  const madeWith = JSON.stringify([words, env['SSH_AUTH_SOCK'], target.host, route]);
+  const name = createHash('sha256').update(keepSeconds > 0 ? madeWith : randomBytes(NAME_CHARS));
+  const socket = join(folder, name.digest('hex').slice(0, NAME_CHARS));
+  const options = sshOptions({
+    ControlMaster: 'auto',
+    ControlPath: socket.replaceAll('%', '%%'),
+    ControlPersist: keepSeconds || PRIVATE_SECONDS,
+  });
+  return { owner: keepSeconds > 0 ? 'wn' : 'process', socket, options, persists: true };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Opens the storage at an address. Each kind of address has one adapter in this folder. */
 import type { CacheFile, FileStorage } from '../../core/ports.js';
-import type { SshLocation } from '../ssh/systemSsh.js';
+import type { SshLocation } from '../ssh/sshArguments.js';
 import { readAwsConfig } from './awsConfig.js';
 import { FolderStorage } from './folderStorage.js';
 import { openGitTransport, type GitTransportOptions } from './git/openGitTransport.js';

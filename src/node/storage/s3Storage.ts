@@ -13,7 +13,7 @@ import type {
   StoredTags,
 } from '../../core/ports.js';
 import { WebClient, type WebResponse } from '../net/webClient.js';
-import { LOGIN_REFUSED_REASON } from '../ssh/remoteCommand.js';
+import { LOGIN_REFUSED_REASON } from '../../core/retry.js';
 import type { AwsConfig, AwsCredentials } from './awsConfig.js';
 import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 import { encodePath, encodeQuery, signAws } from './signAws.js';

@@ -11,7 +11,7 @@ import type {
 } from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
-import { byHand, type SystemSshSettings, type SshLocation } from '../ssh/systemSsh.js';
+import { byHand, type SystemSshSettings, type SshLocation } from '../ssh/sshArguments.js';
 import { nodeRng } from '../rng.js';
 import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 

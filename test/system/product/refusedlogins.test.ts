@@ -22,6 +22,7 @@ describe('a host that refuses logins', function () {
     // Lets callers in once there is a file `open`; then it runs their command, as a host does.
     const script = [
       '#!/bin/sh',
+      'case "$*" in *-G*) exit 1;; esac',
       `echo login >> '${logins}'`,
       `if [ ! -e '${folder}/open' ]; then echo 'me@desk: Permission denied (publickey).' >&2; exit 255; fi`,
       'for line; do :; done',
@@ -53,7 +54,7 @@ describe('a host that refuses logins', function () {
     await lap.refuses(['sync', 'desk'], 15, 'unreachable');
     const asked = count();
     assert.ok(asked > 1);
-    assert.match(await lap.refuses(scheduled, 15, 'unreachable'), /waits 2 min/);
+    assert.match(await lap.refuses(scheduled, 15, 'unreachable'), /waits 3 min/);
     assert.equal(count(), asked);
   });
 

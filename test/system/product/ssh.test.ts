@@ -109,7 +109,7 @@ describe('sync over ssh', function () {
     const log = join(folder, 'logins');
     const script = join(own.folder, 'ssh');
     fs.writeFileSync(script, `#!/bin/sh\necho "$@" >> '${log}'\nexec ssh "$@"\n`, { mode: 0o755 });
-    const logins = (): number => fs.readFileSync(log, 'utf8').trimEnd().split('\n').length;
+    const logins = (): number => fs.readFileSync(log, 'utf8').split('serve --stdio').length - 1;
     const words = own.command().replace("'ssh'", `'${script}'`);
     const far = lap.with({ WN_SSH_COMMAND: words });
     const address = own.url(desk.root);

@@ -113,6 +113,10 @@ export class Host {
     });
   }
 
+  spawn(script: string, variables: Readonly<Record<string, string>> = {}) {
+    return spawn(...this.invocation(script, variables));
+  }
+
   /** Starts a server, and resolves once it has printed `ready`, with the match. */
   start(command: string, ready: RegExp): Promise<{ child: ChildProcess; match: string }> {
     const child = spawn(...this.invocation(`exec ${command} 2>&1`, {}));
@@ -127,12 +131,16 @@ export class Host {
     });
   }
 
-  async startSshd(port = 22): Promise<void> {
-    const options = `-p ${port} -h ${this.top}/host-key -o StrictModes=no -o SetEnv=PATH=${this.path}`;
-    await this.start(
-      `/usr/sbin/sshd -D -e -f /dev/null -o ${KEY_EXCHANGE} ${options}`,
+  /** Returns a function that gives the server's log so far. */
+  async startSshd(port = 22, more = ''): Promise<() => string> {
+    const options = `-p ${port} -h ${this.top}/host-key -o StrictModes=no -o PermitRootLogin=yes -o Subsystem='sftp internal-sftp' -o SetEnv=PATH=${this.path}`;
+    const { child } = await this.start(
+      `/usr/sbin/sshd -D -e -f /dev/null -o ${KEY_EXCHANGE} ${options} ${more}`,
       /Server listening/,
     );
+    let log = '';
+    child.stdout!.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    return () => log;
   }
 
   /** Cron's clock runs `speed` times as fast. Its jobs don't inherit that, and see the real time. */

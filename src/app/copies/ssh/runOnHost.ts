@@ -13,6 +13,7 @@ import {
 import type { Config, Remote } from '../../../repo/config/api.js';
 import type { SshAddress } from '../../remotes/connect/address.js';
 import { builtInSshOptions } from '../../remotes/connect/dialSsh.js';
+import { retryBrokenLogin } from '../../remotes/connect/logins.js';
 import { clearerError, isWorthSecondAttempt } from '../../remotes/connect/secondAttempt.js';
 import { sshAndRemoteCommands } from '../../remotes/connect/sshCall.js';
 import type { Context } from '../../workspace/context.js';
@@ -66,9 +67,12 @@ export async function runWordsOnHost<Result>(
   const { signal } = context.interruption;
   const { command, remote } = sshAndRemoteCommands(context, config, login.remote, address);
   const line = commandLine(call, args);
-  const { stdout, stderr } =
-    (await network.runBySystemSsh(command, address, line, signal, input)) ??
-    (await network.runBySsh2(address, line, builtInSshOptions(context, command), signal, input));
+  const { stdout, stderr } = await retryBrokenLogin(
+    context,
+    async () =>
+      (await network.runBySystemSsh(command, address, line, signal, input)) ??
+      network.runBySsh2(address, line, builtInSshOptions(context, command), signal, input),
+  );
   if (signal.aborted) throw interruptedError();
   const { result, error } = jsonDocumentIn(stdout);
   if (error !== undefined) {

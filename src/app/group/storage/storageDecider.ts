@@ -37,11 +37,13 @@ import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { showWallTime } from '../../../core/model/hlc.js';
 import {
   backOffMs,
+  isLastingLoginFailure,
   isRetryable,
   randomBelow,
   requestedPauseMs,
   sleep,
 } from '../../../core/retry.js';
+import { timeLimitClock } from '../../../core/terminal.js';
 import type { Remote } from '../../../repo/config/api.js';
 import { commitDeviceIntroduction } from '../../../repo/introduction.js';
 import { loadStorageState } from '../../../sync/storage/memory.js';
@@ -353,7 +355,7 @@ export class StorageDecider extends DeciderWrapper {
     urgency?: Urgency,
   ): Promise<void> {
     const { context, copy } = this;
-    const { clock, rng } = context;
+    const [clock, rng] = [timeLimitClock(context), context.rng];
     const startMs = clock.monotonicMs();
     /** The ledger's end when a slot was last sent. While it stays, that slot may still count. */
     let sentAfter = -1;
@@ -391,7 +393,9 @@ export class StorageDecider extends DeciderWrapper {
       const pauseMs = requestedPauseMs(error);
       const hasTime =
         nowMs + pauseMs - tries.failingSinceMs < timeoutMs || sentAfter !== sentBefore;
-      const isFinal = isBrokenSlotLog(error) && ++tries.badListings >= BAD_LISTINGS_MAX;
+      const isFinal =
+        isLastingLoginFailure(error) ||
+        (isBrokenSlotLog(error) && ++tries.badListings >= BAD_LISTINGS_MAX);
       if (isRead || isFinal || !hasTime || !isRetryable(error) || isRefusedPush(error, tries))
         throw isUnsure ? unknownOutcome(remote.name, error) : asGroupError(remote.name, error);
       logDebug(context, 'retry', () => `${remote.name} gave no decision: ${error.message}`);

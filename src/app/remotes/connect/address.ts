@@ -30,7 +30,7 @@ import {
   hasControlCharacters,
   parseSshLocation,
 } from '../../../node/ssh/sshLocation.js';
-import type { SshLocation } from '../../../node/ssh/systemSsh.js';
+import type { SshLocation } from '../../../node/ssh/sshArguments.js';
 import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 import { SYSTEM } from '../../../node/system/current.js';
 import { userHomeFolder } from '../../../node/home.js';

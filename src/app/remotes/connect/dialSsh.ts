@@ -1,8 +1,9 @@
 /** Starts `wn` on another machine by SSH, and connects to it. */
 import { WnError } from '../../../core/errors.js';
+import { canAskNow } from '../../../core/terminal.js';
 import type { Connection } from '../../../node/net/connection.js';
-import type { Ssh2Options } from '../../../node/ssh/ssh2Client.js';
-import type { SystemSshSettings } from '../../../node/ssh/systemSsh.js';
+import type { Ssh2Options, SshPrompts } from '../../../node/ssh/ssh2Client.js';
+import type { SystemSshSettings } from '../../../node/ssh/sshArguments.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import { SETTINGS, type Config, type Remote } from '../../../repo/config/api.js';
 import { hasControlCharacters } from '../../../node/ssh/sshLocation.js';
@@ -54,15 +55,16 @@ export function builtInSshOptions(
       },
     );
   }
-  const asking = {
-    passphrase: (file: string) => context.prompter.secret(context, `Passphrase for ${file}:`),
-    trust: (host: string, key: string) =>
+  const asking: SshPrompts = {
+    passphrase: (file) => context.prompter.secret(context, `Passphrase for ${file}:`),
+    trust: async (host, key) =>
+      context.interactive &&
       context.prompter.confirm(context, {
         text: `${host} is not known here. Its key is ${key}. Trust it`,
         flag: 'its line in ~/.ssh/known_hosts',
       }),
   };
-  return { env: context.env, prompts: context.interactive ? asking : null, dialOptions };
+  return { env: context.env, prompts: canAskNow(context) ? asking : null, dialOptions };
 }
 
 /** Checks the value of `--serve-command`. Throws `usage`. */

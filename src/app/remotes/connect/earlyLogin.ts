@@ -1,7 +1,8 @@
 /**
  * Starts an SSH login before the rest of the program is loaded, because the login takes longest.
  * This only happens if there is a single remote and `ssh` reaches it. The decision is a guess from
- * the command's words. The exchange uses the login only if it would have started the same one.
+ * the command's words. The exchange uses the login only if it would have started the same one. A
+ * login that may ask the user waits for the exchange, because the commit may need the terminal first.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -9,12 +10,12 @@ import { SYNC_ADMISSION_MS } from '../../../core/limits.js';
 import { placeMark } from '../../../node/disk/copyIdentity.js';
 import { checkPrivateFolder, mayBelongToOtherUser } from '../../../node/disk/trustedRoot.js';
 import { serveCommandLine } from '../../../node/ssh/remoteCommand.js';
-import { PrestartedSsh } from '../../../node/ssh/sshProcess.js';
-import { buildSshSpawnOptions } from '../../../node/ssh/systemSsh.js';
+import { prestartSshSession } from '../../../node/ssh/sshLogin.js';
+import type { PrestartedSsh } from '../../../node/ssh/sshProcess.js';
 import { withoutUntrustedCommands } from '../../../repo/trustedCommands.js';
 import { isKnownFormatLine, readConfigIfValid, type Config } from '../../../repo/config/api.js';
 import { findRepositoryOrNull } from '../../workspace/location.js';
-import { isInteractive } from '../../../node/tty.js';
+import { canAsk } from '../../../node/tty.js';
 import { parseAddressOfKind } from './address.js';
 import { sshAndRemoteCommands } from './sshCall.js';
 
@@ -41,12 +42,10 @@ export function startEarlySshLogin(argv: readonly string[]): PrestartedSsh | nul
     if (remote === undefined || others.length > 0) return null;
     const address = parseAddressOfKind('ssh', remote.url, location.root);
     if (address === null) return null;
-    const context = { env, interactive: isInteractive(argv, env) };
+    const context = { env, canAsk: canAsk(argv, env) };
     const { command, remote: served } = sshAndRemoteCommands(context, config, remote, address);
-    return new PrestartedSsh(
-      buildSshSpawnOptions(command, address, serveCommandLine(served)),
-      SYNC_ADMISSION_MS / 2,
-    );
+    const call = { line: serveCommandLine(served) };
+    return prestartSshSession(command, address, call, SYNC_ADMISSION_MS / 2);
   } catch {
     return null;
   }

@@ -1,31 +1,44 @@
 /**
- * Paces SSH logins. Logins that may prompt the user run one at a time. After a refused login,
- * unattended syncs wait before they try again, because many hosts block a client for hours after
- * five failures in ten minutes.
+ * Says when a failed login is tried again. A refusal is remembered for later commands: those that
+ * can't ask the user wait, so that the host doesn't block this machine.
  */
 import { WnError } from '../../../core/errors.js';
-import type { Clock, SecureChannel, Storage } from '../../../core/ports.js';
-import { backOffMs, type BackOff } from '../../../core/retry.js';
-import { onFirstFrame } from '../../../core/channels.js';
-import { LOGIN_REFUSED_REASON } from '../../../node/ssh/remoteCommand.js';
+import type { Clock, Storage } from '../../../core/ports.js';
+import {
+  isRefusedLogin,
+  mayBeOverloaded,
+  retry,
+  type BackOff,
+  LOGIN_REFUSED_REASON,
+  loginPauseMs,
+  REFUSED_LOGIN_BACK_OFF,
+} from '../../../core/retry.js';
 import { readJsonCache, writeJsonCache, remoteStatePath } from '../../../sync/remoteFiles.js';
+import type { Context } from '../../workspace/context.js';
 
-const REFUSED_LOGIN_BACK_OFF: BackOff = { firstMs: 60_000, maxMs: 3_600_000 };
+export const EXCHANGE_BACK_OFF: BackOff = { firstMs: 500, maxMs: 30_000 };
+/** A remote that is overloaded gets further attempts for this long, also without `--retry`. */
+export const OVERLOAD_RETRY_MS = 60_000;
+
+/** For a call outside an exchange. Repeats it while the server is busy, or a shared login has died. */
+export function retryBrokenLogin<T>(
+  context: Context,
+  call: () => Promise<T>,
+  forMs = OVERLOAD_RETRY_MS,
+): Promise<T> {
+  const { signal } = context.interruption;
+  return retry(
+    context,
+    { backOff: EXCHANGE_BACK_OFF, retryIf: mayBeOverloaded, forMs, signal },
+    call,
+  );
+}
 
 interface RefusedLogins {
   /** The number of consecutive refusals. */
   readonly count: number;
   readonly lastMs: number;
   readonly message: string;
-}
-
-export function isRefusedLogin(error: WnError | null): error is WnError {
-  return error?.details['reason'] === LOGIN_REFUSED_REASON;
-}
-
-/** The pause after so many consecutive refusals, in milliseconds. */
-export function loginPauseMs(refusals: number): number {
-  return backOffMs(REFUSED_LOGIN_BACK_OFF, refusals, null);
 }
 
 /** Throws the host's last error if it is too early for another login. */
@@ -53,7 +66,7 @@ export async function recordRefusedLogin(
   remote: string,
   error: WnError | null,
 ): Promise<void> {
-  if (!isRefusedLogin(error)) return;
+  if (error === null || !isRefusedLogin(error)) return;
   const file = remoteStatePath(remote, 'logins');
   const count = ((await readJsonCache<RefusedLogins>(storage, file))?.count ?? 0) + 1;
   await writeJsonCache(storage, file, { count, lastMs: clock.wallMs(), message: error.message });
@@ -62,29 +75,4 @@ export async function recordRefusedLogin(
 /** Lets the next background sync log in at once. */
 export async function endLoginPause(storage: Storage, remote: string): Promise<void> {
   await storage.remove(remoteStatePath(remote, 'logins'));
-}
-
-/** Runs logins that may prompt the user one at a time, because there is only one terminal. */
-export class LoginQueue {
-  private last: Promise<void> = Promise.resolve();
-
-  /**
-   * Runs `work`. If it `mayPrompt`, first waits for the login before it. A login is complete when
-   * the first frame arrives on the channel that `watchLogin` wraps, or when its work ends.
-   */
-  async run<T>(
-    mayPrompt: boolean,
-    work: (watchLogin: (channel: SecureChannel) => SecureChannel) => Promise<T>,
-  ): Promise<T> {
-    if (!mayPrompt) return work((channel) => channel);
-    const before = this.last;
-    let release: () => void = () => undefined;
-    this.last = new Promise((resolve) => (release = resolve));
-    await before;
-    try {
-      return await work((channel) => onFirstFrame(channel, release));
-    } finally {
-      release();
-    }
-  }
 }

@@ -4,7 +4,7 @@ import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { WnError } from '../../../core/errors.js';
 import { readAwsConfig } from '../../../node/storage/awsConfig.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
-import type { SshLocation } from '../../../node/ssh/systemSsh.js';
+import type { SshLocation } from '../../../node/ssh/sshArguments.js';
 import type { Context } from '../../workspace/context.js';
 
 /** A Git host's address for cloning. Throws `usage` for a password, which the copy would store. */

@@ -1,4 +1,5 @@
 /** Creates a job's next slot, exactly once, despite races and lost answers. */
+import { timeLimitClock } from '../../../core/terminal.js';
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../../core/limits.js';
 import {
@@ -50,7 +51,8 @@ export async function appendSlot<Result>(
   timeoutMs: number,
   plan: (summary: FollowedSummary, time: SlotTime) => PlannedSlot<Result>,
 ): Promise<Result> {
-  const { clock, rng, interruption } = context;
+  const { rng, interruption } = context;
+  const clock = timeLimitClock(context);
   const startMs = clock.monotonicMs();
   for (let races = 0; ; races++) {
     const triedMs = clock.monotonicMs();

@@ -1,4 +1,5 @@
 /** Reads and appends to a deciding storage for a job that has only a summary. */
+import { timeLimitClock } from '../../../core/terminal.js';
 import { equalBytes } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
 import { STORAGE_LISTINGS_MAX } from '../../../core/limits.js';
@@ -87,7 +88,7 @@ export class SummarisedStorage {
     };
     this.opened ??= impatient(
       openAdapter(context, this.address, options),
-      context.clock,
+      timeLimitClock(context),
       this.requestMs,
     );
     return this.opened;

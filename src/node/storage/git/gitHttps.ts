@@ -1,7 +1,7 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
 import { rethrowIfBug, withHint, WnError } from '../../../core/errors.js';
 import { WebClient, type WebResponse, type WebRequest } from '../../net/webClient.js';
-import { LOGIN_REFUSED_REASON } from '../../ssh/remoteCommand.js';
+import { LOGIN_REFUSED_REASON } from '../../../core/retry.js';
 import { isTrue, type GitConfig } from './gitConfig.js';
 import { GitCredentials, type GitLogin, type GitUser } from './gitCredentials.js';
 import { GitHttpSettings } from './gitHttpSettings.js';

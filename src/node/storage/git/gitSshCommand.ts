@@ -1,6 +1,6 @@
 /** The program by which Git would log in to a host (git(1), `GIT_SSH_COMMAND`). */
 import { splitWords } from '../../../core/text/shellWords.js';
-import { sshVariantOf, type SshVariant, type SystemSshSettings } from '../../ssh/systemSsh.js';
+import { sshVariantOf, type SshVariant, type SystemSshSettings } from '../../ssh/sshArguments.js';
 import type { GitConfig } from './gitConfig.js';
 
 /** What `splitWords` can't do: variables, `~`, patterns, operators, and `NAME=value` in front. */
@@ -36,8 +36,6 @@ export function gitSshCommand(own: SystemSshSettings, config: GitConfig): System
     env: needsShell ? env : own.env,
     variant: VARIANTS[named] ?? sshVariantOf(quoted ?? plain ?? program) ?? 'simple',
     setting: line ? 'GIT_SSH_COMMAND or Git’s core.sshCommand' : 'GIT_SSH',
-    // The command may name a slow route.
-    connectMs: undefined,
     // The same line may choose another key next time, by a variable or by its folder.
     keepSeconds: 0,
   };

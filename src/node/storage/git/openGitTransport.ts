@@ -6,7 +6,7 @@ import type { Environment } from '../../../core/ports.js';
 import { shellQuoteIfNeeded, shellQuoteLiteral } from '../../../core/text/shellQuote.js';
 import { parseSshLocation } from '../../ssh/sshLocation.js';
 import { RemoteProgram } from '../../ssh/sshProgram.js';
-import type { SystemSshSettings } from '../../ssh/systemSsh.js';
+import type { SystemSshSettings } from '../../ssh/sshArguments.js';
 import { SYSTEM } from '../../system/current.js';
 import { GitConfig } from './gitConfig.js';
 import { GitHttpsTransport } from './gitHttps.js';

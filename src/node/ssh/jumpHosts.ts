@@ -1,0 +1,72 @@
+/**
+ * OpenSSH passes no option of its command line on to the `ssh` that it starts for `ProxyJump`. So a
+ * schedule's key would miss the jump hosts. This file writes the same route as a `ProxyCommand`.
+ */
+import { existsSync } from 'node:fs';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { userAccount } from '../userAccount.js';
+import { readHostSettings, type HostSettings } from './hostSettings.js';
+import { sshOptions, sshWords, type SshTarget, type SystemSshSettings } from './sshArguments.js';
+import { parseSshLocation } from './sshLocation.js';
+
+/** Ends the search if the settings lead in a circle. */
+const JUMP_HOSTS_MAX = 8;
+
+export interface JumpHost {
+  readonly target: SshTarget;
+  readonly host: HostSettings;
+}
+
+/** The jump hosts on the way to a host, the nearest first. Empty if one of them can't be read. */
+export async function jumpHostsOf(
+  settings: SystemSshSettings,
+  last: HostSettings | null,
+): Promise<readonly JumpHost[]> {
+  const hops: JumpHost[] = [];
+  for (let route = last?.get('proxyjump'); route !== undefined;) {
+    const names = route.split(',');
+    const target = parseSshLocation(`ssh://${names.pop()!.replace(/^ssh:\/\//, '')}/`);
+    const earlier = names.length === 0 ? [] : ['-J', names.join(',')];
+    const host = target && (await readHostSettings(forJumpHost(settings), target, earlier));
+    if (host === null || hops.length === JUMP_HOSTS_MAX) return [];
+    hops.unshift({ target: target!, host });
+    route = host.get('proxyjump');
+  }
+  return hops;
+}
+
+/** The option that gives `keyFile` and `isFresh` to each jump host. Empty if nothing needs it. */
+export async function jumpHostOptions(
+  settings: SystemSshSettings,
+  last: HostSettings | null,
+): Promise<readonly string[]> {
+  const { keyFile, isFresh = false } = settings;
+  if (last === null || (keyFile === undefined && !isFresh)) return [];
+  const hops = await jumpHostsOf(settings, last);
+  return hops.reduce<readonly string[]>((earlier, { target, host }, at) => {
+    const next = hops[at + 1]?.host ?? last;
+    // Given a key, `ssh` no longer tries its default files, with which this login may work.
+    const keys = keyFile === undefined ? [] : [keyFile, ...existingKeysOf(host)];
+    const words = sshWords(forJumpHost(settings), target, [
+      ...keys.flatMap((file) => ['-i', file]),
+      ...(isFresh ? sshOptions({ ControlPath: 'none' }) : []),
+      ...earlier,
+      ...['-W', `[${next.get('hostname')}]:${next.get('port')}`],
+    ]);
+    const line = words.map(shellQuoteIfNeeded).join(' ');
+    return sshOptions({ ProxyCommand: line.replaceAll('%', '%%') });
+  }, []);
+}
+
+/** Of the user's own options, a jump host gets only the file of settings, as in OpenSSH. */
+function forJumpHost(settings: SystemSshSettings): SystemSshSettings {
+  const [program = 'ssh', ...given] = settings.words;
+  const file = given.filter((word, at) => word.startsWith('-F') || given[at - 1] === '-F');
+  return { ...settings, words: [program, ...file] };
+}
+
+function existingKeysOf(host: HostSettings): readonly string[] {
+  // OpenSSH takes the home folder from the user database, not from `HOME`.
+  const home = userAccount()?.homedir ?? '';
+  return host.all('identityfile').filter((file) => existsSync(file.replace(/^~/, () => home)));
+}

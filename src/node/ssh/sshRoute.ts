@@ -1,0 +1,83 @@
+/** Puts together the options of one `ssh`: for the host, its jump hosts, and a shared login. */
+import type { HostSettings } from './hostSettings.js';
+import {
+  isOpenSsh,
+  sshOptions,
+  sshWords,
+  type SshTarget,
+  type SystemSshSettings,
+} from './sshArguments.js';
+import type { SshSpawnOptions } from './sshProcess.js';
+import type { SharedLogin } from './sshSharing.js';
+
+/** `ssh` ends a connection whose network is gone after some of these intervals. */
+const ALIVE_SECONDS = 15;
+/** That limit also applies while a server waits for a second check, so a person gets ten minutes. */
+const ALIVE_COUNTS = { unattended: 3, asking: 40 };
+
+export interface SshRoute {
+  readonly settings: SystemSshSettings;
+  readonly target: SshTarget;
+  /** Null for a program other than OpenSSH. */
+  readonly host: HostSettings | null;
+  readonly jumpOptions: readonly string[];
+  readonly shared: SharedLogin | null;
+}
+
+export interface SshRequest {
+  /** Options that override those of the route. */
+  readonly flags?: readonly string[];
+  /** The command for the shell over there, or with `-s` the name of a subsystem. */
+  readonly line?: string;
+  readonly mayPrompt?: boolean;
+}
+
+export function spawnOptionsOf(
+  route: SshRoute,
+  { flags = [], line, mayPrompt = false }: SshRequest,
+): SshSpawnOptions {
+  const { settings, target, shared } = route;
+  const { words, env } = settings;
+  const options = [...flags, ...(isOpenSsh(settings) ? openSshOptions(route, mayPrompt) : [])];
+  // A shared login outlives this process, and would keep its working directory's disk from being
+  // unmounted. So it starts in `/`, unless the user's command may contain relative paths.
+  const mayLeave = shared !== null && words.length === 1 && !words[0]!.includes('/');
+  return {
+    words: [
+      ...sshWords(settings, target, options, mayPrompt),
+      ...(line === undefined ? [] : [line]),
+    ],
+    env,
+    cwd: mayLeave ? '/' : settings.cwd,
+    mayPrompt,
+  };
+}
+
+/** The user's askpass program can answer without a terminal. */
+export function usesAskpass(settings: SystemSshSettings): boolean {
+  return isOpenSsh(settings) && Boolean(settings.env['SSH_ASKPASS']);
+}
+
+function openSshOptions(
+  { settings, host, jumpOptions, shared }: SshRoute,
+  mayPrompt: boolean,
+): readonly string[] {
+  const { keyFile, isFresh, connectMs: givenMs } = settings;
+  const connectMs = host === null ? givenMs : host.connectLimitMs(givenMs, mayPrompt);
+  const isAliveUnset = (host?.get('serveraliveinterval') ?? '0') === '0';
+  return [
+    ...(keyFile === undefined ? [] : ['-i', keyFile]),
+    ...sshOptions({
+      ...(!mayPrompt && !usesAskpass(settings) && { BatchMode: 'yes' }),
+      ...(connectMs !== undefined && { ConnectTimeout: Math.ceil(connectMs / 1000) }),
+      ...(isFresh === true && { ControlPath: 'none' }),
+      ...(isAliveUnset && {
+        ServerAliveInterval: ALIVE_SECONDS,
+        ServerAliveCountMax: mayPrompt ? ALIVE_COUNTS.asking : ALIVE_COUNTS.unattended,
+      }),
+    }),
+    ...jumpOptions,
+    ...(host?.overrides ?? []),
+    ...(shared?.options ?? []),
+  ];
+}

@@ -1,0 +1,175 @@
+/** Logins at a real sshd that is slow to ask, busy, refusing, behind a jump host, or gone silent. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '../support/anchor.js';
+import { discard, scratch } from '../support/device.js';
+import { skip } from '../support/skip.js';
+import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
+import { addSshSettings, protectSshKey, requireJumpHost } from './support/loginSetups.js';
+import { Network } from './support/namespaces.js';
+import { SECRET, typeLine } from './support/terminalUser.js';
+
+const PATIENT = '--timeout 60s';
+
+describe('a login by ssh', function () {
+  this.timeout(600_000);
+  let top: string;
+  let network: Network;
+  let desk: Host;
+  let server: Host;
+  let gate: Host;
+  let bareKey: Buffer;
+  let port = 22;
+  /** Each test has a server of its own, and begins without an open login. */
+  let variables: Record<string, string>;
+
+  const inNotes = (script: string) => desk.run(`cd notes; ${script}`, variables);
+  const typed = (line: string, typing = {}) =>
+    typeLine(desk, `cd notes; ${line}`, { variables, ...typing });
+  const atServer = (name: string) => fs.readFileSync(join(server.home, 'notes', name), 'utf8');
+  const count = (log: string, words: string) => log.split(words).length - 1;
+  const serve = (options = '') => server.startSshd(port, options);
+
+  before(async function () {
+    const why = whyNoHosts();
+    if (why !== null) skip(this, why);
+    [top, network] = [scratch(), new Network()];
+    const hosts = createHosts(network, top, ['desk', 'server', 'gate']);
+    [desk, server, gate] = [hosts.get('desk')!, hosts.get('server')!, hosts.get('gate')!];
+    bareKey = fs.readFileSync(join(desk.home, '.ssh/id_ed25519'));
+    await server.startSshd();
+    await desk.run(`mkdir notes; cd notes; echo lock > lock.md; wn init --no-recovery-key
+      wn commit -m start; wn clone . server:notes; wn anchors add origin ${PATIENT}
+      wn invite --act write,strong --out ~/ticket`);
+  });
+  beforeEach(async () => {
+    variables = { XDG_RUNTIME_DIR: `/run/user/${++port}` };
+    fs.writeFileSync(join(desk.home, '.ssh/id_ed25519'), bareKey);
+    fs.rmSync(join(desk.home, '.ssh/config'), { force: true });
+    addSshSettings(desk, 'Host server', `Port ${port}`);
+    await desk.run(`mkdir ${variables['XDG_RUNTIME_DIR']}`);
+  });
+  after(() => {
+    if (top === undefined) return;
+    network.close();
+    discard(top);
+  });
+
+  it('lasts for a whole claim, also if none may stay open afterwards', async () => {
+    const log = await serve();
+    protectSshKey(desk);
+    await inNotes('wn config core.sshPersist 0');
+    const end = await typed(`wn claim lock.md --commit ${PATIENT} -- sh -c 'echo done >> lock.md'`);
+    assert.deepEqual([end.exit, end.questions.length], [0, 1], end.screen);
+    assert.equal(atServer('lock.md'), 'lock\ndone\n');
+    assert.equal(count(log(), 'Accepted'), 1);
+    assert.equal(await inNotes('ls $XDG_RUNTIME_DIR/wn; wn config core.sshPersist --unset -q'), '');
+  });
+
+  it('outlives its idle time and a Ctrl-C while a command needs it', async () => {
+    await serve();
+    protectSshKey(desk);
+    addSshSettings(desk, 'ControlMaster auto', 'ControlPath /run/user/%C', 'ControlPersist 2');
+    const command = `sh -c 'sleep 3; echo running; sleep 600'`;
+    const end = await typed(`wn claim lock.md ${PATIENT} -- ${command}`, {
+      keys: [['running', '\x03']],
+    });
+    assert.deepEqual([end.exit, end.questions.length], [130, 1], end.screen);
+    assert.equal((await typed(`wn claim lock.md ${PATIENT} -- true`)).exit, 0);
+  });
+
+  it('shows the server’s notice before its question, and doesn’t count the typing', async () => {
+    fs.writeFileSync(join(server.home, 'notice'), 'Open https://login.example/4711\n');
+    await serve('-o Banner=$HOME/notice');
+    protectSshKey(desk);
+    const end = await typed('wn claim lock.md --for 12s --timeout 10s -- true', {
+      thinkMs: 21_000,
+    });
+    assert.deepEqual([end.exit, end.questions.length], [0, 1], end.screen);
+    assert.match(end.screen, /^Open https:\/\/login\.example\/4711\nEnter passphrase/);
+  });
+
+  it('is given up at Ctrl-C, and never asks in CI', async () => {
+    await serve();
+    protectSshKey(desk);
+    const stopped = await typed('wn sync', { answer: '\x03' });
+    assert.deepEqual([stopped.exit, stopped.questions.length], [130, 1], stopped.screen);
+    const inCi = await typed('CI=true wn sync');
+    assert.deepEqual([inCi.exit, inCi.questions], [15, []]);
+    assert.match(inCi.screen, /ssh-add/);
+  });
+
+  it('is tried once by each command that the server refuses', async () => {
+    const log = await serve('-o AuthorizedKeysFile=none');
+    const waits = 'claim lock.md --wait 10m';
+    const lines = [
+      `${waits} -- true`,
+      `${waits} --ticket ~/ticket -- true`,
+      'set lock.md k=1 --strong',
+      'sync --retry 10m',
+    ];
+    for (const [at, line] of lines.entries()) {
+      const { exit, stderr } = await desk.attempt(`cd notes; wn ${line}`, variables);
+      assert.notEqual(exit, 0);
+      assert.match(stderr, /Permission denied[^]*try by hand: ssh server/, line);
+      await eventually('the log has it', () => count(log(), 'authenticating user') > at);
+      assert.equal(count(log(), 'authenticating user'), at + 1, line);
+    }
+  });
+
+  it('is tried again at a server that is busy', async () => {
+    const log = await serve('-o MaxStartups=1');
+    for (const line of ['sync', `claim lock.md --ticket ~/ticket --wait 10m ${PATIENT} -- true`]) {
+      const { child } = await desk.start(`cat < /dev/tcp/server/${port}`, /SSH-2/);
+      const dropped = count(log(), 'past MaxStartups');
+      const running = inNotes(`rm -rf $XDG_RUNTIME_DIR/wn; wn ${line}`);
+      await eventually('a login is dropped', () => count(log(), 'past MaxStartups') > dropped);
+      child.kill();
+      await running;
+    }
+  });
+
+  for (const owner of ['wn', 'the user']) {
+    it(`of ${owner} that has died is replaced`, async () => {
+      const log = await serve();
+      if (owner === 'the user')
+        addSshSettings(desk, 'ControlMaster auto', 'ControlPath /run/user/%C', 'ControlPersist 1h');
+      for (const line of ['sync', `claim lock.md ${PATIENT} -- true`]) {
+        await inNotes('wn sync');
+        const [, from] = [...log().matchAll(/Accepted.* port (\d+)/g)].at(-1)!;
+        await server.run(`nft 'add table ip t; add chain ip t c { type filter hook input priority 0; };
+          add rule ip t c tcp sport ${from} drop'`);
+        const accepted = count(log(), 'Accepted');
+        await inNotes(`wn ${line}`);
+        assert.ok(count(log(), 'Accepted') > accepted);
+      }
+      if (owner === 'the user') await inNotes('ssh -O check server');
+    });
+  }
+
+  it('ignores the settings that are meant for a shell', async () => {
+    await serve();
+    addSshSettings(desk, 'RequestTTY force', 'RemoteCommand tmux attach', 'StdinNull yes');
+    addSshSettings(desk, 'ExitOnForwardFailure yes', `RemoteForward ${port} localhost:1`);
+    await inNotes('echo one > shell.md; wn sync -m shell');
+    assert.equal(atServer('shell.md'), 'one\n');
+  });
+
+  it('of a schedule gets through a jump host, after the repair that wn has printed', async () => {
+    await serve();
+    await requireJumpHost(gate, server, [desk]);
+    const { child: agent } = await desk.start('ssh-agent -D -a /run/agent', /Agent pid/);
+    variables['SSH_AUTH_SOCK'] = '/run/agent';
+    await inNotes('ssh-add -q');
+    protectSshKey(desk);
+    const { result } = JSON.parse(
+      await inNotes('wn schedule --using cron --jitter 0s --commit --json'),
+    );
+    await inNotes(/ssh-keygen.*/.exec(result.warnings[0].repair)![0]);
+    agent.kill();
+    await desk.run(`echo ${SECRET} > notes/cron.md
+      env -i HOME=$HOME PATH=/usr/bin:/bin sh -c "$(crontab -l | grep 'schedule run' | cut -d ' ' -f 6-)"`);
+    assert.equal(atServer('cron.md'), `${SECRET}\n`);
+  });
+});

@@ -1,0 +1,127 @@
+/**
+ * Types the tutorial at real terminals, against a real sshd, once for each of the conditions under
+ * which people work. Each line begins without an open login, as after a pause for reading.
+ */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { discard, scratch } from '../support/device.js';
+import { ROOT } from '../support/program.js';
+import { skip } from '../support/skip.js';
+import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
+import { protectSshKey, requireJumpHost, requirePassword } from './support/loginSetups.js';
+import { Network } from './support/namespaces.js';
+import { SECRET, typeLine, type TypedLine } from './support/terminalUser.js';
+
+const PAGE = fs.readFileSync(join(ROOT, 'docs/guide/tutorial.md'), 'utf8');
+const STEPS = [...PAGE.matchAll(/^(desk|lap|server|ci)\$ (.*)$/gm)].map(([, host, line]) => ({
+  host: host as HostName,
+  line: line!,
+}));
+const CONNECTS = /^wn (clone|sync|anchors|set|commit --strong)/;
+/** Longer than a progress bar stays on the screen. */
+const LONG_THINK_MS = 1_200;
+
+type HostName = 'desk' | 'lap' | 'ci' | 'server' | 'gate';
+type Hosts = Readonly<Record<HostName, Host>>;
+
+interface Condition {
+  readonly prepare: (hosts: Hosts, clients: readonly Host[]) => unknown;
+  /** The line as the person types it. */
+  readonly typed?: (line: string) => string;
+  /** The lines that must ask for a secret. */
+  readonly asks?: RegExp;
+  /** What `wn schedule` must say, since its runs can't ask. */
+  readonly scheduleWarning?: RegExp;
+}
+
+const CONDITIONS: Readonly<Record<string, Condition>> = {
+  'a passphrase without an agent': {
+    prepare: (_, clients) => clients.forEach(protectSshKey),
+    asks: CONNECTS,
+    scheduleWarning: /a key of its own/,
+  },
+  'a password': {
+    prepare: ({ server }, clients) => requirePassword(server, clients),
+    asks: CONNECTS,
+    scheduleWarning: /a key of its own/,
+  },
+  'a jump host': {
+    async prepare({ gate, server }, clients) {
+      await requireJumpHost(gate, server, clients);
+      requirePassword(server, clients);
+    },
+    asks: CONNECTS,
+    scheduleWarning: /ssh-copy-id[^]*\sgate\s[^]*ssh-copy-id[^]*\sserver\s/,
+  },
+  'a protected device key': {
+    prepare: ({ desk, lap }) =>
+      Promise.all([desk, lap].map((host) => host.run(`echo '${SECRET}' | wn id --passphrase`))),
+    asks: /^wn (init|commit|sync|invite)/,
+    scheduleWarning: /key\.passphraseCommand/,
+  },
+  'output in a pipe': {
+    prepare: (_, clients) => clients.forEach(protectSshKey),
+    typed: (line) =>
+      line.startsWith('wn set')
+        ? `N=$(${line}) && echo $N`
+        : line.replace(/^wn [^&]*/, '$& | tee ~/log'),
+    asks: CONNECTS,
+    scheduleWarning: /a key of its own/,
+  },
+};
+
+describe('the tutorial at a terminal', function () {
+  this.timeout(600_000);
+  let top: string | undefined;
+  let network: Network;
+
+  beforeEach(function () {
+    const why = whyNoHosts();
+    if (why !== null) skip(this, why);
+    [top, network] = [scratch(), new Network()];
+  });
+  afterEach(() => {
+    if (top === undefined) return;
+    network.close();
+    discard(top);
+  });
+
+  async function follow(
+    hosts: Hosts,
+    { typed = (line) => line, asks, scheduleWarning }: Condition,
+  ) {
+    const ends = new Map<string, TypedLine[]>();
+    for (const [at, { host, line }] of STEPS.entries()) {
+      const variables = { XDG_RUNTIME_DIR: `/run/user/${at}` };
+      const script = `mkdir ${variables.XDG_RUNTIME_DIR}; cd "$(cat ~/.folder 2>/dev/null)"; ${typed(line)} && pwd > ~/.folder`;
+      const thinkMs = line === 'wn sync -m later' ? LONG_THINK_MS : 100;
+      const end = await typeLine(hosts[host], script, { variables, thinkMs });
+      const { exit, screen, questions } = end;
+      const said = `${host}$ ${line}\n${screen}`;
+      if (line.startsWith('wn schedule') && scheduleWarning) assert.match(screen, scheduleWarning);
+      else assert.equal(exit, 0, said);
+      assert.deepEqual(questions, [...new Set(questions)], `asked twice: ${said}`);
+      if (asks?.test(line)) assert.ok(questions.length > 0, `asked nothing: ${said}`);
+      ends.set(line, [...(ends.get(line) ?? []), end]);
+    }
+    return ends;
+  }
+
+  for (const [name, condition] of Object.entries(CONDITIONS)) {
+    it(`works with ${name}`, async () => {
+      const names = ['desk', 'lap', 'ci', 'server', 'gate'];
+      const hosts = Object.fromEntries(createHosts(network, top!, names)) as Hosts;
+      await condition.prepare(hosts, [hosts.desk, hosts.lap, hosts.ci]);
+      await Promise.all([hosts.server.startSshd(), hosts.desk.startSshd()]);
+      const ends = await follow(hosts, condition);
+      const party = fs.readFileSync(join(hosts.server.home, 'notes/party.md'), 'utf8');
+      assert.equal(party, '# Party\n\nBudget: 350\n\nWe meet at six.\n');
+      const draws = ends.get(STEPS.at(-1)!.line)!;
+      assert.deepEqual(
+        draws.map(({ screen }) => screen.trim().split('\n').at(-1)),
+        ['1', '2'],
+      );
+    });
+  }
+});
