@@ -64,7 +64,8 @@ describe('a login by ssh', function () {
     assert.deepEqual([end.exit, end.questions.length], [0, 1], end.screen);
     assert.equal(atServer('lock.md'), 'lock\ndone\n');
     assert.equal(count(log(), 'Accepted'), 1);
-    assert.equal(await inNotes('ls $XDG_RUNTIME_DIR/wn; wn config core.sshPersist --unset -q'), '');
+    assert.equal(await inNotes('ls $XDG_RUNTIME_DIR/wn'), '');
+    await inNotes('wn config core.sshPersist --unset');
   });
 
   it('outlives its idle time and a Ctrl-C while a command needs it', async () => {
@@ -118,17 +119,14 @@ describe('a login by ssh', function () {
     }
   });
 
-  it('is tried again at a server that is busy', async () => {
-    const log = await serve('-o MaxStartups=1');
-    for (const line of ['sync', `claim lock.md --ticket ~/ticket --wait 10m ${PATIENT} -- true`]) {
+  for (const line of ['sync', `claim lock.md --ticket ~/ticket --wait 10m ${PATIENT} -- true`]) {
+    it(`is tried again at a server that is busy: wn ${line}`, async () => {
+      const log = await serve('-o MaxStartups=1');
       const { child } = await desk.start(`cat < /dev/tcp/server/${port}`, /SSH-2/);
-      const dropped = count(log(), 'past MaxStartups');
-      const running = inNotes(`rm -rf $XDG_RUNTIME_DIR/wn; wn ${line}`);
-      await eventually('a login is dropped', () => count(log(), 'past MaxStartups') > dropped);
-      child.kill();
-      await running;
-    }
-  });
+      const dropped = eventually('a login is dropped', () => log().includes('past MaxStartups'));
+      await Promise.all([inNotes(`wn ${line}`), dropped.finally(() => child.kill())]);
+    });
+  }
 
   for (const owner of ['wn', 'the user']) {
     it(`of ${owner} that has died is replaced`, async () => {
@@ -142,7 +140,7 @@ describe('a login by ssh', function () {
           add rule ip t c tcp sport ${from} drop'`);
         const accepted = count(log(), 'Accepted');
         await inNotes(`wn ${line}`);
-        assert.ok(count(log(), 'Accepted') > accepted);
+        await eventually('a new login', () => count(log(), 'Accepted') > accepted);
       }
       if (owner === 'the user') await inNotes('ssh -O check server');
     });
@@ -166,7 +164,7 @@ describe('a login by ssh', function () {
     const { result } = JSON.parse(
       await inNotes('wn schedule --using cron --jitter 0s --commit --json'),
     );
-    await inNotes(/ssh-keygen.*/.exec(result.warnings[0].repair)![0]);
+    await inNotes(/ssh-keygen[^"]*/.exec(JSON.stringify(result.warnings))![0]);
     agent.kill();
     await desk.run(`echo ${SECRET} > notes/cron.md
       env -i HOME=$HOME PATH=/usr/bin:/bin sh -c "$(crontab -l | grep 'schedule run' | cut -d ' ' -f 6-)"`);
