@@ -1,4 +1,6 @@
 /** Finds out whether a remote answers and admits this device, without exchanging any commit. */
+import { timeLimitClock } from '../../core/terminal.js';
+import { retryBrokenLogin } from './connect/logins.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
@@ -54,7 +56,11 @@ export async function probeRemote(
 ): Promise<RemoteProbe> {
   const { name } = remote;
   const log = comparesDecisions ? await strongLogProbeOf(here) : null;
-  const answer = await ask(context, here, remote, timeoutMs, log).catch(rethrowIfBug);
+  const answer = await retryBrokenLogin(
+    context,
+    () => ask(context, here, remote, timeoutMs, log),
+    timeoutMs,
+  ).catch(rethrowIfBug);
   return answer instanceof WnError ? { name, error: answer } : { name, error: null, ...answer };
 }
 
@@ -91,7 +97,9 @@ async function ask(
   // An address without a device's key needs a login, which may ask for a passphrase.
   const answerMs = device !== null ? timeoutMs : Math.max(timeoutMs, SSH_LOGIN_MS);
   const late = new AbortController();
-  const cancel = context.clock.after(answerMs, () => late.abort(new Error('no answer in time')));
+  const cancel = timeLimitClock(context).after(answerMs, () =>
+    late.abort(new Error('no answer in time')),
+  );
   const signal = AbortSignal.any([late.signal, context.interruption.signal]);
   const connection = await (
     lan !== null
