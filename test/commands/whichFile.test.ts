@@ -60,11 +60,11 @@ describe('a concurrent edit', () => {
       (desk) => swap(desk, 'blue/db.yaml', 'green/db.yaml'),
     ],
     'a swap that Git writes as new files': [
-      'blue/db.yaml',
-      'green/db.yaml',
+      'bills/1.md',
+      'sprint.md',
       (desk) => {
-        desk.replace('blue/db.yaml', FILES['green/db.yaml']);
-        desk.replace('green/db.yaml', FILES['blue/db.yaml']);
+        desk.replace('bills/1.md', FILES['sprint.md']);
+        desk.replace('sprint.md', FILES['bills/1.md']);
       },
     ],
     'a renumbering': [
@@ -165,6 +165,19 @@ describe('a concurrent edit', () => {
   for (const [name, [path, change]] of Object.entries(stays)) {
     it(`stays at its path after ${name}`, async () => {
       assert.deepEqual(await concurrently(change, path), { at: [path], conflicts: [] });
+    });
+  }
+
+  for (const how of ['write', 'replace'] as const) {
+    it(`stays at its path, and is listed, if similar files get each other’s bytes by ${how}`, async () => {
+      const failOver = (desk: Machine): void => {
+        desk[how]('blue/db.yaml', FILES['green/db.yaml']);
+        desk[how]('green/db.yaml', FILES['blue/db.yaml']);
+      };
+      assert.deepEqual(await concurrently(failOver, 'blue/db.yaml'), {
+        at: ['blue/db.yaml'],
+        conflicts: ['replace blue/db.yaml'],
+      });
     });
   }
 

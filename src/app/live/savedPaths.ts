@@ -2,7 +2,7 @@
 import { orNull } from '../../core/errors.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
-import { isWrittenInPlace } from '../../tree/identity/matching.js';
+import { isWrittenInPlace } from '../../tree/identity/inodes.js';
 import { baseName, isGitOrWnName, joinPath, splitPath } from '../../tree/paths/names.js';
 import { IgnoreRules } from '../../tree/scan/ignore.js';
 import { IGNORE_FILES, isIgnored, rulesInFolder } from '../../tree/scan/ruleFiles.js';

@@ -10,13 +10,8 @@ import { baseName } from '../paths/names.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { Recognise } from './distinctiveLines.js';
-import {
-  hasSeveralLines,
-  isAnotherDocument,
-  MOVE_SIMILARITY_MIN,
-  RENAME_SHARE_MIN,
-} from './likeness.js';
-import { isSideName, isWrittenInPlace, stemOf, type Matching } from './matching.js';
+import { hasSeveralLines, MOVE_SIMILARITY_MIN, RENAME_SHARE_MIN } from './likeness.js';
+import { isSideName, stemOf, type Matching } from './matching.js';
 
 /** A line or a name that more files have doesn't help to find one of them. */
 const FILES_PER_KEY_MAX = 16;
@@ -30,7 +25,7 @@ type Pair = readonly [TreeEntry, ScannedItem];
 /** Returns the new paths that have the bytes of several vanished files, or share them with others. */
 export function pairByEqualBytes(matching: Matching, isRecognised: Recognise): readonly string[] {
   const { pairs, ambiguous } = equalFiles(matching);
-  const left = new Set(pairs.map(([entry]) => entry.path));
+  const wentTo = new Map(pairs.map(([entry, item]) => [entry.path, item]));
   const entered = new Set(pairs.map(([, item]) => item.path));
   /** Whether the entry and the file of a path are two documents. */
   const isParted = (path: string): boolean => {
@@ -40,10 +35,12 @@ export function pairByEqualBytes(matching: Matching, isRecognised: Recognise): r
     const before = matching.before(entry);
     // Two switches that are flipped look like a swap.
     if (before !== null && !hasSeveralLines(before)) return false;
-    if (left.has(path) && entered.has(path)) return true;
-    if (matching.continues(entry, item) || before === null) return false;
-    // A copy was made, and the file itself is in use as before: as a queue, or by a program.
-    return entered.has(path) || !isWrittenInPlace(entry, item.stat);
+    // So does a failover, which changes one line in the files of two hosts. A text that is stored
+    // whole has no recorded lines, but the other file has them now.
+    const copy = wentTo.get(path);
+    if (copy !== undefined && entered.has(path))
+      return !matching.mayBeEdited(entry, before ?? matching.now(copy));
+    return before !== null && !matching.continues(entry, item);
   };
   const certain = pairs.filter(([entry, item]) => {
     const isSide = isSideName(item.path, entry.path) && matching.reused.has(entry.path);
@@ -54,12 +51,20 @@ export function pairByEqualBytes(matching: Matching, isRecognised: Recognise): r
   for (const [entry, item] of certain) matching.pair(entry, item);
   for (const [entry, item] of pairs) {
     if (matching.atPath(item.path) !== undefined) matching.doubtful.add(item.path);
-    const successor = matching.atPath(entry.path)?.item;
-    const isNewText = successor !== undefined && successor.stat.size > 0;
-    if (isNewText && !isSideName(item.path, entry.path) && !matching.continues(entry, successor))
-      matching.doubtful.add(entry.path);
+    if (mayHaveLeft(matching, entry, item)) matching.doubtful.add(entry.path);
   }
   return ambiguous;
+}
+
+/** Whether a document may have gone to `copy`, although its path still has a file. */
+function mayHaveLeft(matching: Matching, entry: TreeEntry, copy: ScannedItem): boolean {
+  const successor = matching.atPath(entry.path)?.item;
+  if (successor === undefined || successor.stat.size === 0) return false;
+  if (isSideName(copy.path, entry.path)) return false;
+  if (!matching.continues(entry, successor)) return true;
+  // Usually a new copy was made, and the original was edited. But only inodes rule out a rename.
+  if (!matching.hasStableInodes) return true;
+  return matching.reused.has(copy.path) && !matching.hasInodeOf(entry, successor.stat);
 }
 
 /** Of several files with the same bytes, pairs those that kept a name which is unique among them. */
@@ -129,10 +134,10 @@ export function pairBySharedLines(matching: Matching, isRecognised: Recognise): 
 function isRewritten(matching: Matching, path: string): boolean {
   const both = matching.atPath(path);
   if (both === undefined) return true;
-  if (isWrittenInPlace(both.entry, both.item.stat)) return false;
+  if (matching.keepsWorknode(path)) return false;
   const before = matching.before(both.entry);
-  const now = before === null ? null : matching.now(both.item);
-  return before !== null && now !== null && isAnotherDocument(path, before, now);
+  const areTexts = before !== null && matching.now(both.item) !== null;
+  return areTexts && !matching.mayBeEdited(both.entry, before);
 }
 
 /**

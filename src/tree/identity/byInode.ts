@@ -6,7 +6,7 @@
 import { groupBy } from '../../core/collections.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { inodeKey, isSideName, type Matching } from './matching.js';
+import { isSideName, type Matching } from './matching.js';
 
 /** A new file with this share of the lines is rather a copy that was edited than a new document. */
 const EDITED_COPY_SHARE = 0.9;
@@ -21,7 +21,9 @@ interface Rename {
 }
 
 export function pairByInode(matching: Matching): void {
-  const renames = findRenames(matching).filter((rename) => !isTemporaryFile(matching, rename));
+  const renames = findRenames(matching).filter(
+    (rename) => isCredible(matching, rename) && !isTemporaryFile(matching, rename),
+  );
   const byOldPath = new Map(renames.map((rename) => [rename.entry.path, rename]));
   const newPaths = new Set(renames.map(({ item }) => item.path));
   // A save moves the older backups on, too. So each chain of renames is followed from its start.
@@ -36,15 +38,34 @@ export function pairByInode(matching: Matching): void {
 }
 
 /** Hard links share an inode, so they are left to the other evidence. */
-function findRenames({ entries, items }: Matching): readonly Rename[] {
+function findRenames(matching: Matching): readonly Rename[] {
+  const { entries, items } = matching;
   const isFile = ({ type }: TreeEntry | ScannedItem): boolean => type !== 'folder';
-  const now = groupBy([...items.values()].filter(isFile), ({ stat }) => inodeKey(stat));
-  const before = groupBy([...entries.values()].filter(isFile), ({ stamp }) => inodeKey(stamp));
+  const now = groupBy([...items.values()].filter(isFile), ({ stat }) => matching.inodeKey(stat));
+  const before = groupBy([...entries.values()].filter(isFile), ({ stamp }) =>
+    matching.inodeKey(stamp),
+  );
   return [...before].flatMap(([key, [entry, ...linked]]) => {
     const [item, ...others] = (key === null ? undefined : now.get(key)) ?? [];
     if (entry === undefined || item === undefined || linked.length + others.length > 0) return [];
     return entry.path !== item.path && entry.type === item.type ? [{ entry, item }] : [];
   });
+}
+
+/**
+ * A scan may hold no untouched file that shows a new numbering. Files that one program wrote in the
+ * same tick of the clock can then pass for each other, so their other traits must fit a rename, too.
+ */
+function isCredible(matching: Matching, { entry, item }: Rename): boolean {
+  const { birthtimeMs, mtimeMs } = item.stat;
+  const hasBytes = (): boolean => item.hash === entry.hash;
+  if (birthtimeMs === 0) return hasBytes();
+  const isWritten = mtimeMs !== entry.stamp?.mtimeMs && mtimeMs > (entry.stamp?.ctimeMs ?? 0);
+  const own = matching.reused.get(item.path)?.entry;
+  const mayBeInPlace = isWritten && own?.stamp?.birthtimeMs === birthtimeMs;
+  if (!mayBeInPlace || !matching.mayBeEdited(own, matching.before(own))) return true;
+  matching.doubtful.add(item.path);
+  return !hasBytes();
 }
 
 /** If the renamed file was the next version of the one that it has replaced, pairs those two. */

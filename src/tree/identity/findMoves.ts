@@ -1,7 +1,8 @@
 /**
- * Decides which file is which, before a commit compares any text. It matches all changed, new and
- * vanished paths at once. The strongest evidence goes first: the inode, equal bytes, the name in a
- * renamed folder, shared lines, and last the path. The other files here have the rules for each.
+ * Decides which file is which, before a commit compares any text. A file that is still at its path is
+ * that file, if its bytes are unchanged or it was changed in place. The other changed, new and
+ * vanished paths are matched at once. The strongest evidence goes first: the inode, equal bytes, the
+ * name in a renamed folder, shared lines, and last the path. The other files here have the rules.
  *
  * The result is a scan in which a path whose worknode has changed is both vanished and added.
  */

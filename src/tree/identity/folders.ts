@@ -10,7 +10,7 @@ import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { keepsWords, RENAME_SHARE_MIN } from './likeness.js';
-import { inodeKey, isWrittenInPlace, type Matching } from './matching.js';
+import type { Matching } from './matching.js';
 
 /** A name that more new files have doesn't show where a folder went. */
 const NAMESAKES_MAX = 4;
@@ -20,13 +20,13 @@ export function pairFolders(matching: Matching): void {
   const folders = [...matching.entries.values()].filter(isFolder).sort(byPath);
   const targets = [...matching.items.values()].filter(isFolder);
   if (folders.length === 0 || targets.length === 0) return;
-  const byInode = new Map(targets.map((item) => [inodeKey(item.stat), item]));
+  const byInode = new Map(targets.map((item) => [matching.inodeKey(item.stat), item]));
   byInode.delete(null);
   const newPaths = new Map([...matching.pairs].map(([path, entry]) => [entry.path, path]));
   const votes = votesForFolders(matching);
   const renamed: (readonly [TreeEntry, ScannedItem])[] = [];
   for (const folder of folders) {
-    const sameInode = byInode.get(inodeKey(folder.stamp));
+    const sameInode = byInode.get(matching.inodeKey(folder.stamp));
     const [voted] = [...(votes.get(folder.path) ?? [])].sort((a, b) => b[1] - a[1]);
     const target = sameInode ?? matching.items.get(voted?.[0] ?? '');
     if (target?.type !== 'folder') continue;
@@ -57,7 +57,7 @@ function addReplacedFolders(matching: Matching): void {
     if (matching.entries.has(path) || matching.reused.has(path) || paired.has(path)) continue;
     const entry = tracked.get(path);
     const stat = entry?.type === 'folder' && entry.stamp !== null && matching.input.stat(path);
-    if (entry && stat && stat.kind === 'folder' && !isWrittenInPlace(entry, stat))
+    if (entry && stat && stat.kind === 'folder' && !matching.hasInodeOf(entry, stat))
       matching.addReused(entry, { path, type: 'folder', stat, hash: '' });
   }
 }
@@ -89,18 +89,18 @@ function filesAlong(
   folder: TreeEntry,
   target: ScannedItem,
 ): number {
-  const isSameFolder = isWrittenInPlace(folder, target.stat);
+  const isSameFolder = matching.hasInodeOf(folder, target.stat);
   const wentAlong = (entry: TreeEntry): boolean => {
     const paired = newPaths.get(entry.path);
     if (paired !== undefined) return paired.startsWith(`${target.path}/`);
-    if (!matching.entries.has(entry.path)) return false;
+    if (!matching.entries.has(entry.path) || matching.keepsWorknode(entry.path)) return false;
     const path = target.path + entry.path.slice(folder.path.length);
     const item = matching.items.get(path);
     if (item !== undefined)
       return item.type === entry.type && (isSameFolder || resembles(matching, entry, item));
     // An ignore rule keeps even a tracked file out of the scan at its new path.
     const stat = matching.pairs.has(path) ? null : matching.input.stat(path);
-    return stat !== null && (isSameFolder || isWrittenInPlace(entry, stat));
+    return stat !== null && (isSameFolder || matching.hasInodeOf(entry, stat));
   };
   let lead = 0;
   for (const entry of entriesBelow(matching.input.tracked, folder.path))
@@ -118,7 +118,7 @@ function resembles(matching: Matching, entry: TreeEntry, item: ScannedItem): boo
 /** Pairs what kept its name in a renamed folder, whatever its content is now. */
 function pairByName(matching: Matching, folder: TreeEntry, target: ScannedItem): void {
   const { tracked } = matching.input;
-  const isSameFolder = isWrittenInPlace(folder, target.stat);
+  const isSameFolder = matching.hasInodeOf(folder, target.stat);
   for (const number of tracked.within(folder.path)) {
     const entry = matching.entries.get(tracked.pathAt(number));
     const item = entry && matching.items.get(joinPath(target.path, baseName(entry.path)));

@@ -57,6 +57,13 @@ export function isAnotherDocument(path: string, before: string, after: string): 
   return !isShared || (hasSeveralLines(before) && !haveOneTitle(path, before, after));
 }
 
+/** Whether two texts of several lines are equal but for one line, however long that is. */
+export function differInOneLine(one: string, other: string): boolean {
+  const [lines, others] = [one.split('\n'), other.split('\n')];
+  if (!hasSeveralLines(one) || lines.length !== others.length) return false;
+  return lines.filter((line, at) => line !== others[at]).length === 1;
+}
+
 export function hasSeveralLines(text: string): boolean {
   return text.trim().includes('\n');
 }

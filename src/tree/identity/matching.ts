@@ -7,7 +7,8 @@ import { baseName, parentPath } from '../paths/names.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
-import { keepsLines } from './likeness.js';
+import { inodeKey, isWrittenInPlace, surveyInodes } from './inodes.js';
+import { differInOneLine, isAnotherDocument, keepsLines } from './likeness.js';
 
 export interface MatchInput {
   /** All recorded entries, including the vanished ones. */
@@ -39,31 +40,46 @@ export class Matching {
   readonly reused = new Map<string, { readonly entry: TreeEntry; readonly item: ScannedItem }>();
   private readonly texts = new Map<TreeEntry | ScannedItem, string | null>();
   private keptChars = 0;
+  readonly hasStableInodes: boolean;
 
   constructor(
     readonly input: MatchInput,
-    { added, modified, vanished, restamped }: ScanResult,
+    found: ScanResult,
   ) {
+    const { added, modified, vanished } = found;
     for (const entry of vanished) this.entries.set(entry.path, entry);
     for (const item of added) this.items.set(item.path, item);
     for (const item of modified) {
       const entry = item.type === 'folder' ? undefined : input.tracked.get(item.path);
       if (entry !== undefined && entry.hash !== item.hash) this.addReused(entry, item);
     }
-    // A file with the recorded bytes may still be another one, as in two folders that were swapped.
-    const inodes = new Set([...this.entries.values()].map(({ stamp }) => inodeKey(stamp)));
-    const replaced = restamped.flatMap(({ path, type, stamp }) => {
-      const entry = type === 'folder' ? undefined : input.tracked.get(path);
-      return entry === undefined || entry.stamp?.ino === stamp?.ino ? [] : [{ entry, stamp }];
-    });
-    for (const { entry } of replaced) inodes.add(inodeKey(entry.stamp));
-    inodes.delete(null);
-    for (const { entry, stamp } of replaced) {
-      const { path, type, hash } = entry;
-      const stat = inodes.has(inodeKey(stamp)) ? input.stat(path) : null;
-      const isAsScanned = stat !== null && stat.ctimeMs === stamp?.ctimeMs;
-      if (isAsScanned) this.addReused(entry, { path, type, stat, hash });
+    const { isStable, broughtAlong } = surveyInodes(found, input.tracked, (path) =>
+      input.stat(path),
+    );
+    this.hasStableInodes = isStable;
+    // Any other file with its recorded bytes is that file, and takes no part in the search.
+    for (const { path, type, hash, stamp } of broughtAlong) {
+      const [entry, stat] = [input.tracked.get(path), input.stat(path)];
+      if (entry && stat && stat.ctimeMs === stamp?.ctimeMs)
+        this.addReused(entry, { path, type, stat, hash });
     }
+  }
+
+  /** Null if the inode proves nothing. */
+  inodeKey(stat: StatSignature | null): string | null {
+    return this.hasStableInodes ? inodeKey(stat) : null;
+  }
+
+  /** Whether the inode proves that this is the recorded file or folder. */
+  hasInodeOf(entry: TreeEntry, stat: FileStat): boolean {
+    return this.hasStableInodes && isWrittenInPlace(entry, stat);
+  }
+
+  /** Whether a path keeps its worknode, whatever other files have the old or the new content. */
+  keepsWorknode(path: string): boolean {
+    const both = this.reused.get(path);
+    if (both === undefined) return false;
+    return this.hasInodeOf(both.entry, both.item.stat) || this.input.isBoundToPath(both.entry);
   }
 
   addReused(entry: TreeEntry, item: ScannedItem): void {
@@ -75,9 +91,8 @@ export class Matching {
   /** Pairs the two if both are still free. Returns whether it did. */
   pair(entry: TreeEntry, item: ScannedItem): boolean {
     if (!this.entries.has(entry.path) || !this.items.has(item.path)) return false;
-    const paths = entry.path === item.path ? [] : [entry.path, item.path];
-    const bound = paths.flatMap((path) => this.reused.get(path)?.entry ?? []);
-    if (bound.some((each) => this.input.isBoundToPath(each))) return false;
+    const isMove = entry.path !== item.path;
+    if (isMove && (this.keepsWorknode(entry.path) || this.keepsWorknode(item.path))) return false;
     this.pairs.set(item.path, entry);
     this.entries.delete(entry.path);
     this.items.delete(item.path);
@@ -104,6 +119,14 @@ export class Matching {
     return before !== null && now !== null && keepsLines(item.path, before, now, share);
   }
 
+  /** Whether the file at a recorded path may be an edit of its former text. */
+  mayBeEdited({ path }: TreeEntry, before: string | null): boolean {
+    const item = this.reused.get(path)?.item;
+    const now = item === undefined || before === null ? null : this.now(item);
+    if (before === null || now === null) return false;
+    return differInOneLine(before, now) || !isAnotherDocument(path, before, now);
+  }
+
   private kept(key: TreeEntry | ScannedItem, read: () => string | null): string | null {
     const known = this.texts.get(key);
     if (known !== undefined) return known;
@@ -112,21 +135,6 @@ export class Matching {
     if (this.keptChars <= KEPT_CHARS_MAX) this.texts.set(key, text);
     return text;
   }
-}
-
-/**
- * Equal for a file before and after a rename. Inodes are reused, so a time must match, too: that of
- * birth, or on a disk without one, that of the last write. Null if there is no such time.
- */
-export function inodeKey(stat: StatSignature | null): string | null {
-  if (stat === null || stat.ino === 0) return null;
-  if (stat.birthtimeMs > 0) return `${stat.ino} ${stat.birthtimeMs}`;
-  return stat.mtimeMs > 0 ? `${stat.ino} ${stat.mtimeMs} ${stat.size}` : null;
-}
-
-/** Whether a program has written into the recorded file, instead of putting another in its place. */
-export function isWrittenInPlace({ stamp }: Pick<TreeEntry, 'stamp'>, stat: FileStat): boolean {
-  return stamp?.ino === stat.ino && stamp.birthtimeMs === stat.birthtimeMs;
 }
 
 const SIDE_ENDING = /\.(?:bak|backup|old|orig|new|te?mp)$/i;

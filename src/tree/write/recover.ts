@@ -15,7 +15,7 @@ import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
 import { compareWithDisk, statOf, unlessPathFault } from './onDisk.js';
 import { hasLinesOf } from '../identity/likeness.js';
-import { isWrittenInPlace } from '../identity/matching.js';
+import { isWrittenInPlace } from '../identity/inodes.js';
 import { parentPath } from '../paths/names.js';
 import { isSameNameOnDisk, type WritePlanInput } from './plan.js';
 import { scan, type ScannedItem } from '../scan/scan.js';
