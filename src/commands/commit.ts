@@ -14,6 +14,7 @@ import { gitCommitFlags, prepareCommit } from '../cli/options/gitCommit.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
 import { commitFiles } from '../app/sync/commitFiles.js';
+import { giveUpDisks } from '../tree/disks/mountedDisks.js';
 
 type CommitResult = CommitCommandResult | ClaimResult | ResumeResult;
 
@@ -68,6 +69,11 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       description:
         'Commit changes to most files, or by a switch of Git branches, without a terminal. Secrets and large files stay out.',
     }),
+    'disk-gone': Flags.boolean({
+      exclusive: ['resume'],
+      description:
+        'The disk that was mounted at the given path is gone for good. Commit what is there now, which deletes the other files on all devices.',
+    }),
     'trust-clock': Flags.boolean({
       description: 'Take this clock as right, even if commits of several devices are later.',
     }),
@@ -85,14 +91,17 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       this.context = { ...this.context, env: { ...this.context.env, WN_SKIP_CHECK: '1' } };
     const repository = await this.repository();
     const paths = this.args.path ?? [];
-    const isConfirmed = this.flags.force || this.flags['allow-mass-change'];
+    if (this.flags['disk-gone'])
+      await repository.own.transact(() => giveUpDisks(repository.own.dir, repository.under(paths)));
+    const allowsMassChange = this.flags['allow-mass-change'] || this.flags['disk-gone'];
+    const isConfirmed = this.flags.force || allowsMassChange;
     const line = { ...this.flags, paths, isConfirmed };
     const message = await prepareCommit(this.context, repository, line);
     const request = {
       ...this.flags,
       paths,
       message,
-      allowsMassChange: this.flags['allow-mass-change'],
+      allowsMassChange,
       trustsClock: this.flags['trust-clock'],
     };
     return commitFiles(this.context, repository, request).catch(async (error: unknown) => {

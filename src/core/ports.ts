@@ -3,6 +3,7 @@
  * `test/sim` implements them in memory with virtual time and faults. The conformance tests in
  * `test/conform` run against both.
  */
+import type { MountPoints } from './mounts.js';
 
 /** The variables of a process. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -316,6 +317,7 @@ export interface WorkDir {
   /** Whether ignore rules match names in any letter case. */
   rulesIgnoreCase(): boolean;
   readonly checkout?: GitCheckout;
+  readonly mounts?: MountPoints;
   /**
    * Entries of a folder in no particular order, without our own temporary files. Null if it isn't a
    * folder. A name that isn't UTF-8 appears escaped (`caf\xe9`) with the kind `other`.

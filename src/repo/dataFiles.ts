@@ -175,6 +175,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `commandsDeviceMark` hashes that folder’s inode with the user’s key file, for a new container. `oldVersionsUpToMs`: [old versions](decisions.md#old-versions-may-stay-at-a-remote) up to this time may be missing',
       'config-spare config-invalid':
         'JSON: the `text` and `modifiedMs` of the last valid `config`, [against damage](healing.md#small-files); and a `config` that a repair has replaced',
+      'tree/disks.json':
+        'the [mount points](../guide/trouble.md#a-disk-that-is-away) inside the folder',
       'tree/private': 'the paths that stay on this device',
     },
   ),

@@ -40,6 +40,8 @@ export class SimDisk {
 export class SimDisks {
   readonly #disks = new Map<string, SimDisk>();
   readonly #ofOpenFiles = new Map<number, SimDisk>();
+  /** The table of mounts. */
+  readonly mountPoints = new Set<string>();
 
   /** Puts everything below `folder` on a disk of this size. */
   mount(folder: string, bytes: number): SimDisk {

@@ -1,8 +1,10 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
+import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
+import { heldPointOf } from '../../tree/scan/heldDisks.js';
 import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
@@ -100,7 +102,7 @@ export function fileFindings(
       const repair = 'use fewer or simpler patterns there';
       return finding('skipped_patterns', { subject: folder, message, repair, line: message });
     }),
-    ...(files.waiting.length > 0 ? unwrittenFindings(files, retryHint) : []),
+    ...(files.waiting.length > 0 ? unwrittenFindings(files, work.dir, retryHint) : []),
   ];
 }
 
@@ -148,6 +150,7 @@ function inUseFinding({ path, why }: SkippedPath): CopyFinding {
 
 function unwrittenFindings(
   { waiting, incomplete, inUse = [], keptBack = [], blocked = [], denied }: FilesStatus,
+  dir: WorkDir,
   retryHint: (path: string) => string,
 ): readonly CopyFinding[] {
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
@@ -168,6 +171,7 @@ function unwrittenFindings(
     ...inUse.map(inUseFinding),
     ...waiting
       .filter((path) => !isBelowAnyFolder(path, all) && !explained.has(path))
+      .filter((path) => heldPointOf(dir, path) === undefined)
       .map(unwritten),
   ];
 }

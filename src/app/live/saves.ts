@@ -36,6 +36,9 @@ const QUIET_MS_IN_GIT = 100;
 /** The time until the next try, while a strong commit keeps autosaves back. */
 const DECIDING_RETRY_MS = 200;
 
+/** The system reports no mount or unmount to a folder's watch. */
+const DISK_POLL_MS = 1_000;
+
 const SAVE_PROBLEMS: ReadonlySet<LiveProblemKind> = new Set(['held_back', 'left_out', 'commit']);
 
 /** A save may close a conflict that nobody has seen, so the conflict must be recorded first. */
@@ -73,6 +76,8 @@ class SaveCommitter {
   private readonly inUse = new Set<string>();
   /** True if an ignore file seemed half written at the last commit. */
   private hasUnsettledRules = false;
+  /** The signature of the mount points at the last full scan. */
+  private disks = '';
 
   constructor(
     private readonly live: LiveWorkspace,
@@ -91,6 +96,7 @@ class SaveCommitter {
     const task = live.start(async () => {
       const waitMs = await this.commitDue(watch);
       if (this.inUse.size > 0) retry.schedule(IN_USE_RETRY_MS);
+      if (this.disksNow() !== '') pollDisks.schedule(DISK_POLL_MS);
       return waitMs;
     });
     const retry: BackgroundTask = live.start(() => {
@@ -102,6 +108,10 @@ class SaveCommitter {
         task.schedule(queue.note(''));
       }
       return Promise.resolve(this.inUse.size > 0 ? IN_USE_RETRY_MS : undefined);
+    });
+    const pollDisks: BackgroundTask = live.start(() => {
+      if (this.disksNow() !== this.disks) task.schedule(queue.note(''));
+      return Promise.resolve(this.disksNow() === '' ? undefined : DISK_POLL_MS);
     });
     this.conflicts.onAnswered = () => task.schedule(queue.note(''));
     // The user may have made the commit that was held back.
@@ -134,6 +144,9 @@ class SaveCommitter {
         if (isRoutine && due.paths.length > 0) return this.commit(due.paths).then(() => undefined);
         if (isRoutine && (!queue.isEmpty || clock.monotonicMs() < this.nextScanMs)) return;
         const startMs = clock.monotonicMs();
+        // The watches are on the folders that were at these paths before.
+        if (this.disksNow() !== this.disks && this.disks !== '') watch.follow(new Set());
+        this.disks = this.disksNow();
         watch.follow(foldersToWatch(own.dir, entries));
         let hasMissed = false;
         try {
@@ -152,6 +165,10 @@ class SaveCommitter {
     if (error !== undefined) this.fail(error);
     const scanWaitMs = this.nextScanMs - clock.monotonicMs();
     return queue.isEmpty ? scanWaitMs : Math.min(waitMs, SCAN_MS.shortest);
+  }
+
+  private disksNow(): string {
+    return this.live.repository.own.dir.mounts?.guard?.signature() ?? '';
   }
 
   /** Commits these files, by default everything. */

@@ -33,11 +33,12 @@ import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '..
 import { readBytes, readInPieces, readRegularFile } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits, type Traits } from '../disk/probes.js';
 import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
-import { giveName, makeLink, namesStream } from './createName.js';
+import { giveName, isOneName, makeLink, namesStream } from './createName.js';
 import { removeStaleSideFiles } from './databaseState.js';
 import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
+import { DiskMountPoints } from './mountPoints.js';
 import { finishSwap, removeUnlessSaved, swapInto, undoSwapIfSaved } from './lateSaves.js';
 import {
   syncFoldersOf,
@@ -82,6 +83,7 @@ class DiskWorkDir implements WorkDir {
   readonly outerRules: () => readonly OuterIgnoreFile[];
   readonly rulesIgnoreCase: () => boolean;
   readonly checkout: GitCheckout;
+  readonly mounts: DiskMountPoints;
   readonly #wasExecutable: ((path: Path) => boolean) | null;
   readonly #readsPrivacy: () => boolean;
   readonly #checked = new Set<Path>();
@@ -94,6 +96,7 @@ class DiskWorkDir implements WorkDir {
     const { savedRoot, outerRules, rulesIgnoreCase = (onDisk) => onDisk, wasExecutable } = options;
     this.#root = root;
     this.checkout = gitCheckoutAt(root);
+    this.mounts = new DiskMountPoints(root);
     this.#savedRoot = savedRoot ?? null;
     this.outerRules = outerRules ?? (() => []);
     this.rulesIgnoreCase = () => rulesIgnoreCase(this.traits.caseInsensitive);
@@ -118,6 +121,7 @@ class DiskWorkDir implements WorkDir {
 
   #toFileStat(path: Path, stat: fs.Stats): FileStat {
     const found = withoutUnreliableTimes(toFileStat(stat));
+    if (found.kind === 'folder') this.mounts.noteFolder(path, stat);
     if (this.#wasExecutable === null) return found;
     if (this.#keepsModes())
       return this.#readsPrivacy() ? found : { ...found, isPrivate: undefined };
@@ -298,7 +302,9 @@ class DiskWorkDir implements WorkDir {
       if (moving.isFile()) prepareToReplace(source, from);
       const target = this.#locate(to);
       this.#makeFolders(to);
-      const respelled = workfile.lstatIfExists(target) !== undefined && this.#isOneName(from, to);
+      const respelled =
+        workfile.lstatIfExists(target) !== undefined &&
+        isOneName(this.#root, this.traits, from, to);
       if (respelled) workfile.renameToEquivalentName(source, target);
       else {
         retryWhileHeldSync(() => {
@@ -388,6 +394,7 @@ class DiskWorkDir implements WorkDir {
     const { path, content, modifiedMs } = file;
     if (namesStream(path)) throw badFileNameError(path);
     checkLastPathPart(path, parentOf(path));
+    this.mounts.guard?.check(path, true);
     try {
       const temp = workfile.writeTemp(this.#absolute(path), slot, content(), null, file);
       if (modifiedMs !== undefined) workfile.setModifiedTime(temp, modifiedMs, null);
@@ -470,8 +477,11 @@ class DiskWorkDir implements WorkDir {
   /** Reads at `path`; null if a folder on the way is missing. */
   #inspect<T>(path: Path, run: (absolute: string) => T | null): T | null {
     try {
-      if (path !== '' && (namesStream(path) || !this.#reachable(path))) return null;
-      return run(this.#absolute(path));
+      this.mounts.guard?.check(path, false);
+      const isReachable = path === '' || (!namesStream(path) && this.#reachable(path));
+      const found = isReachable ? run(this.#absolute(path)) : null;
+      if (found === null) this.mounts.guard?.check(path, true);
+      return found;
     } catch (error) {
       throw toWorkFileError(error, path);
     }
@@ -493,6 +503,7 @@ class DiskWorkDir implements WorkDir {
     if (namesStream(path)) throw badFileNameError(path);
     this.#checked.clear();
     this.#reachable(path);
+    this.mounts.guard?.check(path, true);
     return this.#absolute(path);
   }
 
@@ -509,6 +520,7 @@ class DiskWorkDir implements WorkDir {
       const stat = workfile.lstatIfExists(this.#absolute(folder));
       if (stat?.isSymbolicLink() === true) throw behindSymlinkError(path, folder);
       if (stat?.isDirectory() !== true) return false;
+      this.mounts.noteFolder(folder, stat);
       this.#remember(folder);
     }
     return true;
@@ -559,27 +571,6 @@ class DiskWorkDir implements WorkDir {
     } catch (error) {
       throw errnoOf(error) === 'EEXIST' ? pathTakenError(saveAs) : toFileError(error, saveAs);
     }
-  }
-
-  /**
-   * Whether two existing paths name the same file, and differ only in case or Unicode form. Inodes
-   * can't decide this, since FUSE gives each spelling its own. So this checks that the folder
-   * doesn't list both spellings.
-   */
-  #isOneName(from: Path, to: Path): boolean {
-    if (this.#fold(from) !== this.#fold(to)) return false;
-    const [parts, others] = [from.split('/'), to.split('/')];
-    return parts.every((part, at) => {
-      if (part === others[at]) return true;
-      const names = fs.readdirSync(this.#absolute(parts.slice(0, at).join('/')));
-      return !names.includes(part) || !names.includes(others[at] ?? '');
-    });
-  }
-
-  #fold(path: Path): string {
-    const { caseInsensitive, normalises } = this.traits;
-    const normal = normalises ? path.normalize('NFC') : path;
-    return caseInsensitive ? normal.toLowerCase() : normal;
   }
 
   #made(path: Path): FileStat {

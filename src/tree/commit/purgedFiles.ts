@@ -1,5 +1,5 @@
 /** Carries out purges in the working directory, and in the records that describe it. */
-import { showId, type NodeId } from '../../core/model/ids.js';
+import { showId } from '../../core/model/ids.js';
 import type { Path } from '../../core/ports.js';
 import type { AcceptedOrder } from '../../repo/history/api.js';
 import { baseName, parentPath } from '../paths/names.js';
@@ -11,6 +11,7 @@ import type { WritePlanInput } from '../write/plan.js';
 import { unsyncedAfterWriting } from '../write/withheld.js';
 import { removeStaleSaveNotes } from '../text/staleSaveNotes.js';
 import { forgetPurgedEntries } from './purgedEntries.js';
+import { heldPointOf } from '../scan/heldDisks.js';
 
 /** What the user of this copy must know about a purge. */
 export interface PurgedFiles {
@@ -48,7 +49,10 @@ export async function releasePurgedFiles(
   const orderOf = new Map(
     purges.all.flatMap((order) => order.targets.nodes.map((node) => [node, order] as const)),
   );
-  const entries = [...state.entries.values()].filter(({ node }) => orderOf.has(node));
+  // The files of a disk that is away stay recorded, and go when it is back.
+  const isDue = ({ node, path }: TreeEntry): boolean =>
+    orderOf.has(node) && heldPointOf(dir, path) === undefined;
+  const entries = [...state.entries.values()].filter(isDue);
   const isUnsynced = unsyncedAfterWriting(input);
   const files = entries
     .filter(({ type }) => type !== 'folder')
@@ -68,14 +72,14 @@ export async function releasePurgedFiles(
   await input.beforeChange?.(leaving.map(({ path }) => path));
   for (const { path, aside } of having('aside')) dir.remove(path, { saveAs: aside });
   for (const { path } of [...having('removed'), ...having('lost')]) dir.remove(path);
-  const folders = releasedFolders(input, (node) => orderOf.has(node));
+  const folders = releasedFolders(input, isDue);
   for (const { path, node } of folders) {
     const isKept = isOwnOrder(input, orderOf.get(node)!) && orderOf.get(node)!.targets.keeps;
     if (!isKept && statOf(dir, path)?.kind === 'folder') dir.removeFolder(path);
   }
   const removed = [...files, ...folders].map(({ path }) => path);
   if (removed.length > 0) await state.store(replica, [], removed);
-  await forgetPurgedEntries(ports.storage);
+  if (!awaitsDisk(input)) await forgetPurgedEntries(ports.storage);
   await forgetReplacedVersions(ports.storage, purges.scope.nodes);
   await removeStaleSaveNotes(ports.storage, ({ node }) => purges.scope.nodes.has(node));
   await forgetStrongSentFiles(ports.storage, purges.scope.nodes);
@@ -87,12 +91,12 @@ export async function releasePurgedFiles(
  */
 function releasedFolders(
   { state }: WritePlanInput,
-  isPurged: (node: NodeId) => boolean,
+  isPurged: (entry: TreeEntry) => boolean,
 ): readonly TreeEntry[] {
   const folders: TreeEntry[] = [];
   const needed = new Set<string>();
   for (const entry of state.entries.values()) {
-    if (isPurged(entry.node)) {
+    if (isPurged(entry)) {
       if (entry.type === 'folder') folders.push(entry);
       continue;
     }
@@ -100,6 +104,11 @@ function releasedFolders(
       needed.add(at);
   }
   return folders.filter(({ path }) => !needed.has(path)).sort((a, b) => (a.path < b.path ? 1 : -1));
+}
+
+function awaitsDisk({ replica, dir, state }: WritePlanInput): boolean {
+  const paths = [...replica.purges.scope.nodes].flatMap((node) => state.pathOf(node) ?? []);
+  return paths.some((path) => heldPointOf(dir, path) !== undefined);
 }
 
 function isOwnOrder({ replica }: WritePlanInput, { targets }: AcceptedOrder): boolean {
@@ -135,7 +144,9 @@ function fateOf(
 }
 
 /** Call this after the view is written. The journal still has the names of the removed files. */
-export async function finishPurgedFiles({ replica, state }: WritePlanInput): Promise<void> {
+export async function finishPurgedFiles(input: WritePlanInput): Promise<void> {
+  if (awaitsDisk(input)) return;
+  const { replica, state } = input;
   const { purges, ports } = replica;
   await state.compact(true);
   // The report of the erasure is part of this step, and must wait for the logs.

@@ -1,13 +1,22 @@
 /** Keeps the tree state in memory between the calls of one process, and never returns a damaged one. */
 import type { CommitId } from '../../core/model/ids.js';
 import { isFormerId } from '../../repo/forks/movesFile.js';
+import { MountedDisks } from '../disks/mountedDisks.js';
 import { TreeState } from '../snapshot/state.js';
-import { catchUpOutdatedIndex, isSound, repairTreeState } from './repairTreeState.js';
+import {
+  catchUpOutdatedIndex,
+  isSound,
+  noteLastRecord,
+  repairTreeState,
+} from './repairTreeState.js';
 import type { WorkCopy } from './workCopy.js';
 
 export class TreeStateCache {
   /** Null until the state is needed. */
   loaded: TreeState | null = null;
+
+  /** Null before the state is loaded, and for a working directory that can have no mounts. */
+  private disks: MountedDisks | null = null;
 
   constructor(private readonly work: WorkCopy) {}
 
@@ -34,7 +43,15 @@ export class TreeStateCache {
     if (await catchUpOutdatedIndex(this.work.replica, await this.current())) this.loaded = null;
     const state = this.loaded ?? (await this.current());
     await state.cutTornEnd();
+    await this.disks?.remember();
     return state;
+  }
+
+  /** Call this before the holder of the lock releases it. */
+  async afterWriting(state: TreeState): Promise<void> {
+    await state.compact();
+    noteLastRecord(this.work.replica, state);
+    await this.disks?.remember();
   }
 
   async invalidPaths(): Promise<readonly string[]> {
@@ -45,6 +62,12 @@ export class TreeStateCache {
   private async load(): Promise<TreeState> {
     if (this.loaded === null || !(await this.loaded.catchUp(this.holds)))
       this.loaded = await TreeState.load(this.work.replica.ports.storage, this.holds);
+    const { replica, dir } = this.work;
+    if (dir.mounts !== undefined) {
+      this.disks ??= new MountedDisks(replica, dir, dir.mounts);
+      this.disks.entries = this.loaded.entries;
+      this.disks.look();
+    }
     return this.loaded;
   }
 

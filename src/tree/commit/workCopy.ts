@@ -71,7 +71,7 @@ import { uniteNewNotes } from './uniteNewNotes.js';
 import { noteUnrecordedModes } from '../write/applyPrivacy.js';
 import { unmarkUnchangedFiles } from '../write/batches.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
-import { checkAfterNewIndex, noteLastRecord } from './repairTreeState.js';
+import { checkAfterNewIndex } from './repairTreeState.js';
 import { TreeStateCache } from './treeStateCache.js';
 import { reviveInDraft } from './revival.js';
 import type { ScanResult } from '../scan/scan.js';
@@ -216,8 +216,7 @@ export class WorkCopy {
     if (!this.replica.purges.isEmpty) await this.onPurge({ step: 'updated' });
     const result = await work(state, finished);
     if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);
-    await state.compact();
-    noteLastRecord(this.replica, state);
+    await this.states.afterWriting(state);
     return result;
   }
 

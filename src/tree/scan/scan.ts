@@ -20,6 +20,7 @@ import type { DirEntry, FileStat, OuterIgnoreFile, WorkDir } from '../../core/po
 import type { BlobOutline } from '../../repo/blobs/api.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { isPrivacyChanged, privacyAfterScan } from '../snapshot/privacy.js';
+import { heldDisks, withoutHeldDisks } from './heldDisks.js';
 import { IgnoreRules } from './ignore.js';
 import type { ListedFolder } from './listedFolders.js';
 import {
@@ -124,6 +125,7 @@ function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
     listed: [] as ListedFolder[],
     rules: new RulesSeen(dir),
     outerRules: dir.outerRules(),
+    held: heldDisks(dir),
     /** Names of untracked files that are only in iCloud. They may be tracked ones that moved. */
     inICloud: new Set<string>(),
     files: 0,
@@ -141,7 +143,7 @@ export function scan(dir: WorkDir, state: TrackedPaths, options: ScanOptions): S
   }
   const { added, modified, restamped, refused, ignored, listed, rules, outerRules } = walk;
   const skippedPatterns = [...walk.skippedPatterns.values()];
-  return {
+  const found: ScanResult = {
     added,
     modified,
     vanished: vanished(walk),
@@ -153,6 +155,7 @@ export function scan(dir: WorkDir, state: TrackedPaths, options: ScanOptions): S
     rules,
     outerRules,
   };
+  return withoutHeldDisks(dir, walk.held, found, options.under);
 }
 
 function vanished({ dir, state, options, seen, inICloud }: Walk): readonly TreeEntry[] {
@@ -249,10 +252,10 @@ function isSeparateWorkspace({ dir, state: { entries }, options }: Walk, folder:
  * in a folder of any size. Null if only a listing tells the names' spelling, or whether they count.
  */
 function namedEntries(
-  { dir, options: { under } }: Walk,
+  { dir, held, options: { under } }: Walk,
   folder: string,
 ): readonly DirEntry[] | null {
-  if (under === undefined || under.length > LOOKED_UP_PATHS_MAX) return null;
+  if (under === undefined || under.length > LOOKED_UP_PATHS_MAX || held.size > 0) return null;
   if (dir.traits.caseInsensitive || dir.traits.normalises) return null;
   if (matchesPathFilter(folder, under) || dir.stat(folder)?.kind !== 'folder') return null;
   const prefix = folder === '' ? '' : `${folder}/`;
@@ -457,6 +460,7 @@ function hasNewPrivacy({ options }: Walk, { path, privacy }: TreeEntry, stat: Fi
 }
 
 function visitFile(walk: Walk, path: string, known: number): void {
+  if (walk.held.has(path)) return;
   if (isSideFile(walk.dir, path)) return visitSideFile(walk, path, known);
   const stat = walk.dir.stat(path);
   if (stat === null) {

@@ -49,8 +49,11 @@ export class PrivacyUpdate {
       }
       privatePaths.add(entry.path);
       // The folder that is there stays on disk, and gets this one's files.
-      if (takesPath && entry.type === 'folder' && statOf(dir, entry.path)?.isPrivate === false)
-        catchPathFault(this.faults, entry.path, () => dir.setPrivate(entry.path, true));
+      if (takesPath && entry.type === 'folder') {
+        catchPathFault(this.faults, entry.path, () => {
+          if (statOf(dir, entry.path)?.isPrivate === false) dir.setPrivate(entry.path, true);
+        });
+      }
       const known = state.entryOf(node);
       const { path } = known ?? entry;
       catchPathFault(this.faults, path, () => {

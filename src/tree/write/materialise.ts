@@ -49,6 +49,7 @@ import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progr
 import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batches.js';
 import { settingOf } from '../../repo/config/api.js';
 import { stepsThatFit } from './room.js';
+import { onePerHeldDisk } from '../scan/heldDisks.js';
 
 export interface MaterialiseResult {
   readonly written: number;
@@ -173,7 +174,9 @@ function resultOf(input: WritePlanInput, attempts: readonly Outcome[]): Material
     removed: attempts.reduce((sum, { removed }) => sum + removed, 0),
     waiting,
     crossings: [...last.crossings.values()],
-    unwritten: [...faults].map(([path, why]) => ({ path, why })).sort(byPath),
+    unwritten: [...onePerHeldDisk(input.dir, faults)]
+      .map(([path, why]) => ({ path, why }))
+      .sort(byPath),
     incomplete: [...last.incomplete],
     merged: [...new Set(attempts.flatMap(({ merged }) => [...merged]))],
     unsynced: [...new Set(attempts.flatMap(({ unsynced }) => [...unsynced]))].sort(),

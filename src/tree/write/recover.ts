@@ -18,6 +18,7 @@ import { hasLinesOf } from '../identity/likeness.js';
 import { isWrittenInPlace } from '../identity/inodes.js';
 import { parentPath } from '../paths/names.js';
 import { isSameNameOnDisk, type WritePlanInput } from './plan.js';
+import { heldPointOf } from '../scan/heldDisks.js';
 import { scan, type ScannedItem } from '../scan/scan.js';
 import { textOfEntry } from '../text/editedBase.js';
 import type { FileWriteIntent } from '../snapshot/state.js';
@@ -39,9 +40,16 @@ export async function recoverInterruptedWrites(input: WritePlanInput): Promise<v
     unlessPathFault(() => statOf(dir, folder) !== null && dir.clearLeftovers(folder));
   }
   const recovery: Recovery = { ...input, strays: null, tried: 0 };
-  const put = [...state.intents.values()].flatMap((intent) => written(recovery, intent));
+  // A disk that was pulled out may be why the writing stopped. The next plan finds its written files.
+  const isHere = (path: string): boolean => heldPointOf(dir, path) === undefined;
+  const intents = [...state.intents.values()].filter(({ entry: { path, node } }) =>
+    [path, state.pathOf(node) ?? path].every(isHere),
+  );
+  const put = intents.flatMap((intent) => written(recovery, intent));
   const paths = new Set(put.map(({ path }) => path));
-  const removed = [...state.removals].filter((path) => !paths.has(path) && dir.stat(path) === null);
+  const removed = [...state.removals].filter(
+    (path) => !paths.has(path) && isHere(path) && dir.stat(path) === null,
+  );
   await state.store(replica, put, removed);
 }
 

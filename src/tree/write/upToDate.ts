@@ -18,6 +18,7 @@ import { statOf } from './onDisk.js';
 import { currentBase, fileHash, textHeadsOf, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
 import { writeTargetsOf } from './targets.js';
+import { heldPointOf } from '../scan/heldDisks.js';
 
 /** Whether an entry has the content that its worknode shows now, regardless of the path. */
 export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
@@ -62,6 +63,10 @@ export function unwrittenPaths(
       (known === undefined || (isUpToDate(replica, known) && hasMode));
     const path = entry?.path ?? known?.path;
     if (isDone || path === undefined) continue;
+    if (heldPointOf(dir, path) !== undefined) {
+      paths.add(path);
+      continue;
+    }
     if (
       isUnsynced({ path, type: replica.view.typeOf(node) }) &&
       (known ?? statOf(dir, path)) !== null

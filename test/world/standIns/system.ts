@@ -1,11 +1,20 @@
 /** The real system's files, and POSIX programs: a simulated process id must never reach a real one. */
+import { relative, sep } from 'node:path';
 import * as real from '../../../src/node/system/current.js';
 import { POSIX } from '../../../src/node/system/posix.js';
+import { currentProcess } from '../process.js';
 
 export const SYSTEM = {
   ...real.SYSTEM,
-  // No real program has a simulated machine's files open, and asking would start one.
-  files: { ...real.SYSTEM.files, openForWriting: () => [] },
+  files: {
+    ...real.SYSTEM.files,
+    // No real program has a simulated machine's files open, and asking would start one.
+    openForWriting: () => [],
+    mountPointsBelow: (folder: string) =>
+      [...currentProcess().kernel.disks.mountPoints]
+        .filter((point) => point.startsWith(folder + sep))
+        .map((point) => relative(folder, point).replaceAll(sep, '/')),
+  },
   machine: { id: () => 'simulated', bootId: () => 'simulated', plugId: () => null },
   programs: { ...POSIX.programs, hasLiveProcess: () => false },
 };
