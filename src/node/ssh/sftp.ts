@@ -96,9 +96,9 @@ export class SftpClient {
       return await SftpClient.start(command, target);
     } catch (error) {
       const isSilent = error instanceof WnError && error.details['stderr'] === '';
-      if (!isSilent || command.keepSeconds === 0) throw error;
+      if (!isSilent || command.isFresh === true) throw error;
       // Over a shared login, `ssh` ends without a word if the host has no SFTP. Alone, it says so.
-      return SftpClient.start({ ...command, keepSeconds: 0 }, target);
+      return SftpClient.start({ ...command, isFresh: true }, target);
     }
   }
 

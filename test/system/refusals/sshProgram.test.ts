@@ -46,7 +46,14 @@ describe('a hint on the ssh program', () => {
         },
         // Ends as wn ends an ssh whose question nobody answers.
         ssh('[ -e "$HOME/loaded" ] || kill $$'),
-        ['sync far', /load the key into an agent/, (machine) => machine.write('../loaded', '')],
+        [
+          'sync far',
+          /load the key into an agent/,
+          (machine) => {
+            machine.write('../loaded', '');
+            Object.assign(machine.env, { SSH_AUTH_SOCK: join(machine.root, 'agent') });
+          },
+        ],
       ]),
     ));
 });

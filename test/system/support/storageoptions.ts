@@ -7,6 +7,6 @@ export function storageOptions(
   env: Readonly<Record<string, string>>,
   sshCommand = 'ssh',
 ): StorageOptions {
-  const ssh = { words: splitWords(sshCommand), unattended: true, keepSeconds: 0, env };
+  const ssh = { words: splitWords(sshCommand), user: { canAsk: false }, keepSeconds: 0, env };
   return { env, folder: tmpdir(), user: { canAsk: false }, cache: null, ssh };
 }
