@@ -255,6 +255,17 @@ describe('a real terminal', () => {
       await window.answer(/Username for/, name);
       await window.answer(/Password for/, password);
       await window.exits(0);
+      // Once the host decides, a claim logs in before and after its command.
+      for (const line of [
+        'wn anchors add host',
+        'wn claim a.md --timeout 3s --commit -- touch b.md',
+      ]) {
+        await window.run(`${line} | cat`);
+        await window.answer(/Username for/, name);
+        if (line.includes('--timeout')) await sleep(3_500);
+        await window.answer(/Password for/, password);
+        await window.exits(0);
+      }
     } finally {
       await server.close();
     }

@@ -25,7 +25,9 @@ class Child extends EventEmitter {
 }
 
 export function spawn(line: string, words: readonly string[] | { shell: true }): Child {
-  const [program = '', ...args] = 'shell' in words ? line.split(' ') : [line, ...words];
+  // No keys are pressed here, so a shell's traps don't matter.
+  const [program = '', ...args] =
+    'shell' in words ? line.replace(/^trap [^;]*; /, '').split(' ') : [line, ...words];
   const child = new Child();
   const parent = currentProcess();
   // The shell that kills a command when `wn` dies. Here the parent's end does that.
