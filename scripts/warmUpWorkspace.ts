@@ -128,7 +128,7 @@ export class WarmUpWorkspace {
       await run('set a.md n++ --strong');
       await run('sync');
       await run('set a.md n++ --strong --ticket ../ticket', 'job-home');
-      this.edit();
+      appendFileSync(join(this.cwd, 'a.md'), 'More.\n');
       await run('sync -m edit');
     } finally {
       anchor.kill('SIGKILL');

@@ -24,8 +24,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly description =
     'Commits all changes, or only those at the given paths. There is no staging area. If nothing ' +
     'changed, wn exits with 0, and commit is null in --json.\n\n' +
-    'At a terminal, wn asks before it commits the deletion of most files. Without a message, it ' +
-    'opens the editor that WN_EDITOR, GIT_EDITOR, VISUAL or EDITOR names, or vi.\n\n' +
+    'At a terminal, wn asks before it commits the deletion of most files, or a save that lacks ' +
+    'received changes. Without a message, it opens the editor that WN_EDITOR, GIT_EDITOR, VISUAL or EDITOR names, or vi.\n\n' +
     'wn leaves out new files that are too large, look like a key, or have a colon in their name, ' +
     'and lists them. Name one with --force to commit it. The limit is 100 MB for photos, PDFs, audio, video ' +
     'and office files, and 1 MiB for others; wn config changes both. wn also leaves out changes ' +
@@ -83,7 +83,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly result =
     '{commit, hlc, ops, level, refused, unwritten?: [{path, why}], unsynced?, clashing?, ' +
     'bound?: [{path, fields}], ignored?: [{path, why}], keptBack?: [{path, why}], secrets?: [{path, looksLike}], ' +
-    'privacyChanges?: [{path, isPrivate, hint}], invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
+    'staleSaves?: [{path, kind, added, removed, hint}], privacyChanges?: [{path, isPrivate, hint}], invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
     if (this.flags.resume) return resumePendingRequests(await this.group(), this.flags.timeout);

@@ -37,7 +37,7 @@ import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../app/
 import type { Repository } from '../app/workspace/repository.js';
 import { resolveWithTool } from '../app/git/resolveWithTool.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { answerStaleSaves } from '../app/trouble/answers.js';
+import { answerStaleSaves, STALE_SAVE_ANSWERS } from '../app/trouble/answerSaves.js';
 import { readTypedOverConflicts, refreshConflictsFile } from '../app/trouble/conflictsFile.js';
 import { countConflicts, listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
 import {
@@ -100,8 +100,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md.\n\n' +
-    'If your editor saved an old version over received changes, wn puts them back. This command ' +
-    'lists such a stale save until you answer with --stale-save.\n\n' +
+    'If your editor may have saved an old version over received changes, this command lists the ' +
+    'stale save until you answer with --stale-save. restore brings those changes back, undo keeps ' +
+    'the file as you saved it, and dismiss leaves it as it is now.\n\n' +
     'For deletes, names and moves, mine keeps the present state. The same is true if this device ' +
     'wrote neither version. If a strong commit decided the value, add --strong.\n\n' +
     'Late work is a commit under a claim that the next holder began without. The file shows it, ' +
@@ -136,9 +137,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     }),
     late: Flags.boolean({ description: 'Only late work under a claim.' }),
     'stale-save': Flags.string({
-      options: ['undo', 'dismiss'],
+      options: STALE_SAVE_ANSWERS,
       exclusive: [...NOT_WITH_TOOL, 'mergetool', 'tool', 'strong', 'token'],
-      description: 'Undo what wn put back into the saves at PATH, or dismiss them from the list.',
+      description: 'Answer for the stale saves at PATH.',
     }),
     ...strongCommitFlags,
     ...pageFlags,
@@ -151,7 +152,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   /** Turns a path of the workspace into an argument for a command in the current folder. */
@@ -191,7 +192,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
 
   private async answerSaves(repository: Repository): Promise<Outcome<ResolvedResult>> {
     const path = this.requiredPath(repository, '--stale-save');
-    const answer = this.flags['stale-save'] === 'undo' ? 'undo' : 'dismiss';
+    const answer =
+      STALE_SAVE_ANSWERS.find((each) => each === this.flags['stale-save']) ?? 'dismiss';
     const { answered, committed } = await answerStaleSaves(repository, path, answer);
     await refreshConflictsFile(repository);
     return partlyIfSkipped({

@@ -9,7 +9,9 @@ const ARRIVED = 'A paragraph of the other device.\n';
 
 const open = ({ folder, home }: Machine) => openCopy({ root: folder, home });
 
-describe('a file that is saved after a pull', function () {
+const autosave = (machine: Machine) => machine.ok('schedule', 'run', '--commit');
+
+describe('the automatic commit of a note that is saved after a pull', function () {
   let desk: Machine;
   let lap: Machine;
   let dispose = (): void => undefined;
@@ -25,7 +27,7 @@ describe('a file that is saved after a pull', function () {
 
   it('keeps what had arrived, where the editor had been opened before', async () => {
     lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
-    const { late } = await lap.ok('sync', '--commit');
+    const { late } = await autosave(lap);
     assert.deepEqual(late, ['note.md']);
     const both = `${NOTE.replace('First.', 'First, edited.')}\n${ARRIVED}`;
     assert.deepEqual([lap.read('note.md'), desk.read('note.md')], [both, both]);
@@ -36,9 +38,9 @@ describe('a file that is saved after a pull', function () {
     const saved = NOTE.replace('First.', 'First, edited.');
     lap.write('note.md', saved);
     const hint = 'wn conflicts note.md --stale-save undo';
-    assert.ok((await lap.text('commit')).includes(hint));
+    assert.ok((await lap.text('schedule', 'run', '--commit')).includes(hint));
     lap.write('note.md', `# Title\n\n${lap.read('note.md')}`);
-    await lap.ok('sync', '--commit');
+    await autosave(lap);
     assert.ok((await lap.text('status')).includes(hint));
     assert.deepEqual((await lap.ok('conflicts')).staleSaves, [
       { path: 'note.md', kind: 'restored', added: [ARRIVED.trim()], removed: [] },
@@ -52,28 +54,29 @@ describe('a file that is saved after a pull', function () {
 
   it('leaves the list when it is dismissed, and the file stays', async () => {
     lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
-    await lap.ok('commit');
+    await autosave(lap);
     await lap.ok('conflicts', '.', '--stale-save', 'dismiss');
     assert.match(lap.read('note.md'), /edited[^]*other device/);
     assert.equal((await lap.ok('status')).staleSaves, undefined);
   });
 
   it('stands if it adds more than the old version had, and lists what it dropped', async () => {
+    const hint = 'wn conflicts note.md --stale-save restore';
     const saved = `${NOTE}\nOne more. And another. Then a third. And the last of four.\n`;
     lap.write('note.md', saved);
-    await lap.ok('commit');
+    await autosave(lap);
     assert.equal(lap.read('note.md'), saved);
     assert.deepEqual((await lap.ok('conflicts')).staleSaves, [
-      { path: 'note.md', kind: 'dropped', added: [], removed: [ARRIVED.trim()] },
+      { path: 'note.md', kind: 'dropped', added: [], removed: [ARRIVED.trim()], hint },
     ]);
   });
 
   it('is as it was saved once an earlier save has held what arrived', async () => {
     lap.write('note.md', lap.read('note.md').replace('Second.\n\n', ''));
-    await lap.ok('commit');
+    await autosave(lap);
     const saved = NOTE.replace('First.', 'First, edited.');
     lap.write('note.md', saved);
-    await lap.ok('commit');
+    await autosave(lap);
     assert.equal(lap.read('note.md'), saved);
   });
 
@@ -84,8 +87,12 @@ describe('a file that is saved after a pull', function () {
     assert.match(lap.read('note.md'), /other device/);
     const again = NOTE.replace('First.', 'First, edited twice.');
     lap.write('note.md', again);
-    assert.equal((await lap.run('schedule', 'run', '--commit', '--quiet')).text, '');
+    const quietRun = async () => (await lap.run('schedule', 'run', '--commit', '--quiet')).text;
+    assert.match(await quietRun(), /dropped +A paragraph of the other device/);
     assert.deepEqual([lap.read('note.md'), desk.read('note.md')], [again, again]);
+    assert.equal(await quietRun(), '');
+    await lap.ok('conflicts', 'note.md', '--stale-save', 'restore');
+    assert.equal(lap.read('note.md'), `${again}\n${ARRIVED}`);
   });
 
   it('also after several pulls', async () => {
@@ -93,7 +100,7 @@ describe('a file that is saved after a pull', function () {
     await desk.ok('commit');
     await lap.ok('pull');
     lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
-    await lap.ok('commit');
+    await autosave(lap);
     assert.match(lap.read('note.md'), /^First, edited[^]*other device[^]*one more/);
   });
 
@@ -107,7 +114,7 @@ describe('a file that is saved after a pull', function () {
       await lap.ok('pull');
     }
     lap.write('note.md', opened.replace('First.', 'First, edited.'));
-    await lap.ok('commit');
+    await autosave(lap);
     assert.equal(lap.read('note.md'), text.replace('First.', 'First, edited.'));
   });
 
@@ -116,7 +123,7 @@ describe('a file that is saved after a pull', function () {
     desk.write('note.md', `${NOTE.replace('Second.', 'Second, too.')}\n${ARRIVED}`);
     await desk.ok('commit');
     await lap.run('pull');
-    await lap.ok('commit');
+    await autosave(lap);
     assert.match(lap.read('note.md'), /^First, edited[^]*Second, too[^]*other device/);
   });
 
@@ -130,7 +137,7 @@ describe('a file that is saved after a pull', function () {
       await desk.ok('commit');
       await lap.ok('pull');
       lap.write('note.md', opened.replace('Third.', `Third.${typed}`));
-      await lap.ok('commit');
+      await autosave(lap);
       for (const text of [arrived, typed])
         assert.ok(lap.read('note.md').includes(text.trim()), text);
     });
@@ -145,9 +152,9 @@ describe('a file that is saved after a pull', function () {
     to.own.commitsEachSave = true;
     await passCommits(from, to);
     await Promise.all([from.close(), to.close()]);
-    await lap.ok('commit', '-m', AUTOSAVE_MESSAGE);
+    await autosave(lap);
     lap.write('note.md', (buffer = buffer.replace('Typed.', 'Typed. And more.')));
-    await lap.ok('commit', '-m', AUTOSAVE_MESSAGE);
+    await autosave(lap);
     assert.equal(lap.read('note.md'), `${buffer}\nThe latest arrival.\n`);
   });
 
@@ -159,12 +166,12 @@ describe('a file that is saved after a pull', function () {
     lap.write('note.md', `${opened}- Buy fresh bread\n`);
     const live = await open(lap);
     live.own.commitsEachSave = true;
-    await live.own.commit({ message: AUTOSAVE_MESSAGE });
+    await live.own.commit({ message: AUTOSAVE_MESSAGE, save: 'automatic' });
     const both = lap.read('note.md');
     assert.ok(both.includes('- Buy fresh milk\n') && both.includes('- Buy fresh bread\n'), both);
     // Typing on in a sentence that has just arrived repeats nothing.
     lap.write('note.md', both.replace('milk', 'milk and tea'));
-    await live.own.commit({ message: AUTOSAVE_MESSAGE });
+    await live.own.commit({ message: AUTOSAVE_MESSAGE, save: 'automatic' });
     await live.close();
     assert.equal(lap.read('note.md'), both.replace('milk', 'milk and tea'));
   });
@@ -176,7 +183,7 @@ describe('a file that is saved after a pull', function () {
   ] as const) {
     it(`is as it was saved where ${what}`, async () => {
       lap.write('note.md', saved);
-      assert.equal((await lap.ok('commit')).late, undefined);
+      assert.equal((await autosave(lap)).late, undefined);
       assert.equal(lap.read('note.md'), saved);
     });
   }

@@ -169,7 +169,7 @@ describe('guards and their answers', () => {
       lap.write('task.md', `${REOPENED}Really.\n`);
       await run();
       assert.equal(desk.read('task.md'), `${REOPENED}Really.\n`);
-      assert.match(lap.read(FILE), /your version stands.*\s+status: done\n/);
+      assert.match(lap.read(FILE), /your version stands.\s+This text is gone:\s+status: done\n/);
       lap.remove(FILE);
       await run();
       assert.equal(lap.has(FILE), false);

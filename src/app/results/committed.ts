@@ -8,6 +8,7 @@ import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy
 import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { countWithNoun } from './counted.js';
 import { type OverriddenChangeResult } from './overridden.js';
+import { staleSaveResult, type StaleSaveResult } from './staleSave.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
@@ -28,6 +29,8 @@ export interface CommitCommandResult {
    * changes.
    */
   readonly late?: readonly string[];
+  /** Such files that were committed as they were saved. */
+  readonly staleSaves?: readonly StaleSaveResult[];
   /** Committed files whose fields can't be read or aren't allowed, as in `wn status`. */
   readonly invalid?: readonly FileWithInvalidFields[];
   /** The number of commits from a time when the clock was ahead, made again with the right time. */
@@ -84,7 +87,7 @@ export function commitResult(
   committed: CommitOutcome,
   notices: CommitNotices = {},
 ): CommitCommandResult {
-  const { commit, ops, refused, late, invalid, remade = 0, strong } = committed;
+  const { commit, ops, refused, late, staleSaves = [], invalid, remade = 0, strong } = committed;
   const { unwritten, unsynced } = committed.materialised ?? {};
   const id = commit?.id ?? strong?.request ?? null;
   const hlc = commit?.header.hlc ?? strong?.hlc ?? null;
@@ -95,7 +98,7 @@ export function commitResult(
     ops,
     level: commit === null && strong !== undefined ? 'strong' : 'local',
     refused,
-    ...nonEmpty({ late, invalid }),
+    ...nonEmpty({ late, staleSaves: staleSaves.map(staleSaveResult), invalid }),
     ...(remade > 0 && { remade }),
     ...nonEmpty({ unwritten, unsynced, claimed, ...notices }),
     ...(strong && strongPartResult(strong)),

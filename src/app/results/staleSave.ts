@@ -1,21 +1,40 @@
 /** How results show a save that lacked received changes. */
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import type { StaleSave } from '../../tree/text/staleSaveNotes.js';
+import { isRestorable, type StaleSave } from '../../tree/text/staleSaveNotes.js';
 
 export interface StaleSaveResult {
   readonly path: string;
   /** `restored` if wn applied the received changes again, `dropped` if the save stands. */
   readonly kind: 'restored' | 'dropped';
-  /** The lines and sentences that wn put back. */
+  /** The lines and sentences that wn put back, or that the save has in an older form. */
   readonly added: readonly string[];
   /** The lines and sentences that wn took out, or that the save dropped. */
   readonly removed: readonly string[];
+  /** The command that brings back what the save dropped. */
+  readonly hint?: string;
 }
 
 export function staleSaveResult({ path, note }: StaleSave): StaleSaveResult {
-  return note.kind === 'restored'
-    ? { path, kind: note.kind, added: note.added, removed: note.removed }
-    : { path, kind: note.kind, added: [], removed: note.dropped };
+  const { kind } = note;
+  if (kind === 'restored') return { path, kind, added: note.added, removed: note.removed };
+  const hint = `wn conflicts ${pathAsShellArgument(path)} --stale-save restore`;
+  const lines = { added: note.revived ?? [], removed: note.dropped };
+  return { path, kind, ...lines, ...(isRestorable(note) && { hint }) };
+}
+
+const LINES_SHOWN_MAX = 10;
+
+/** Shows what a save lacks, with a label before each line. */
+export function lackedLines(
+  dropped: readonly string[],
+  revived: readonly string[],
+  max = LINES_SHOWN_MAX,
+): readonly string[] {
+  const lines = [
+    ...dropped.map((text) => `dropped    ${text}`),
+    ...revived.map((text) => `old text   ${text}`),
+  ];
+  return lines.length > max ? [...lines.slice(0, max), `… and ${lines.length - max} more`] : lines;
 }
 
 export function undoStaleSaveHint(path: string): string {

@@ -17,7 +17,7 @@ type Reported = Readonly<Record<string, readonly string[]>>;
 /** Stands for the exit code among the things that failed. */
 const ENDING = 'ending';
 
-const ONE_TIME_NEWS = ['late', 'keptBack', 'privacyChanges', 'healed', 'takenOut'];
+const ONE_TIME_NEWS = ['late', 'staleSaves', 'keptBack', 'privacyChanges', 'healed', 'takenOut'];
 
 export interface RunReport {
   /** False if the run has nothing to say that an earlier one hasn't said. */

@@ -16,6 +16,7 @@ import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import { recordLateMessage, undescribedFiles } from './lateMessage.js';
+import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
@@ -42,7 +43,9 @@ export async function commitFiles(
   const committer = committerOf(context, repository, request);
   const secrets: CommittedSecret[] = [];
   let unsynced: readonly string[] = [];
+  const isLiteral = force || request.strong === true;
   const options = {
+    ...(isLiteral ? {} : await askAboutSaves(context, repository, under)),
     message,
     ...(under && { under }),
     force,

@@ -5,8 +5,10 @@ import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { hasUnexplainedFiles } from '../../tree/restored/newerFiles.js';
 import { isPlaceNew } from '../../tree/restored/placeNote.js';
+import type { StaleSave } from '../../tree/text/staleSaveNotes.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { chooseRemotes } from './chooseRemotes.js';
+import { askAboutSaves } from './askAboutSaves.js';
 import { confirmCommittedDeletion } from '../workspace/confirmDeletion.js';
 import type { Context } from '../workspace/context.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
@@ -25,6 +27,7 @@ export interface SyncCommit {
   readonly commit: string | null;
   readonly refused: readonly SkippedPath[];
   readonly late: readonly string[];
+  readonly staleSaves: readonly StaleSave[];
   readonly unsynced: readonly string[];
   /** The reason why the first commit must wait. Null if it was made or not wanted. */
   readonly waits: string | null;
@@ -62,12 +65,24 @@ export async function commitBeforeExchange(
     return null;
   });
   if (committed?.heldBack !== undefined) heldBack = committed.heldBack.error;
-  const { refused = [], late = [] } = committed ?? {};
+  const { refused = [], late = [], staleSaves = [] } = committed ?? {};
   const rights = rightsHere(repository);
   const unsynced = committed?.materialised?.unsynced ?? [];
   const commit = committed?.commit ? showId(committed.commit.id) : null;
   const wasDamaged = refused.length > 0 && isDamaged(repository);
-  return { commit, refused, unsynced, late, waits, heldBack, damage, wasDamaged, rights, sentSeq };
+  return {
+    commit,
+    refused,
+    unsynced,
+    late,
+    staleSaves,
+    waits,
+    heldBack,
+    damage,
+    wasDamaged,
+    rights,
+    sentSeq,
+  };
 }
 
 /**
@@ -89,8 +104,13 @@ export async function commitRegained(
   if (commit === null || first.refused.length === 0) return null;
   const isHealed = first.wasDamaged && !isDamaged(repository);
   if (!isHealed && [...rightsHere(repository)].every((id) => first.rights.has(id))) return null;
-  const { refused, late = [] } = await commitAll(context, repository, commit);
-  return { ...first, refused, late: [...first.late, ...late] };
+  const { refused, late = [], staleSaves = [] } = await commitAll(context, repository, commit);
+  return {
+    ...first,
+    refused,
+    late: [...first.late, ...late],
+    staleSaves: [...first.staleSaves, ...staleSaves],
+  };
 }
 
 /** The files of a restored folder may hold commits that its history lacks. Those are no edits. */
@@ -132,9 +152,10 @@ async function commitAll(
   const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
   const committer = committerOf(context, repository, { token });
   const save = isScheduled ? 'automatic' : 'typed';
+  const answers = isScheduled ? {} : await askAboutSaves(context, repository);
   const committed = await commitUnlessBranchSwitched(
     repository,
-    { ...commitOptions, save },
+    { ...commitOptions, ...answers, save },
     committer,
   );
   if (message && committed.commit === null && !isScheduled)

@@ -8,6 +8,7 @@ import { takePrivacyChanges } from '../../tree/commit/privacyChanges.js';
 import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { takeUnreportedOverrides } from '../results/overridden.js';
+import { staleSaveResult } from '../results/staleSave.js';
 import { withUntoldTakenOut } from '../results/quarantined.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import type { Context } from '../workspace/context.js';
@@ -51,6 +52,7 @@ export async function reportSync(
   const { remotes, lan, exchanged, committed, received } = exchange;
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const { refused, late, waits } = committed;
+  const staleSaves = committed.staleSaves.map(staleSaveResult);
   const { tolerateMs = 0 } = options;
   const overridden = await takeUnreportedOverrides(context, repository);
   const keptBack = await takeUntoldKeptBack(repository.replica.ports.storage);
@@ -88,7 +90,7 @@ export async function reportSync(
       changed: summaryOf(repository, options, exchange, changed),
       commit: committed.commit,
     }),
-    ...nonEmpty({ late, blocked, keptBack, privacyChanges, overridden }),
+    ...nonEmpty({ late, staleSaves, blocked, keptBack, privacyChanges, overridden }),
     ...(await withUntoldTakenOut(repository.replica, 'output')),
     ...nonEmpty({ claimed, combined, conflicted }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
@@ -154,6 +156,7 @@ const LOCAL_RESULTS: readonly (keyof SyncResult)[] = [
   'keptBack',
   'privacyChanges',
   'late',
+  'staleSaves',
   'takenOut',
 ];
 

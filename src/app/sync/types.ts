@@ -4,6 +4,7 @@ import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import { type OverriddenChangeResult } from '../results/overridden.js';
+import type { StaleSaveResult } from '../results/staleSave.js';
 import type { TakenOutResult } from '../results/quarantined.js';
 import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { ExchangeSettings, RemoteOutcome } from '../remotes/exchangeContext.js';
@@ -102,6 +103,8 @@ export interface SyncResult
    * changes.
    */
   readonly late?: readonly string[];
+  /** Such files that were committed as they were saved. */
+  readonly staleSaves?: readonly StaleSaveResult[];
   /** Paths of `waiting` that are blocked by a local change which this device may not commit. */
   readonly blocked?: readonly BlockedPath[];
   /** This copy's deletes and renames that other people's work undid. Each is reported once. */

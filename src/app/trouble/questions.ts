@@ -3,10 +3,14 @@
  * were left out, and stale saves. The conflicts file and the board show them; `answers.ts` acts.
  */
 import { toHex, utf8 } from '../../core/bytes.js';
-import { orNull } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import { sha256 } from '../../core/model/crypto.js';
-import { listStaleSaves, type StaleSaveNote } from '../../tree/text/staleSaveNotes.js';
+import {
+  isRestorable,
+  listStaleSaves,
+  type StaleSaveNote,
+} from '../../tree/text/staleSaveNotes.js';
 import { describeLikelySecret } from '../../tree/scan/secrets.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { readHolds, type ChangeHold, type FileHold, type Hold } from '../workspace/heldBack.js';
@@ -42,6 +46,12 @@ export function isAboutSave({ subject }: OpenQuestion): boolean {
 /** The key by which a tick in the conflicts file names its subject. */
 export function keyOf(subject: unknown): string {
   return toHex(sha256(utf8(JSON.stringify(subject)))).slice(0, 12);
+}
+
+export function outdatedQuestionError(): WnError {
+  return new WnError('not_found', 'the files have changed since wn asked', {
+    hint: 'if the question is still there, read it and answer again',
+  });
 }
 
 function aboutChange(subject: ChangeHold): OpenQuestion {
@@ -96,9 +106,13 @@ function aboutSave(title: string, subject: StaleSaveNote): OpenQuestion {
     lines.length === 0 ? [] : [{ text, quote: lines.join('\n') }];
   const about = { key: keyOf(subject), subject, title };
   if (subject.kind === 'dropped') {
-    const text =
-      'You saved it without changes of another device, and your version stands. Copy from here what you still need:';
-    return { ...about, parts: quoting(text, subject.dropped), choices: { keep: 'I have seen it' } };
+    const parts = [
+      { text: 'You saved it without changes of another device, and your version stands.' },
+      ...quoting('This text is gone:', subject.dropped),
+      ...quoting('This old text is back:', subject.revived ?? []),
+    ];
+    const restore = isRestorable(subject) && { other: 'Bring those changes back' };
+    return { ...about, parts, choices: { ...restore, keep: 'Leave the file as it is now' } };
   }
   return {
     ...about,

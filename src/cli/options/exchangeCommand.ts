@@ -97,7 +97,7 @@ export function syncOptionsFromFlags(
 
 export const EXCHANGE_SHAPE =
   `merged, waiting, combined?, ${CONFLICTED_SHAPE}, ` +
-  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, keptBack?: [{path, why}], privacyChanges?: [{path, isPrivate, hint}], ' +
+  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, staleSaves?: [{path, kind, added, removed, hint}], keptBack?: [{path, why}], privacyChanges?: [{path, isPrivate, hint}], ' +
   'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by, toCheck?}, overridden?: [{path, kind, wanted, by, byName, hint}]';
 
 export const DRY_RUN_SHAPE =

@@ -37,7 +37,7 @@ export function renderCommitted(
   if (result.remade !== undefined) {
     out.prose`${countWithNoun(result.remade, 'commit')} made again with the right time, because the clock had been ahead`;
   }
-  renderStaleSaves(result.late, out);
+  renderStaleSaves(result, out);
   renderSkippedPaths(result.refused, out);
   renderSkippedPaths(result.ignored ?? [], out);
   renderKeptBack(result.keptBack, out);

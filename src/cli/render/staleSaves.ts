@@ -1,12 +1,29 @@
 /** Shows saves that lacked received changes. */
-import { undoStaleSaveHint, type StaleSaveResult } from '../../app/results/staleSave.js';
+import {
+  lackedLines,
+  undoStaleSaveHint,
+  type StaleSaveResult,
+} from '../../app/results/staleSave.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 
-/** For the commit that put the changes back. */
-export function renderStaleSaves(late: readonly string[] | undefined, out: TextOutput): void {
-  for (const path of late ?? []) {
+interface CommittedSaves {
+  readonly late?: readonly string[];
+  readonly staleSaves?: readonly StaleSaveResult[];
+}
+
+/** For the commit of the saves. */
+export function renderStaleSaves(
+  { late = [], staleSaves = [] }: CommittedSaves,
+  out: TextOutput,
+): void {
+  for (const path of late) {
     out.line`${path} was saved without changes that had arrived meanwhile, so they were put back; ${undoStaleSaveHint(path)}`;
+  }
+  for (const { path, added, removed, hint } of staleSaves) {
+    out.prose`${out.style.yellow('!')} ${path} was saved without changes of another device, and is committed as it is`;
+    for (const line of lackedLines(removed, added)) out.line`  ${line}`;
+    if (hint !== undefined) out.line`  to bring the changes back: ${hint}`;
   }
 }
 
@@ -19,11 +36,18 @@ export function renderStaleSaveList(
   for (const [path, saves] of groupBy(all, (save) => save.path)) {
     out.line`${style.bold(path)}  ${style.yellow('saved without changes of another device')}`;
     for (const { kind, added, removed } of saves) {
-      for (const text of added) out.line`  put back   ${text}`;
-      for (const text of removed)
-        out.line`  ${kind === 'dropped' ? 'dropped  ' : 'taken out'}  ${text}`;
+      const lines =
+        kind === 'dropped'
+          ? lackedLines(removed, added, Infinity)
+          : [
+              ...added.map((text) => `put back   ${text}`),
+              ...removed.map((text) => `taken out  ${text}`),
+            ];
+      for (const line of lines) out.line`  ${line}`;
     }
     const command = `wn conflicts ${argumentOf(path)} --stale-save`;
+    if (saves.some(({ hint }) => hint !== undefined))
+      out.line`  ${style.dim(`to bring the changes back: ${command} restore`)}`;
     if (saves.some(({ kind }) => kind === 'restored'))
       out.line`  ${style.dim(`to keep the file as you saved it: ${command} undo`)}`;
     out.line`  ${style.dim(`to leave it as it is now: ${command} dismiss`)}`;

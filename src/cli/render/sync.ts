@@ -80,7 +80,7 @@ export function renderSyncNotices(result: SyncResult, out: TextOutput): void {
   renderWaiting(result, out);
   renderUnwrittenPaths(result.unwritten, out);
   renderUnsyncedPaths(result.unsynced, out);
-  renderStaleSaves(result.late, out);
+  renderStaleSaves(result, out);
   renderSkippedPaths(result.refused, out);
   renderKeptBack(result.keptBack, out);
   renderPrivacyChanges(result.privacyChanges, out);

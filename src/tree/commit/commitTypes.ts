@@ -6,6 +6,7 @@ import type { SkippedPath } from '../paths/names.js';
 import type { HeldChange, Supervision } from '../scan/massChange.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import type { FileWithInvalidFields } from '../text/invalid.js';
+import type { StaleSave } from '../text/staleSaveNotes.js';
 import type { MaterialiseResult } from '../write/materialise.js';
 import type { BoundFile } from './boundFiles.js';
 import type { ClaimedFile } from './claimedFiles.js';
@@ -17,6 +18,8 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly message: string | null;
   /** Set if the user hasn't chosen an ordinary commit, so a strong one may still take the changes. */
   readonly save?: SaveKind;
+  /** For each save that the user was asked about: whether to put back the changes that it lacks. */
+  readonly staleSaveAnswers?: ReadonlyMap<string, boolean>;
   /** Set for wn's own records, such as a job's state, which the user's check must not hold up. */
   readonly skipsCheck?: boolean;
   readonly restored?: RestoredFiles;
@@ -62,6 +65,8 @@ export interface CommitOutcome {
    * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.
    */
   readonly late?: readonly string[];
+  /** Files that were committed as they were saved, although they lack incoming changes. */
+  readonly staleSaves?: readonly StaleSave[];
   /** Committed files whose fields can't be read or aren't allowed. */
   readonly invalid?: readonly FileWithInvalidFields[];
   /** The committed files that other devices have claimed. */

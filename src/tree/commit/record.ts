@@ -40,6 +40,7 @@ import { newTextOps } from '../text/newText.js';
 import { fileHashOfBodyValue } from '../write/upToDate.js';
 import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
 import { readReplacedVersions } from '../text/staleSave.js';
+import { putBackTest } from './staleSavePolicy.js';
 import { isDatabaseFile } from '../text/fileBytes.js';
 import { writeDatabaseVersion } from './databaseVersions.js';
 import { deletedEntries, withoutTakenPaths } from '../scan/leftOut.js';
@@ -119,6 +120,7 @@ function begin(input: WritePlanInput, draft: OpSink, options: CommitOptions, fin
     /** Whether to take files literally: text that they lack was deleted on purpose. */
     literal,
     replaced: mayBeLate ? readReplacedVersions(storage, nowMs, commitsEachSave) : new Map(),
+    mayPutBack: putBackTest(options, input.schema),
     isSave: options.save !== undefined,
     namesTimes: replica.author.mayNameTimes && !isOneFreshEdit(found, nowMs),
     refused: [...found.refused],

@@ -372,7 +372,7 @@ export class WorkCopy {
       const restored = late.flatMap((path) => state.entries.get(path)?.node ?? []);
       await forgetReplacedVersions(replica.ports.storage, new Set(restored));
       const notices = last && {
-        late,
+        late: late.filter((path) => options.staleSaveAnswers?.has(path) !== true),
         claimed: claimedInDraft(replica, draft),
         invalid: filesWithInvalidFields(this.dir, marked, this.schemaOrNone()),
       };
@@ -391,15 +391,21 @@ export class WorkCopy {
     for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
     const { last, ops, changes } = await this.commitRecorded(draft, recorded);
-    const saves = { put: changes.put, late, isLiteral: Boolean(options.force || options.restored) };
-    if (last !== null) await noteStaleSaves(this.replica, state, last.id, saves);
+    const saves = {
+      put: changes.put,
+      late,
+      isJustSaved: this.commitsEachSave,
+      isLiteral: Boolean(options.force || options.restored),
+      answers: options.staleSaveAnswers,
+    };
+    const staleSaves = last ? await noteStaleSaves(this.replica, state, last.id, saves) : [];
     // Records new stat signatures even without a commit, so that the next scan can skip those files.
     const isChanged = last !== null || changes.put.length + changes.removed.length > 0;
     const before = revived.length > 0 ? [{ put: revived, removed: [] }] : [];
     const records = (isChanged ? [...before, changes] : []).flatMap((each) =>
       state.records(each, last?.id ?? null),
     );
-    return { last, ops, refused, heldBack, late, marked, records, texts };
+    return { last, ops, refused, heldBack, late, staleSaves, marked, records, texts };
   }
 
   /** Returns the changes to the tree state with the bases that the commit gives the edited texts. */

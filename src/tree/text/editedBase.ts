@@ -61,11 +61,11 @@ export function textOfEntry(replica: Replica, { node, path, base }: TreeEntry): 
 }
 
 /**
- * Infers from the `saved` text which version was on disk when the file was opened. If that isn't
- * the last version, adds the path to `late`.
+ * The version that was on disk when the file was opened. That is the last one, unless the `saved`
+ * text looks like an old buffer and `mayPutBack` agrees. The path is then added to `late`.
  */
 export function editedVersion(
-  { replica, replaced, late }: Opened,
+  { replica, replaced, mayPutBack, late }: Opened,
   path: string,
   node: NodeId,
   from: TreeEntry | null,
@@ -80,7 +80,10 @@ export function editedVersion(
   const current = recordedOrCurrentBase(replica, node, from.base);
   // An editor saves under the name that it has opened.
   const earlier = from.path === path ? (replaced.get(node) ?? []) : [];
-  const opened = earlierEditedBase(replica, earlier, { path, node }, current, saved);
+  const opened =
+    earlier.length > 0 && mayPutBack(path, saved)
+      ? earlierEditedBase(replica, earlier, { path, node }, current, saved)
+      : null;
   if (opened === null)
     return { ...versionAt(current), ...olderMergeOnDisk(replica, from, current) };
   late.push(path);
@@ -137,6 +140,7 @@ export function nearestReplacedVersion(
 interface Opened {
   readonly replica: Replica;
   readonly replaced: ReplacedVersionsByNode;
+  readonly mayPutBack: (path: string, saved: string) => boolean;
   readonly late: string[];
 }
 

@@ -1,8 +1,7 @@
 /**
- * Decides whether a save came from an editor that still showed a replaced version. A commit holds
- * the bytes on disk unless the save is the same document, lacks all that arrived, and is a small
- * edit of that very version. "A commit holds the bytes on disk" in docs/design/decisions.md gives
- * the reasons.
+ * Decides whether a save may have come from an editor that still showed a replaced version: it is
+ * the same document, lacks all that arrived, and is a small edit of that very version. "A commit holds
+ * the bytes on disk" in docs/design/decisions.md gives the reasons.
  */
 import { lowerBound } from '../../core/collections.js';
 import { Counts } from '../../core/counts.js';
@@ -111,14 +110,39 @@ export function isOldBuffer(candidate: StaleSaveCandidate): boolean {
 }
 
 /**
- * The received sentences that a save drops although it keeps the whole opened version. If it adds
+ * Whether a save drops received sentences although it keeps the whole opened version. If it adds
  * much, that is an old buffer or a template that was filled in again. It stands, but is listed.
  */
-export function droppedInDoubt({ whole }: StaleSaveCandidate): readonly string[] {
+export function dropsInDoubt({ whole }: StaleSaveCandidate): boolean {
   const { opened, current, saved } = whole;
   const isKept = countSentences(opened) > 1 && sentencesMissingIn(saved, opened).length === 0;
   const isTyped = sentencesMissingIn(opened, saved).length > 0;
-  return isKept && isTyped && !holdsArrivedText(whole) ? sentencesMissingIn(saved, current) : [];
+  const drops = sentencesMissingIn(saved, current).length > 0;
+  return isKept && isTyped && drops && !holdsArrivedText(whole);
+}
+
+/** The received changes that a save takes back, as lines and sentences. */
+export interface LackedChanges {
+  /** What had arrived, and isn't in the save. */
+  readonly dropped: readonly string[];
+  /** What another device had deleted or reworded, and is in the save again. */
+  readonly revived: readonly string[];
+}
+
+export function lackedChanges({ whole }: StaleSaveCandidate): LackedChanges {
+  const { opened, current, saved } = whole;
+  const inBoth = (one: readonly string[], other: ReadonlySet<string>): readonly string[] =>
+    one.filter((each) => other.has(each));
+  return {
+    dropped: inBoth(
+      sentencesMissingIn(opened, current),
+      new Set(sentencesMissingIn(saved, current)),
+    ),
+    revived: inBoth(
+      sentencesMissingIn(current, opened),
+      new Set(sentencesMissingIn(current, saved)),
+    ),
+  };
 }
 
 function holdsArrivedText({ opened, current, saved }: ThreeTexts): boolean {

@@ -1,8 +1,7 @@
 /**
- * Remembers where a commit took a save for that of a stale editor (`./staleSaveEvidence.ts`).
- * That is a guess, so the user gets to see it, and can keep the save as it was. If the next save
- * drops the restored text again, the note keeps that text instead. So it does for a save that
- * stands in doubt.
+ * Remembers the saves that looked like those of a stale editor (`./staleSaveEvidence.ts`). Their
+ * commit has either put the received changes back, or dropped them (`commit/staleSavePolicy.ts`). Both
+ * may be wrong, so the user gets to see the note, and can make the other choice.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
@@ -16,15 +15,25 @@ import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { nearestReplacedVersion, recordedOrCurrentBase, textOfEntry } from './editedBase.js';
 import { currentBase } from './renderFile.js';
-import { readReplacedVersions, type ReplacedVersion } from './staleSave.js';
-import { droppedInDoubt, sentencesMissingIn } from './staleSaveEvidence.js';
+import {
+  readReplacedVersions,
+  type ReplacedVersion,
+  type ReplacedVersionsByNode,
+} from './staleSave.js';
+import {
+  dropsInDoubt,
+  isOldBuffer,
+  lackedChanges,
+  sentencesMissingIn,
+  type LackedChanges,
+} from './staleSaveEvidence.js';
 import { isFormerId } from '../../repo/forks/movesFile.js';
 
 const NOTES = 'tree/stale-saves.json';
 /** Two people who type in one file make stale saves all the time. */
 const RESTORED_NOTES_PER_FILE_MAX = 5;
 
-export interface RestoredNote {
+interface RestoredNote {
   readonly kind: 'restored';
   readonly node: NodeId;
   /** After a crash, the history may lack this commit, and so the versions below. */
@@ -43,15 +52,35 @@ interface DroppedNote {
   readonly kind: 'dropped';
   readonly node: NodeId;
   readonly dropped: readonly string[];
+  /** This and `arrivals` are absent in the notes of earlier versions. */
+  readonly revived?: readonly string[];
+  /** The changes that the saves lacked, oldest first. */
+  readonly arrivals?: readonly VersionPair[];
+}
+
+/** A change of a file, from one packed `BaseVersion` to another. Both are in hex. */
+type VersionPair = readonly [from: string, to: string];
+
+/** What one save has dropped. */
+interface Drop extends LackedChanges {
+  readonly arrival: VersionPair;
 }
 
 export type StaleSaveNote = RestoredNote | DroppedNote;
 
-function openStaleSaveNotes({ ports, history }: Replica): readonly StaleSaveNote[] {
-  const isStored = (id: CommitId): boolean =>
-    history.find(id) !== null || isFormerId(ports.storage, id);
-  return readStaleSaveNotes(ports.storage).filter(
-    (note) => note.kind === 'dropped' || (!note.isDismissed && isStored(note.commit)),
+/** Whether wn can bring back what the save has dropped. */
+export function isRestorable(note: StaleSaveNote): boolean {
+  return note.kind === 'dropped' && (note.arrivals?.length ?? 0) > 0;
+}
+
+function isStored({ ports, history }: Replica, note: StaleSaveNote): boolean {
+  if (note.kind === 'dropped') return true;
+  return history.find(note.commit) !== null || isFormerId(ports.storage, note.commit);
+}
+
+function openStaleSaveNotes(replica: Replica): readonly StaleSaveNote[] {
+  return readStaleSaveNotes(replica.ports.storage).filter(
+    (note) => (note.kind === 'dropped' || !note.isDismissed) && isStored(replica, note),
   );
 }
 
@@ -77,7 +106,7 @@ export function renameVersionsInNotes(
   const inHex = (version: string): string => toHex(renamed(fromHex(version)));
   return changeNotes(storage, (note) =>
     note.kind === 'dropped'
-      ? note
+      ? { ...note, arrivals: (note.arrivals ?? []).map(([from, to]) => [inHex(from), inHex(to)]) }
       : { ...note, saved: inHex(note.saved), merged: inHex(note.merged) },
   );
 }
@@ -111,106 +140,168 @@ export function dismissStaleSaveNote(
 
 interface CommittedSaves {
   readonly put: readonly TreeEntry[];
-  /** The paths that were taken for old buffers. */
+  /** The paths into which the commit has put changes back. */
   readonly late: readonly string[];
-  /** True if the user has said that the files are meant as they are. */
+  /** True if an editor saved the files a moment ago. */
+  readonly isJustSaved: boolean;
+  /** True if the user has said that all files are meant as they are. */
   readonly isLiteral: boolean;
+  /** Has the paths about which the user was asked. */
+  readonly answers: ReadonlyMap<string, boolean> | undefined;
 }
 
 /**
  * Call this after a commit is folded, and before it is durable, so that no crash leaves a guess
- * without its note. `state` is as before the commit.
+ * without its note. `state` is as before the commit. Returns the saves that have dropped changes.
  */
 export async function noteStaleSaves(
   replica: Replica,
   state: TreeState,
   commit: CommitId,
-  { put, late, isLiteral }: CommittedSaves,
-): Promise<void> {
+  { put, late, isJustSaved, isLiteral, answers }: CommittedSaves,
+): Promise<readonly StaleSave[]> {
   const { storage, clock } = replica.ports;
-  const replaced = isLiteral ? null : readReplacedVersions(storage, clock.wallMs());
-  const stored = readStaleSaveNotes(storage);
-  if (stored.length + late.length === 0 && !replaced?.size) return;
+  const replaced: ReplacedVersionsByNode = isLiteral
+    ? new Map()
+    : readReplacedVersions(storage, clock.wallMs(), isJustSaved);
+  const stored = readStaleSaveNotes(storage).filter((note) => isStored(replica, note));
+  if (stored.length + late.length + replaced.size === 0) return [];
   const notes = new Map<NodeId, readonly StaleSaveNote[]>(groupBy(stored, ({ node }) => node));
   const isLate = new Set(late);
+  const dropping: StaleSave[] = [];
   for (const entry of put) {
     const { node, path, base } = entry;
-    if (base === null || !(notes.has(node) || isLate.has(path) || replaced?.has(node))) continue;
+    if (base === null || !(notes.has(node) || isLate.has(path) || replaced.has(node))) continue;
     const before = state.entryOf(node);
-    if (before?.hash === entry.hash) continue;
-    const earlier = isLate.has(path) || before?.path !== path ? [] : (replaced?.get(node) ?? []);
-    const inDoubt = before ? droppedBySave(replica, earlier, before, entry) : [];
-    if (inDoubt.length === 0 && !notes.has(node) && !isLate.has(path)) continue;
+    if (before?.base == null || before.hash === entry.hash) continue;
+    const isAnswered = answers?.has(path) === true;
+    const isDecided = isLate.has(path) || isAnswered || before.path !== path;
+    const earlier = isDecided ? [] : (replaced.get(node) ?? []);
+    const suspected = suspectedDrop(replica, earlier, before, before.base, entry);
+    if (suspected === null && !notes.has(node) && !isLate.has(path)) continue;
     const merged = packBase(currentBase(replica, node));
     const now = textOfVersion(replica, entry, merged);
-    const was = (before && textOfEntry(replica, before)) ?? now;
-    const own = afterEdit(node, notes.get(node) ?? [], { was, now, inDoubt });
-    const saved = isLate.has(path) ? textOfVersion(replica, entry, base) : now;
-    const [added, removed] = [sentencesMissingIn(saved, now), sentencesMissingIn(now, saved)];
-    if (added.length + removed.length > 0)
-      own.restored.push({
-        kind: 'restored',
-        node,
-        commit,
-        added,
-        removed,
-        saved: toHex(base),
-        merged: toHex(merged),
-      });
-    notes.set(node, [...own.dropped, ...own.restored.slice(-RESTORED_NOTES_PER_FILE_MAX)]);
+    const edit = editBetween(textOfEntry(replica, before) ?? now, now);
+    const known = notes.get(node) ?? [];
+    const restoredNotes = known.filter((note) => note.kind === 'restored');
+    const repeated = restoredNotes.filter((note) => isRepeatedBy(edit, note));
+    const drop = isAnswered ? null : (repeatedDrop(repeated, edit, before.base) ?? suspected);
+    const dropped = droppedNoteAfter(node, known, edit, drop);
+    if (drop !== null) dropping.push(...dropped.map((note) => ({ path, note })));
+    const kept = restoredNotes.filter((note) => !note.isDismissed && !repeated.includes(note));
+    const putBack = isLate.has(path) ? restoredNote(replica, entry, commit, base, merged) : null;
+    if (putBack !== null) kept.push(isAnswered ? { ...putBack, isDismissed: true } : putBack);
+    notes.set(node, [...dropped, ...kept.slice(-RESTORED_NOTES_PER_FILE_MAX)]);
   }
   await writeJsonList(storage, NOTES, [...notes.values()].flat());
+  return dropping;
 }
 
-function droppedBySave(
+/** Null if the file is as it was saved after all. */
+function restoredNote(
+  replica: Replica,
+  entry: TreeEntry,
+  commit: CommitId,
+  saved: Uint8Array,
+  merged: Uint8Array,
+): RestoredNote | null {
+  const [was, now] = [textOfVersion(replica, entry, saved), textOfVersion(replica, entry, merged)];
+  const [added, removed] = [sentencesMissingIn(was, now), sentencesMissingIn(now, was)];
+  if (added.length + removed.length === 0) return null;
+  const versions = { saved: toHex(saved), merged: toHex(merged) };
+  return { kind: 'restored', node: entry.node, commit, added, removed, ...versions };
+}
+
+/** Null unless the save may have come from one of the `earlier` versions. */
+function suspectedDrop(
   replica: Replica,
   earlier: readonly ReplacedVersion[],
   before: TreeEntry,
+  overwritten: Uint8Array,
   after: TreeEntry,
-): readonly string[] {
-  if (earlier.length === 0 || before.base === null) return [];
-  const current = recordedOrCurrentBase(replica, before.node, before.base);
+): Drop | null {
+  if (earlier.length === 0) return null;
+  const current = recordedOrCurrentBase(replica, before.node, overwritten);
   const saved = textOfEntry(replica, after) ?? '';
   const nearest = nearestReplacedVersion(replica, earlier, before, current, saved);
-  return nearest === undefined ? [] : droppedInDoubt(nearest);
-}
-
-/** One file's notes after its text has changed from `was` to `now`. */
-function afterEdit(
-  node: NodeId,
-  notes: readonly StaleSaveNote[],
-  { was, now, inDoubt }: { was: string; now: string; inDoubt: readonly string[] },
-): { readonly restored: RestoredNote[]; readonly dropped: readonly DroppedNote[] } {
-  const deleted = new Set(sentencesMissingIn(now, was));
-  const typed = new Set(sentencesMissingIn(was, now));
-  const isRepeated = ({ added, removed }: RestoredNote): boolean =>
-    added.some((each) => deleted.has(each)) || removed.some((each) => typed.has(each));
-  const restored = notes.filter((note) => note.kind === 'restored');
-  const dropped = [
-    ...notes.flatMap((note) => (note.kind === 'dropped' ? note.dropped : [])),
-    ...(restored.some(isRepeated) ? deleted : inDoubt),
-  ].filter((each) => !typed.has(each));
+  if (nearest === undefined || !(isOldBuffer(nearest) || dropsInDoubt(nearest))) return null;
   return {
-    restored: restored.filter((note) => !note.isDismissed && !isRepeated(note)),
-    dropped: dropped.length === 0 ? [] : [{ kind: 'dropped', node, dropped }],
+    ...lackedChanges(nearest),
+    arrival: [toHex(packBase(nearest.base)), toHex(overwritten)],
   };
 }
 
+interface SentenceEdit {
+  readonly deleted: ReadonlySet<string>;
+  readonly typed: ReadonlySet<string>;
+}
+
+function editBetween(was: string, now: string): SentenceEdit {
+  return {
+    deleted: new Set(sentencesMissingIn(now, was)),
+    typed: new Set(sentencesMissingIn(was, now)),
+  };
+}
+
+/** Whether an edit takes back again what wn had put back. */
+function isRepeatedBy({ deleted, typed }: SentenceEdit, { added, removed }: RestoredNote): boolean {
+  return added.some((each) => deleted.has(each)) || removed.some((each) => typed.has(each));
+}
+
+function repeatedDrop(
+  repeated: readonly RestoredNote[],
+  { deleted, typed }: SentenceEdit,
+  overwritten: Uint8Array,
+): Drop | null {
+  const [oldest] = repeated;
+  if (oldest === undefined) return null;
+  const revived = repeated.flatMap(({ removed }) => removed.filter((each) => typed.has(each)));
+  return { dropped: [...deleted], revived, arrival: [oldest.saved, toHex(overwritten)] };
+}
+
+/** One file's note of what was dropped, if any. What the user has put right by hand leaves it. */
+function droppedNoteAfter(
+  node: NodeId,
+  notes: readonly StaleSaveNote[],
+  { deleted, typed }: SentenceEdit,
+  drop: Drop | null,
+): readonly DroppedNote[] {
+  const known = notes.find((note) => note.kind === 'dropped');
+  const stillDropped = (known?.dropped ?? []).filter((each) => !typed.has(each));
+  const stillRevived = (known?.revived ?? []).filter((each) => !deleted.has(each));
+  const dropped = [...new Set([...stillDropped, ...(drop?.dropped ?? [])])];
+  const revived = [...new Set([...stillRevived, ...(drop?.revived ?? [])])];
+  if (dropped.length + revived.length === 0) return [];
+  // After a crash, the next commit finds the same arrival again.
+  const earlier = (known?.arrivals ?? []).filter(([, to]) => to !== drop?.arrival[1]);
+  const arrivals = drop === null ? earlier : [...earlier, drop.arrival];
+  return [{ kind: 'dropped', node, dropped, revived, arrivals }];
+}
+
 /**
- * The file without what wn put back, but with all later edits. Null if those changed the same
- * place, or the file is no text any more.
+ * The file without what wn put back, or with what the save has dropped. It keeps all later edits.
+ * Null if those changed the same place, or the file is no text any more.
  */
-export function bytesAsSaved(
+export function bytesOfOtherChoice(
   replica: Replica,
   entry: TreeEntry,
-  note: RestoredNote,
+  note: StaleSaveNote,
 ): Uint8Array | null {
-  const now = textOfEntry(replica, entry);
-  if (now === null) return null;
+  let text = textOfEntry(replica, entry);
+  if (text === null) return null;
   const textOf = (version: string): string => textOfVersion(replica, entry, fromHex(version));
-  const texts = { base: textOf(note.merged), earlier: now, later: textOf(note.saved) };
-  const { text, clashes } = mergeByUnits(entry.path, texts);
-  return clashes.length > 0 ? null : encodeText(text, currentBase(replica, entry.node).form);
+  const changes: readonly VersionPair[] =
+    note.kind === 'restored' ? [[note.merged, note.saved]] : (note.arrivals ?? []);
+  for (const [from, to] of changes) {
+    const merged = mergeByUnits(entry.path, {
+      base: textOf(from),
+      earlier: text,
+      later: textOf(to),
+    });
+    if (merged.clashes.length > 0) return null;
+    text = merged.text;
+  }
+  return encodeText(text, currentBase(replica, entry.node).form);
 }
 
 function textOfVersion(replica: Replica, entry: TreeEntry, base: Uint8Array): string {

@@ -37,7 +37,7 @@ export function nameByContent(path: string, texts: ThreeWay<string>): string {
   return DOMAIN.test(path) && !Object.values(texts).some(looksLikeNote) ? `${path}.file` : path;
 }
 
-function looksLikeNote(text: string): boolean {
+export function looksLikeNote(text: string): boolean {
   const lines = [...linesOf(text)].filter((line) => !COMMENT.test(line));
   if (/^#\+\w/m.test(text) || MARKUP.test(lines[0] ?? '')) return true;
   const isProse = (line: string): boolean =>

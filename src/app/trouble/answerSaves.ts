@@ -1,0 +1,107 @@
+/** Carries out the answers about saves that lacked received changes. */
+import { WnError } from '../../core/errors.js';
+import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
+import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { noteReplacedVersions } from '../../tree/text/staleSave.js';
+import {
+  bytesOfOtherChoice,
+  dismissStaleSaveNote,
+  isRestorable,
+  listStaleSaves,
+  removeStaleSaveNotes,
+  type StaleSaveNote,
+} from '../../tree/text/staleSaveNotes.js';
+import { compareWithDisk } from '../../tree/write/onDisk.js';
+import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import type { Repository } from '../workspace/repository.js';
+import { keyOf, outdatedQuestionError } from './questions.js';
+
+export const STALE_SAVE_ANSWERS = ['restore', 'undo', 'dismiss'] as const;
+export type StaleSaveAnswer = (typeof STALE_SAVE_ANSWERS)[number];
+
+/**
+ * Answers for all listed saves at or below `under`. After `restore`, the files have the received
+ * changes. After `undo`, they are as they were saved. `dismiss` changes no file. Throws `not_found`
+ * if there is no such save.
+ */
+export async function answerStaleSaves(
+  repository: Repository,
+  under: string,
+  answer: StaleSaveAnswer,
+): Promise<{ readonly answered: number; readonly committed: CommitOutcome | null }> {
+  const notes = listStaleSaves(repository.replica)
+    .filter(({ path }) => matchesPathFilter(path, [under]))
+    .map(({ note }) => note)
+    .filter((note) => answer !== 'restore' || note.kind === 'restored' || isRestorable(note));
+  if (notes.length === 0) {
+    throw new WnError('not_found', `there is no stale save to ${answer} at ${under || '.'}`, {
+      hint: 'nothing was changed; to list them: wn conflicts',
+    });
+  }
+  const changesFile = ({ kind }: StaleSaveNote): boolean =>
+    answer === (kind === 'restored' ? 'undo' : 'restore');
+  let committed: CommitOutcome | null = null;
+  for (const note of notes.filter(changesFile).toReversed())
+    committed = await reverseChoice(repository, note);
+  await dismissSaves(
+    repository,
+    notes.filter((note) => !changesFile(note)),
+  );
+  return { answered: notes.length, committed };
+}
+
+export async function dismissSaves(
+  { own, replica }: Repository,
+  notes: readonly StaleSaveNote[],
+): Promise<void> {
+  if (notes.length === 0) return;
+  const keys = new Set(notes.map(keyOf));
+  await own.transact(() =>
+    dismissStaleSaveNote(replica.ports.storage, (note) => keys.has(keyOf(note))),
+  );
+}
+
+/** Takes out what a commit put back, or brings back what it dropped. Later edits stay. */
+export async function reverseChoice(
+  repository: Repository,
+  note: StaleSaveNote,
+): Promise<CommitOutcome> {
+  const { own, replica } = repository;
+  const { storage, clock } = replica.ports;
+  const path = replica.view.pathOf(note.node) ?? '';
+  const under = [path];
+  const unasked = { message: null, unattended: true, automatic: true, leavesAll: true };
+  await commitUnlessBranchSwitched(repository, { ...unasked, under, undeleted: new Set(under) });
+  // That commit may have added to what was dropped.
+  const isMeant = (each: StaleSaveNote): boolean =>
+    note.kind === 'dropped'
+      ? each.kind === note.kind && each.node === note.node
+      : keyOf(each) === keyOf(note);
+  const replaced = await own.transact(async ({ entries }) => {
+    const [entry, over] = [entries.get(path), own.dir.stat(path)];
+    if (entry === undefined || compareWithDisk(own.dir, entry).is !== 'same')
+      throw outdatedQuestionError();
+    const newest = listStaleSaves(replica).find((each) => isMeant(each.note))?.note;
+    const bytes = bytesOfOtherChoice(replica, entry, newest ?? note);
+    if (bytes === null) {
+      throw new WnError('conflict', `that place in ${path} has changed since`, {
+        hint: 'nothing was changed; edit the file instead',
+      });
+    }
+    const { made, failure } = await own.dir.writeAll([{ path, content: () => [bytes], over }]);
+    if (made[0] == null || typeof made[0] === 'string') throw failure ?? outdatedQuestionError();
+    await removeStaleSaveNotes(storage, isMeant);
+    return entry;
+  });
+  const message =
+    note.kind === 'restored' ? FILE_MESSAGES.keptSave(path) : 'bring back what a save dropped';
+  // Forced, so that this version isn't taken for a stale save, too.
+  const committed = await own.commit({ message, under, force: true });
+  // The editor may still lack the changes, and save once more.
+  if (note.kind === 'dropped')
+    await own.transact(async () =>
+      replica.flush(null, await noteReplacedVersions(storage, [replaced], clock.wallMs())),
+    );
+  return committed;
+}

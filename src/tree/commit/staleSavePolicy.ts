@@ -1,0 +1,75 @@
+/**
+ * Decides what a commit does with a save that looks like an old buffer. The evidence is a guess: a
+ * setting that was switched back with `sed` looks the same. So the commit holds the bytes on disk,
+ * unless the user has said otherwise, or it is an automatic commit of a note.
+ */
+import { orNull, unlessDamaged } from '../../core/errors.js';
+import { decodeText } from '../../core/text/textForm.js';
+import { isNote, listFormatOf } from '../../crdt/merge/cautious/fileKinds.js';
+import { looksLikeNote } from '../../crdt/merge/cautious/programFiles.js';
+import type { CommitOptions } from './commitTypes.js';
+import type { Schema } from '../fields/schema.js';
+import { matchesPathFilter } from '../paths/names.js';
+import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
+import type { WritePlanInput } from '../write/plan.js';
+import { nearestReplacedVersion, recordedOrCurrentBase } from '../text/editedBase.js';
+import { readForDecoding } from '../text/fileBytes.js';
+import { readReplacedVersions, type ReplacedVersion } from '../text/staleSave.js';
+import { isOldBuffer, lackedChanges, type LackedChanges } from '../text/staleSaveEvidence.js';
+
+/** Endings that notes share with settings, tables and the names of sites. */
+const VAGUE_ENDING = /\.(?:txt|text|org|wiki)$/i;
+/** Cells that a tab, a comma or a semicolon separates. Prose has a space after its commas. */
+const TABLE_ROW = /\S\t|\S[,;]\S/;
+
+/** Returns a test for whether this commit may put received changes back into a saved text. */
+export function putBackTest(
+  { save, staleSaveAnswers }: CommitOptions,
+  schema: Schema,
+): (path: string, saved: string) => boolean {
+  return (path, saved) =>
+    staleSaveAnswers?.get(path) ??
+    (save === 'automatic' && !schema.mergesByLines(path) && isNoteForPeople(path, saved));
+}
+
+/** False for code, settings and tables, where a line that comes back changes what a program does. */
+function isNoteForPeople(path: string, text: string): boolean {
+  if (!isNote(path)) return false;
+  if (!VAGUE_ENDING.test(path)) return true;
+  const lines = text.split('\n').filter((line) => line.trim() !== '');
+  const isTable = 2 * lines.filter((line) => TABLE_ROW.test(line)).length > lines.length;
+  const isList = listFormatOf(path, { base: text, earlier: text, later: text }) !== undefined;
+  return !isTable && !isList && looksLikeNote(text);
+}
+
+type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
+
+export interface OldBufferSave extends LackedChanges {
+  readonly path: string;
+}
+
+/** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */
+export function findOldBufferSaves(places: Places, under?: readonly string[]): OldBufferSave[] {
+  const { storage, clock } = places.replica.ports;
+  return [...readReplacedVersions(storage, clock.wallMs())].flatMap(([node, replaced]) => {
+    const entry = places.state.entryOf(node);
+    if (!entry || !matchesPathFilter(entry.path, under)) return [];
+    return unlessDamaged(() => oldBufferSave(places, entry, replaced)) ?? [];
+  });
+}
+
+function oldBufferSave(
+  { replica, dir }: Places,
+  entry: TreeEntry,
+  replaced: readonly ReplacedVersion[],
+): OldBufferSave | null {
+  const { path, node, base } = entry;
+  const stat = orNull(() => dir.stat(path));
+  if (base === null || stat?.kind !== 'file' || isUntouched(entry, stat)) return null;
+  const bytes = orNull(() => readForDecoding(dir, path));
+  const saved = bytes && decodeText(bytes);
+  if (saved?.ok !== true) return null;
+  const current = recordedOrCurrentBase(replica, node, base);
+  const nearest = nearestReplacedVersion(replica, replaced, entry, current, saved.text);
+  return nearest !== undefined && isOldBuffer(nearest) ? { path, ...lackedChanges(nearest) } : null;
+}
