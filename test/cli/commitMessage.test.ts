@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { editMessage } from '../../src/cli/commitMessage.js';
-import { NO_PROGRESS } from '../../src/core/progress.js';
+import { ProcessTerminal } from '../../src/cli/terminal.js';
 import { needs } from '../support/needs.js';
 import { memoryContext } from './memory.js';
 
@@ -21,14 +21,13 @@ describe('cli: the editor for a commit message', () => {
     assert.equal(await edit({ VISUAL: 'true', EDITOR: 'false' }, 'draft'), 'draft');
   });
 
-  it('starts after the progress text is removed', async function () {
+  it('runs while progress is hidden', async function () {
     needs(this, 'a POSIX shell');
-    let isCleared = false;
-    const progress = { ...NO_PROGRESS, clear: () => void (isCleared = true) };
-    const context = { ...memoryContext({ env: { EDITOR: 'true' } }), progress };
-    const editing = editMessage(context, CHANGES, 'draft');
-    assert.ok(isCleared);
-    await editing;
+    const calls: string[] = [];
+    const hide = () => (calls.push('hide'), () => void calls.push('show'));
+    const terminal = new ProcessTerminal({ hide });
+    await editMessage(memoryContext({ env: { EDITOR: 'true' }, terminal }), CHANGES, 'draft');
+    assert.deepEqual(calls, ['hide', 'show']);
   });
 
   it('is left out where none is set and vi can’t work', async () => {
