@@ -38,7 +38,7 @@ describe('a login by ssh', function () {
     const hosts = createHosts(network, top, ['desk', 'server', 'gate']);
     [desk, server, gate] = [hosts.get('desk')!, hosts.get('server')!, hosts.get('gate')!];
     bareKey = fs.readFileSync(join(desk.home, '.ssh/id_ed25519'));
-    await server.startSshd();
+    await Promise.all([server.startSshd(), gate.startSshd()]);
     await desk.run(`mkdir notes; cd notes; echo lock > lock.md; wn init --no-recovery-key
       wn commit -m start; wn clone . server:notes; wn anchors add origin ${PATIENT}
       wn invite --act write,strong --out ~/ticket`);
@@ -68,19 +68,20 @@ describe('a login by ssh', function () {
     await inNotes('wn config core.sshPersist --unset');
   });
 
-  it('outlives its idle time and a Ctrl-C while a command needs it', async () => {
+  it('outlives its idle time and a Ctrl-C while a command needs it, also behind a jump host', async () => {
     await serve();
+    requireJumpHost(gate, server, [desk]);
     protectSshKey(desk);
     addSshSettings(desk, 'ControlMaster auto', 'ControlPath /run/user/%C', 'ControlPersist 2');
     const command = `sh -c 'sleep 3; echo running; sleep 600'`;
     const end = await typed(`wn claim lock.md ${PATIENT} -- ${command}`, {
       keys: [['running', '\x03']],
     });
-    assert.deepEqual([end.exit, end.questions.length], [130, 1], end.screen);
+    assert.deepEqual([end.exit, end.questions.length], [130, 2], end.screen);
     assert.equal((await typed(`wn claim lock.md ${PATIENT} -- true`)).exit, 0);
   });
 
-  it('shows the server’s notice before its question, and doesn’t count the typing', async () => {
+  it('shows the server’s notice and doesn’t count the typing', async () => {
     fs.writeFileSync(join(server.home, 'notice'), 'Open https://login.example/4711\n');
     await serve('-o Banner=$HOME/notice');
     protectSshKey(desk);
@@ -88,13 +89,14 @@ describe('a login by ssh', function () {
       thinkMs: 21_000,
     });
     assert.deepEqual([end.exit, end.questions.length], [0, 1], end.screen);
-    assert.match(end.screen, /^Open https:\/\/login\.example\/4711\nEnter passphrase/);
+    assert.match(end.screen, /^Open https:\/\/login\.example\/4711$/m);
   });
 
   it('is given up at Ctrl-C, and never asks in CI', async () => {
     await serve();
+    requireJumpHost(gate, server, [desk]);
     protectSshKey(desk);
-    const stopped = await typed('wn sync', { answer: '\x03' });
+    const stopped = await typed('wn sync; e=$?; sleep 1; exit $e', { answer: '\x03' });
     assert.deepEqual([stopped.exit, stopped.questions.length], [130, 1], stopped.screen);
     const inCi = await typed('CI=true wn sync');
     assert.deepEqual([inCi.exit, inCi.questions], [15, []]);
@@ -146,6 +148,41 @@ describe('a login by ssh', function () {
     });
   }
 
+  it('that wn up can’t make is reported, with a repair that works', async () => {
+    await serve();
+    protectSshKey(desk);
+    variables['WN_SERVICE'] = 'none';
+    const up = 'wn up --listen 127.0.0.1:0';
+    await inNotes(up);
+    const hasRepair = async () =>
+      /ssh-add/.test((await desk.attempt('wn -C notes status --json', variables)).stdout);
+    await eventually('the status has the repair', hasRepair);
+    assert.match(await inNotes(up), /can’t sync with origin[^]*ssh-add/);
+    const { child: agent } = await desk.start('ssh-agent -D -a /run/up-agent', /Agent pid/);
+    variables['SSH_AUTH_SOCK'] = '/run/up-agent';
+    await typed('ssh-add');
+    await inNotes(`${up}; echo saved > up.md`);
+    await eventually('the save arrives', () => fs.existsSync(join(server.home, 'notes/up.md')));
+    await inNotes('wn down');
+    agent.kill();
+  });
+
+  it('is tried once if the jump host refuses it, and shows that host’s notice', async () => {
+    fs.writeFileSync(join(gate.home, 'notice'), 'Ask for access at the desk\n');
+    const log = await gate.startSshd(port, '-o AuthorizedKeysFile=none -o Banner=$HOME/notice');
+    const proxies = [`ProxyJump gate:${port}`, `ProxyCommand ssh -p ${port} -W %h:%p gate`];
+    for (const [at, proxy] of proxies.entries()) {
+      fs.writeFileSync(join(desk.home, '.ssh/config'), `Host server\n${proxy}\n`);
+      const noPassword = `PasswordAuthentication no\nKbdInteractiveAuthentication no`;
+      addSshSettings(desk, 'Host gate', noPassword);
+      const { exit, screen } = await typed('wn claim lock.md --wait 10m -- true');
+      assert.equal(exit, 13, screen);
+      assert.match(screen, /^Ask for access at the desk$[^]*Permission\s+denied/m);
+      await eventually('the log has it', () => count(log(), 'authenticating user') > at);
+      assert.equal(count(log(), 'authenticating user'), at + 1);
+    }
+  });
+
   it('ignores the settings that are meant for a shell', async () => {
     await serve();
     addSshSettings(desk, 'RequestTTY force', 'RemoteCommand tmux attach', 'StdinNull yes');
@@ -156,7 +193,7 @@ describe('a login by ssh', function () {
 
   it('of a schedule gets through a jump host, after the repair that wn has printed', async () => {
     await serve();
-    await requireJumpHost(gate, server, [desk]);
+    requireJumpHost(gate, server, [desk]);
     const { child: agent } = await desk.start('ssh-agent -D -a /run/agent', /Agent pid/);
     variables['SSH_AUTH_SOCK'] = '/run/agent';
     await inNotes('ssh-add -q');

@@ -48,7 +48,8 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   },
   'a jump host': {
     async prepare({ gate, server }, clients) {
-      await requireJumpHost(gate, server, clients);
+      await gate.startSshd();
+      requireJumpHost(gate, server, clients);
       requirePassword(server, clients);
     },
     asks: CONNECTS,

@@ -3,6 +3,7 @@
  * that wait for a job. `follow.ts` supervises the remotes; this file lists them, and turns their
  * failures into warnings and problems.
  */
+import { isLastingLoginFailure } from '../../core/retry.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -31,6 +32,8 @@ export class BackgroundRemoteSync {
   private readonly errors = new Map<string, string | null>();
   /** The remotes whose error is a refusal, for which no other remote makes up. */
   private readonly refusing = new Set<string>();
+  /** The advice of a refused login. A sync by hand can ask for a passphrase, so it would show nothing. */
+  private readonly loginHints = new Map<string, string | undefined>();
   private hasPolled = false;
 
   constructor(
@@ -136,13 +139,18 @@ export class BackgroundRemoteSync {
       const failed = { name, wasEverReached, isRefusal: this.refusing.has(name) };
       const isFine =
         error === null || coveringRemote({ ...config, remotes }, failed, working) !== undefined;
-      live.problems.set('remote', name, isFine ? null : new WnError('failed', error));
+      live.problems.set(
+        'remote',
+        name,
+        isFine ? null : new WnError('failed', error, { hint: this.loginHints.get(name) }),
+      );
     }
   }
 
   private async report(remote: string, error: string | null, cause?: WnError): Promise<void> {
     const isChange = this.errors.get(remote) !== error;
     this.errors.set(remote, error);
+    this.loginHints.set(remote, cause && isLastingLoginFailure(cause) ? cause.hint : undefined);
     const { repository } = this.live;
     const known = repository.replica.config.remotes.find(({ name }) => name === remote);
     const failed = known && cause && (await judgeFailure(repository, known, cause));

@@ -245,6 +245,11 @@ export function endpointOrNull(target: Remote | string, cwd: string): Endpoint |
   return orNull(() => endpointOf(target, cwd));
 }
 
+/** True for a host that runs `wn`, Git or SFTP behind an SSH login. */
+export function isBySsh({ ssh, storage }: Endpoint): boolean {
+  return ssh !== null || (storage !== null && 'host' in storage);
+}
+
 /** The remotes that only keep files. Leaves out invalid addresses. */
 export function storageRemotesOf({ replica, location }: Repository): readonly Remote[] {
   return replica.config.remotes.filter((remote) => endpointOrNull(remote, location.root)?.storage);

@@ -9,7 +9,7 @@ import type { Config } from '../../repo/config/api.js';
 import { sshCommand } from '../remotes/connect/sshCall.js';
 import { repairOf } from '../findings/finding.js';
 import { endLoginPause } from '../remotes/connect/logins.js';
-import { endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
+import { endpointOrNull, isBySsh, type Endpoint } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import { openCurrentRepository, type Repository } from '../workspace/repository.js';
@@ -102,10 +102,6 @@ async function loginObstacles(
   if (byAgent.length === 0) return obstacles;
   const message = `scheduled runs log in at ${byAgent.join(', ')} only through your ssh agent, so they will fail when the agent ends, as after a logout`;
   return [...obstacles, { message, repair: ownKey, isAfterLogout: true }];
-}
-
-function isBySsh({ ssh, storage }: Endpoint): boolean {
-  return ssh !== null || (storage !== null && 'host' in storage);
 }
 
 /**

@@ -30,6 +30,7 @@ import {
   type InstalledService,
 } from './service.js';
 import { forgetUpState } from '../live/upState.js';
+import { warningsOfFirstLogins } from './firstLogins.js';
 import { previewFolder } from './allFiles.js';
 
 const LOOK_MS = 50;
@@ -86,7 +87,9 @@ export async function bringUp(
 ): Promise<UpResult> {
   if (listen !== undefined) parseListenAddress(listen);
   checkOwner(location.data);
-  const { name } = await readConfig(createDiskPorts(context, location).storage);
+  const { storage } = createDiskPorts(context, location);
+  const { name, remotes } = await readConfig(storage);
+  const beganMs = context.clock.wallMs();
   const registry = new UpRegistry(context);
   const isForeground = (await registry.processInfo())?.isService === false;
   if (!isForeground) await checkKeyOpensInBackground(context, location);
@@ -105,7 +108,8 @@ export async function bringUp(
   try {
     const service = isForeground ? null : await installService(context);
     const { pid, path, address } = await untilOpened(context, registry, registration, listen);
-    const notes = [service?.note ?? [], warning ?? []].flat();
+    const logins = await warningsOfFirstLogins(context, storage, remotes, beganMs);
+    const notes = [service?.note ?? [], warning ?? [], logins].flat();
     const kind = service?.kind ?? 'foreground';
     return { name, path, service: kind, pid, ...(address && { address }), notes };
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * OpenSSH passes no option of its command line on to the `ssh` that it starts for `ProxyJump`. So a
- * schedule's key would miss the jump hosts. This file writes the same route as a `ProxyCommand`.
+ * Writes the route of `ProxyJump` as a `ProxyCommand`. OpenSSH passes no option of its command line on
+ * to the `ssh` that it starts for a jump host, so a schedule's key would miss it.
  */
 import { existsSync } from 'node:fs';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
@@ -35,27 +35,33 @@ export async function jumpHostsOf(
   return hops;
 }
 
-/** The option that gives `keyFile` and `isFresh` to each jump host. Empty if nothing needs it. */
-export async function jumpHostOptions(
+/** The value of `ProxyCommand` that leads through the jump hosts to `last`. Null if there are none. */
+export async function jumpCommandOf(
   settings: SystemSshSettings,
-  last: HostSettings | null,
-): Promise<readonly string[]> {
+  last: HostSettings,
+): Promise<string | null> {
   const { keyFile, isFresh = false } = settings;
-  if (last === null || (keyFile === undefined && !isFresh)) return [];
   const hops = await jumpHostsOf(settings, last);
-  return hops.reduce<readonly string[]>((earlier, { target, host }, at) => {
+  return hops.reduce<string | null>((earlier, { target, host }, at) => {
     const next = hops[at + 1]?.host ?? last;
     // Given a key, `ssh` no longer tries its default files, with which this login may work.
     const keys = keyFile === undefined ? [] : [keyFile, ...existingKeysOf(host)];
     const words = sshWords(forJumpHost(settings), target, [
       ...keys.flatMap((file) => ['-i', file]),
-      ...(isFresh ? sshOptions({ ControlPath: 'none' }) : []),
-      ...earlier,
+      ...sshOptions({
+        ...(isFresh && { ControlPath: 'none' }),
+        ...(earlier !== null && { ProxyCommand: earlier }),
+      }),
+      ...host.overrides,
       ...['-W', `[${next.get('hostname')}]:${next.get('port')}`],
     ]);
-    const line = words.map(shellQuoteIfNeeded).join(' ');
-    return sshOptions({ ProxyCommand: line.replaceAll('%', '%%') });
-  }, []);
+    return proxyLine(words);
+  }, null);
+}
+
+/** `ssh` replaces the tokens that begin with `%`, and gives the line to a shell. */
+export function proxyLine(words: readonly string[]): string {
+  return words.map(shellQuoteIfNeeded).join(' ').replaceAll('%', '%%');
 }
 
 /** Of the user's own options, a jump host gets only the file of settings, as in OpenSSH. */

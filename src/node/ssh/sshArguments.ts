@@ -23,7 +23,11 @@ export interface SshLocation extends SshTarget {
 /** The person whom a login may ask. A `Context` is one. */
 export interface LoginUser extends TerminalAccess {
   /** Gets what `ssh` prints while it has the terminal. */
-  readonly stderr?: { write(text: string): Promise<void> };
+  readonly stderr?: {
+    readonly isTty: boolean;
+    readonly columns: number;
+    write(text: string): Promise<void>;
+  };
   readonly interruption?: { readonly signal: AbortSignal };
 }
 

@@ -9,10 +9,10 @@ import { isRefusedLogin, loginPauseMs, waitAtMost } from '../../core/retry.js';
 import { canAskNow } from '../../core/terminal.js';
 import { beforeExit } from '../beforeExit.js';
 import { nodeClock } from '../clock.js';
-import { startAskingSsh } from './askingSsh.js';
+import { SOCKET_TAKEN_TEXT, startAskingSsh } from './askingSsh.js';
 import { readHostSettings, readHostSettingsSync, type HostSettings } from './hostSettings.js';
-import { jumpHostOptions } from './jumpHosts.js';
 import { closeLogin, OpenLogins, type SharedRoute } from './openLogins.js';
+import { withOwnProxy } from './proxyLog.js';
 import type { SshTarget, SystemSshSettings } from './sshArguments.js';
 import {
   cannotRunSshError,
@@ -72,7 +72,7 @@ export function startSshSession(
   return loginAt(settings, target).start(settings, call, early);
 }
 
-/** Starts a session for `startSshSession` to take over. Null if its login might ask the user. */
+/** Starts a session for `startSshSession` to take over. Null if its login might ask the user, or needs a proxy. */
 export function prestartSshSession(
   settings: SystemSshSettings,
   target: SshTarget,
@@ -110,9 +110,9 @@ class HostLogin {
   prestart(settings: SystemSshSettings, call: RemoteCall, forMs: number): PrestartedSsh | null {
     const host = readHostSettingsSync(settings, this.target);
     this.read = { host, atMs: nodeClock.monotonicMs() };
-    const direct = { settings, target: this.target, host, jumpOptions: [], shared: null };
+    const direct = { settings, target: this.target, host, shared: null };
     const [open] = this.open.candidates(direct);
-    if (open === undefined && settings.user.canAsk) return null;
+    if (open === undefined && (settings.user.canAsk || host?.isProxied === true)) return null;
     const route = open ?? { ...direct, shared: this.open.toOpen(direct, false) };
     return new PrestartedSsh(spawnOptionsOf(route, call), forMs);
   }
@@ -150,14 +150,7 @@ class HostLogin {
     const { target } = this;
     if (this.read === null || nodeClock.monotonicMs() - this.read.atMs > SETTINGS_MS)
       this.read = { host: await readHostSettings(settings, target), atMs: nodeClock.monotonicMs() };
-    const { host } = this.read;
-    return {
-      settings,
-      target,
-      host,
-      jumpOptions: await jumpHostOptions(settings, host),
-      shared: null,
-    };
+    return { settings, target, host: this.read.host, shared: null };
   }
 
   private async startInTurn(
@@ -181,7 +174,7 @@ class HostLogin {
     this.checkPause(mayPrompt);
     const shared = this.open.toOpen(direct, mayPrompt);
     if (!mayPrompt) {
-      const process = startSilent({ ...direct, shared });
+      const process = startSilent(await withOwnProxy({ ...direct, shared }));
       if (usesAskpass(settings)) limitAskpass(process, direct);
       return new SshSession(process, direct, 'silent');
     }
@@ -189,17 +182,17 @@ class HostLogin {
     if (shared !== null && (await this.logInAtTerminal({ ...direct, shared })))
       return new SshSession(startSilent({ ...direct, shared }), direct, 'open');
     // Where logins can't be shared, as on Windows, each session is a login of its own.
-    const start = spawnOptionsOf(direct, { ...call, mayPrompt });
+    const start = spawnOptionsOf(await withOwnProxy(direct), { ...call, mayPrompt });
     return new SshSession(await startAskingSsh(settings, target, start), direct, 'asking');
   }
 
   /** Opens a login without a session. False if `ssh` has left none to share. */
   private async logInAtTerminal(route: SharedRoute): Promise<boolean> {
     // With ControlPersist, this process ends as soon as the server has let it in.
-    const start = spawnOptionsOf(route, { flags: ['-N'], mayPrompt: true });
+    const start = spawnOptionsOf(await withOwnProxy(route), { flags: ['-N'], mayPrompt: true });
     const process = await startAskingSsh(route.settings, route.target, start);
     // But it would run for ever if another command has been quicker with the same socket.
-    const isNeedless = (): boolean => process.stderr.text.includes('disabling multiplexing');
+    const isNeedless = (): boolean => process.stderr.text.includes(SOCKET_TAKEN_TEXT);
     process.child.stderr.on('data', () => isNeedless() && process.end());
     process.child.stdin.end();
     await process.ended;

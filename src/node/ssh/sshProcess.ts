@@ -27,6 +27,8 @@ export interface SshSpawnOptions {
    * host can ask, and Ctrl-C doesn't end a session that must still release a claim.
    */
   readonly mayPrompt?: boolean;
+  /** Counts as part of standard error. */
+  readonly proxyLog?: { follow(take: (bytes: Buffer) => void): () => void } | null | undefined;
 }
 
 export class SshProcess {
@@ -42,7 +44,7 @@ export class SshProcess {
   endedFor: WnError | null = null;
   private readonly isGroup: boolean;
 
-  constructor({ words, cwd, env, mayPrompt = false }: SshSpawnOptions) {
+  constructor({ words, cwd, env, mayPrompt = false, proxyLog }: SshSpawnOptions) {
     const [program = 'ssh', ...args] = words;
     this.isGroup = !mayPrompt && SYSTEM.programs.hasProcessGroups;
     const child = spawn(program, args, { stdio: 'pipe', env, cwd, detached: this.isGroup });
@@ -54,7 +56,8 @@ export class SshProcess {
     // A shared login may keep standard error open after `ssh` has ended.
     const exited = new Promise((resolve) => child.once('exit', resolve));
     const drained = exited.then(() => waitAtMost(nodeClock, FINAL_OUTPUT_MS, closed));
-    this.ended = Promise.race([closed, drained]);
+    const endLog = proxyLog?.follow((bytes) => child.stderr.emit('data', bytes));
+    this.ended = Promise.race([closed, drained]).then(endLog);
     this.answered = new Promise((resolve) => {
       child.stdout.once('readable', () => this.hasAnswered && resolve());
       void this.ended.then(resolve);
@@ -62,7 +65,8 @@ export class SshProcess {
     child.stdin.on('error', () => undefined);
     child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     // A login that hangs wouldn't notice that wn has gone.
-    void this.answered.then(beforeExit(async () => this.end()));
+    const forget = beforeExit(async () => (this.end(), endLog?.()));
+    void this.answered.then(forget).then(endLog);
   }
 
   get receivedBytes(): number {

@@ -1,5 +1,6 @@
 /** Puts together the options of one `ssh`: for the host, its jump hosts, and a shared login. */
 import type { HostSettings } from './hostSettings.js';
+import type { ProxyLog } from './proxyLog.js';
 import {
   isOpenSsh,
   sshOptions,
@@ -20,7 +21,8 @@ export interface SshRoute {
   readonly target: SshTarget;
   /** Null for a program other than OpenSSH. */
   readonly host: HostSettings | null;
-  readonly jumpOptions: readonly string[];
+  /** Replaces the host's own proxy. */
+  readonly proxy?: { readonly command: string; readonly log: ProxyLog | null };
   readonly shared: SharedLogin | null;
 }
 
@@ -50,6 +52,7 @@ export function spawnOptionsOf(
     env,
     cwd: mayLeave ? '/' : settings.cwd,
     mayPrompt,
+    proxyLog: route.proxy?.log,
   };
 }
 
@@ -59,7 +62,7 @@ export function usesAskpass(settings: SystemSshSettings): boolean {
 }
 
 function openSshOptions(
-  { settings, host, jumpOptions, shared }: SshRoute,
+  { settings, host, proxy, shared }: SshRoute,
   mayPrompt: boolean,
 ): readonly string[] {
   const { keyFile, isFresh, connectMs: givenMs } = settings;
@@ -71,12 +74,12 @@ function openSshOptions(
       ...(!mayPrompt && !usesAskpass(settings) && { BatchMode: 'yes' }),
       ...(connectMs !== undefined && { ConnectTimeout: Math.ceil(connectMs / 1000) }),
       ...(isFresh === true && { ControlPath: 'none' }),
+      ...(proxy && { ProxyCommand: proxy.command }),
       ...(isAliveUnset && {
         ServerAliveInterval: ALIVE_SECONDS,
         ServerAliveCountMax: mayPrompt ? ALIVE_COUNTS.asking : ALIVE_COUNTS.unattended,
       }),
     }),
-    ...jumpOptions,
     ...(host?.overrides ?? []),
     ...(shared?.options ?? []),
   ];

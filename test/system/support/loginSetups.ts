@@ -27,9 +27,8 @@ export function requirePassword(server: Host, clients: readonly Host[]): void {
 }
 
 /** Afterwards only `gate` knows the name under which the clients reach the server. */
-export async function requireJumpHost(gate: Host, server: Host, clients: readonly Host[]) {
+export function requireJumpHost(gate: Host, server: Host, clients: readonly Host[]) {
   fs.appendFileSync(join(gate.home, '../etc/hosts'), `${server.node.address} inner\n`);
   for (const client of clients)
     addSshSettings(client, 'Host server', 'HostName inner', 'ProxyJump gate');
-  await gate.startSshd();
 }

@@ -6,8 +6,10 @@ import { stripVTControlCharacters } from 'node:util';
 import type { Host } from './hosts.js';
 
 export const SECRET = 'open sesame';
-const QUESTION =
-  /(Enter passphrase for key '[^']*'|\S+'s password|Passphrase of this device’s key): /g;
+const QUESTION = /(Enter passphrase for [^:\n]*|\S+'s password|Passphrase of this device’s key): /g;
+
+/** A row that moves the cursor's row down, and leaves it whole. */
+const INSERTED_ROW = new RegExp(String.raw`\x1bD\x1b\[A\x1b7\x1b\[L\r([^\x1b]*)\x1b8\x1bD`, 'g');
 
 export interface TypedLine {
   readonly exit: number;
@@ -46,7 +48,7 @@ export async function typeLine(host: Host, line: string, typing: Typing = {}): P
       if (asked === undefined) continue;
       questions.push(asked[1]!);
       await sleep(thinkMs);
-      const since = written.slice(asked.index + asked[0].length);
+      const since = written.slice(asked.index + asked[0].length).replace(INSERTED_ROW, '');
       assert.equal(
         since,
         '',
@@ -58,6 +60,8 @@ export async function typeLine(host: Host, line: string, typing: Typing = {}): P
     child.kill();
   }
   const [exit] = (await closed) as [number];
-  const lines = stripVTControlCharacters(written).replace(/\r+\n/g, '\n').split('\n');
+  const lines = stripVTControlCharacters(written.replace(INSERTED_ROW, '\n$1\n'))
+    .replace(/\r+\n/g, '\n')
+    .split('\n');
   return { exit, questions, screen: lines.map((each) => each.split('\r').at(-1)).join('\n') };
 }

@@ -43,7 +43,9 @@ export async function runOnHost<Result>(
   const { address, config } = login;
   const { remote } = sshAndRemoteCommands(context, config, login.remote, address);
   const run = (call: RemoteProgramCall): Promise<Result | WnError> =>
-    runWordsOnHost<Result>(context, login, call, { args: [...args, '--json'] }).catch(rethrowIfBug);
+    runWordsOnHost<Result>(context, login, call, { args: [...args, '--quiet', '--json'] }).catch(
+      rethrowIfBug,
+    );
   const first = await run(remote);
   if (!(first instanceof WnError)) return first;
   if (!isWorthSecondAttempt(first, remote)) throw first;
