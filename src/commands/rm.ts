@@ -11,7 +11,7 @@ import { isAtOrBelow, isBelowAnyFolder } from '../tree/paths/names.js';
 import { firstFew } from '../app/results/counted.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { expandPatterns } from '../cli/options/pathPatterns.js';
-import { statOf } from '../tree/write/onDisk.js';
+import { statOf, unlessPathFault } from '../tree/write/onDisk.js';
 
 const NEW_FILES_NAMED = 3;
 
@@ -68,7 +68,7 @@ export default class Rm extends CommitCommand<typeof Rm> {
   }
 
   private async nameNewFiles({ own }: Repository, paths: readonly string[]): Promise<void> {
-    const left = paths.filter((path) => statOf(own.dir, path) !== null);
+    const left = paths.filter((path) => unlessPathFault(() => statOf(own.dir, path)) !== null);
     if (left.length === 0) return;
     const { changes } = await own.status(left);
     const files = changes.flatMap(({ path, change }) =>

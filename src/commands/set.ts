@@ -17,6 +17,7 @@ import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { readForDecoding } from '../tree/text/fileBytes.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
+import { unlessPathFault } from '../tree/write/onDisk.js';
 
 export default class Set extends CommitCommand<typeof Set> {
   static override readonly summary = 'Change fields of a file';
@@ -125,7 +126,7 @@ export default class Set extends CommitCommand<typeof Set> {
     path: string,
     keys: readonly string[],
   ): Promise<void> {
-    const bytes = readForDecoding(work.dir, path);
+    const bytes = unlessPathFault(() => readForDecoding(work.dir, path));
     const node = replica.view.entry(path)?.node;
     if (bytes === null || node === undefined) return;
     const why = whyFieldsCannotShow(bytes, keys, textFormOf(replica, node).eol);
@@ -141,7 +142,10 @@ function textsOfWords(
   assignments: readonly Assignment[],
 ): readonly (readonly [key: string, text: string])[] {
   const changes = assignments.filter(({ operator }) => operator === '+=' || operator === '-=');
-  const bytes = changes.length > 0 && supportsFields(path) ? readForDecoding(work.dir, path) : null;
+  const bytes =
+    changes.length > 0 && supportsFields(path)
+      ? unlessPathFault(() => readForDecoding(work.dir, path))
+      : null;
   const decoded = bytes === null ? null : decodeText(bytes);
   const matter = decoded?.ok === true ? parseFrontMatterFields(decoded.text) : null;
   if (matter?.ok !== true) return [];

@@ -12,7 +12,7 @@ import {
   type StaleSaveNote,
 } from '../../tree/text/staleSaveNotes.js';
 import { describeLikelySecret } from '../../tree/scan/secrets.js';
-import { statOf } from '../../tree/write/onDisk.js';
+import { statOf, unlessPathFault } from '../../tree/write/onDisk.js';
 import { readHolds, type ChangeHold, type FileHold, type Hold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
 
@@ -80,7 +80,8 @@ function aboutFile(
   subject: FileHold,
 ): readonly OpenQuestion[] {
   const { guard, path } = subject;
-  if (replica.view.entry(path) !== null || statOf(dir, path) === null) return [];
+  if (replica.view.entry(path) !== null || unlessPathFault(() => statOf(dir, path)) === null)
+    return [];
   // The answer lets the file in, so the question must name a secret that another guard has held first.
   const head = orNull(() => dir.read(path, SECRET_SCAN_BYTES));
   const secret = head && describeLikelySecret(path, head);

@@ -17,6 +17,7 @@ const OF_PATH: Readonly<Record<string, string>> = {
   EILSEQ: BAD_NAME,
   EFBIG: 'it is too large for the file system',
   EBUSY: 'the system uses what stands there, as a mount point',
+  EXDEV: 'it would have to move to another disk',
   ETXTBSY: 'the program that stands there is running',
   ESTALE: 'the network drive has lost track of it',
   EUCLEAN: 'the file system is damaged there',

@@ -162,7 +162,7 @@ function hasMoved(places: DiskPlaces, before: KnownDisk, mounts: readonly Mount[
   if (unlessPathFault(() => statOf(dir, before.path)) !== null) return false;
   return mounts.some(
     ({ path, id }) =>
-      !entries.has(path) &&
+      entries.within(path).length === 0 &&
       id === before.id &&
       (id !== null || hasAnyFile(places, before.path, path)),
   );

@@ -329,7 +329,7 @@ function visitName(
     return 'tracked';
   const path = joinPath(folder, name);
   const inside = matchesPathFilter(path, walk.options.under);
-  if (!inside && !leadsTo(path, walk.options.under)) return 'open';
+  if (walk.held.has(path) || (!inside && !leadsTo(path, walk.options.under))) return 'open';
   // Temporary files of programs aren't new files, unless the user names them.
   const isNamed = known < 0 && walk.options.under?.includes(path) === true;
   if (known < 0) {

@@ -157,13 +157,16 @@ describe('a disk that is away', () => {
 
   it('stays held after the tree state is rebuilt', () =>
     inWorld(async (world) => {
-      const { desk, unmount } = await start(world);
+      const { desk } = await start(world);
+      const unmount = mount(desk, 'top', 'top');
+      desk.write('top/t.md', 't\n');
+      await desk.ok('commit');
       unmount();
       desk.write('.wn/tree/state', 'damaged');
       desk.remove('.wn/tree/journal');
       await desk.partly('sync', '--commit');
-      assert.deepEqual(desk.files(), ['note.md']);
-      mount(desk, 'disk');
+      assert.equal(desk.has('top/t.md'), false);
+      mount(desk, 'top', 'top');
       assert.equal((await desk.ok('commit')).commit, null);
     }));
 
@@ -171,6 +174,7 @@ describe('a disk that is away', () => {
     inWorld(async (world) => {
       const { desk, unmount } = await start(world);
       unmount();
+      await desk.partly('set', `${AT}/b.md`, 'status=done');
       await desk.run('purge', `${AT}/a.md`, '--yes');
       assert.notDeepEqual((await desk.run('purge', '--status')).result.left, []);
       desk.write('more.md', 'more\n');
